@@ -71,3 +71,46 @@ test('where no UDP gets out they meet by the same TURN server over TCP', { tag: 
   await homes.serve(true);
   await computesFor(...(await tabs()), 'through a relay');
 });
+
+test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', { tag: '@soak' }, async () => {
+  test.setTimeout(150_000);
+  homes.routers('open');
+  await homes.serve(true);
+  const [submitter, donor] = await tabs();
+  await submitter.addInitScript(recordAddresses);
+  await submitter.reload();
+  const heard = async () => [...new Set(await submitter.evaluate(() => (Reflect.get(globalThis, 'heard') as string[]).splice(0)))];
+  await computesFor(submitter, donor, 'directly, over the internet');
+  const relay = new URL(homes.url).hostname;
+  expect((await heard()).filter((address) => address !== relay)).not.toEqual([]);
+
+  const peer = () => donor.evaluate(() => globalThis.lull.self.peer);
+  const before = await peer();
+  await donor.getByRole('link', { name: 'Donate' }).click();
+  await donor.getByLabel('Hide my address').check();
+  await expect.poll(peer).not.toBe(before);
+  await donor.getByRole('link', { name: 'Network' }).click();
+  await computesFor(submitter, donor, 'through a relay');
+  expect(await heard()).toEqual([relay]);
+
+  await homes.serve(false);
+  await Promise.all([submitter.reload(), donor.reload()]);
+  await expect(submitter.getByRole('status').filter({ hasText: 'One more tab is here' })).toBeVisible({ timeout: 40_000 });
+  expect(await heard()).toEqual([]);
+  await donor.getByRole('button', { name: 'Show my address and connect' }).click();
+  await seesMembers(donor, 2, 30_000);
+});
+
+/** In a page: collects in `heard` every address that other tabs name to it, in descriptions and in single candidates. */
+function recordAddresses(): void {
+  const heard: string[] = [];
+  Object.assign(globalThis, { heard });
+  for (const method of ['setRemoteDescription', 'addIceCandidate']) {
+    const original = Reflect.get(RTCPeerConnection.prototype, method) as (told: unknown) => unknown;
+    Reflect.set(RTCPeerConnection.prototype, method, function (this: RTCPeerConnection, told: unknown) {
+      const addresses = JSON.stringify(told).match(/\d+(?:\.\d+){3}|[\w-]+\.local/g) ?? [];
+      heard.push(...addresses.filter((address) => address !== '0.0.0.0' && address !== '127.0.0.1'));
+      return original.call(this, told);
+    });
+  }
+}

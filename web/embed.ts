@@ -2,12 +2,9 @@
 import { browserClock } from './adapters/browser-clock.ts';
 import { browserRandom } from './adapters/browser-random.ts';
 import { codecClient } from './adapters/codec-client.ts';
-import { IceServers } from './adapters/ice-servers.ts';
 import { openStorage } from './adapters/idb-storage.ts';
-import { operatorDesk } from './adapters/operator-desk.ts';
-import { directoryUrlOf, peerDirectory } from './adapters/peer-directory.ts';
-import { peerjsTransport, peerServerAt } from './adapters/peerjs-transport.ts';
 import { electSpeaker } from './adapters/profile.ts';
+import { relayOnly } from './adapters/relay-only.ts';
 import { missingFeature } from './adapters/requirements.ts';
 import { rewritten } from './adapters/rewriter-client.ts';
 import { clockAheadMs } from './adapters/right-time.ts';
@@ -18,29 +15,21 @@ import { bareMachine, noSandbox } from './embed/bare-machine.ts';
 import { visitor, type Visitor } from './embed/door.ts';
 import { EmbedHost } from './embed/host.ts';
 import { worldOf } from './embed/world.ts';
-import { startKernel } from './kernel/kernel.ts';
+import { kernelStarter } from './kernel-starter.ts';
 import { bytesOfHex, hexOf } from './kernel/lib/bytes.ts';
-import type { PeerId } from './kernel/lib/ids.ts';
 import { networkIdOf, publicNetwork } from './kernel/lib/network-key.ts';
 import { unwrap } from './kernel/lib/outcome.ts';
-import { carryOver } from './kernel/carry-over.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
-import type { Platform, Storage } from './kernel/platform.ts';
+import type { Storage } from './kernel/platform.ts';
 import { groupsContract } from './kernel/protocol/contracts/groups.ts';
 import { ledgerContract } from './kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from './kernel/protocol/contracts/membership.ts';
-import { introductionProofBytes, introductionToken } from './kernel/protocol/directory.ts';
 import { createLull } from './sdk/lull.ts';
 import { PageKernel } from './sdk/page-kernel.ts';
 
 trustOwnScripts();
 // Nothing is begun, and nothing is read, before somebody has said who embeds.
 void visitor(window).then(serve);
-
-const report: Platform['report'] = (level, message, detail) => {
-  const write = level === 'bug' ? console.error : level === 'warning' ? console.warn : console.info;
-  write(message, detail ?? '');
-};
 
 async function serve({ origin, port, identity: imported, network: networkKeyHex }: Visitor): Promise<void> {
   const missing = missingFeature();
@@ -90,35 +79,24 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
   });
   if (!site.ok) return kernel.failed(site.fault);
   if (!identity.ok) return kernel.failed(identity.fault);
-  const { signer } = identity.value;
-  const operator = operatorDesk(site.value.operator);
-  const ice = new IceServers({ clock, fixed: site.value.iceServers, turn: site.value.turn, report });
-  const tokenOf = async (self: PeerId) => introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
+  const relay = relayOnly();
+  const starter = kernelStarter({
+    clock,
+    random,
+    coder: codec.coder,
+    signer: identity.value.signer,
+    machine: bareMachine,
+    sandbox: () => noSandbox,
+    site: site.value,
+    joined: { network, ...(networkKey !== undefined && { networkKey }) },
+    relay,
+  });
   let again: () => void = () => undefined;
   const start = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage) => {
     again = () => void start(storage, profileRole);
-    return kernel.run(async () => {
-      if (before !== undefined) await carryOver(before, storage);
-      const directory = peerDirectory({ clock, random, url: directoryUrlOf(new URL(location.href)) });
-      const server = peerServerAt(location);
-      const platform: Platform = {
-        clock,
-        random,
-        digest: webDigest,
-        coder: codec.coder,
-        signer,
-        machine: bareMachine,
-        sandbox: noSandbox,
-        report,
-        ...(operator && { operator }),
-        storage,
-        profileRole,
-        transport: peerjsTransport({ clock, random, report, tokenOf, server, ice, after: directory.begun }),
-        directory,
-      };
-      return startKernel(platform, { bootDocument: site.value.bootDocument, network, ...(networkKey !== undefined && { networkKey }) });
-    });
+    return kernel.run(() => starter(storage, profileRole, before));
   };
+  relay.onChange(() => again());
   /** What this page kept while another spoke. */
   let waited: Storage | undefined;
   const alone = () => void start((waited = memoryStorage(random)), 'second');

@@ -1,25 +1,20 @@
 // Wires adapters, kernel, public API and pages together; decides nothing.
 import './dashboard/styles/main.css';
 import { browserClock } from './adapters/browser-clock.ts';
-import { browserMachine } from './adapters/browser-machine.ts';
 import { browserRandom } from './adapters/browser-random.ts';
 import { codecClient } from './adapters/codec-client.ts';
 import { keepSite } from './adapters/offline.ts';
-import { IceServers } from './adapters/ice-servers.ts';
 import { openStorage } from './adapters/idb-storage.ts';
-import { operatorDesk } from './adapters/operator-desk.ts';
 import { durableStorage } from './adapters/durable-storage.ts';
-import { directoryUrlOf, peerDirectory } from './adapters/peer-directory.ts';
-import { peerjsTransport, peerServerAt } from './adapters/peerjs-transport.ts';
 import { electSpeaker } from './adapters/profile.ts';
+import { relayOnly } from './adapters/relay-only.ts';
 import { missingFeature } from './adapters/requirements.ts';
 import { tabTexts } from './adapters/site-data.ts';
 import { rewritten } from './adapters/rewriter-client.ts';
 import { clockAheadMs } from './adapters/right-time.ts';
 import { loadSite } from './adapters/site-config.ts';
 import { trustOwnScripts } from './adapters/trusted-types.ts';
-import { openIdentity, webDigest } from './adapters/web-crypto.ts';
-import { workerSandbox } from './adapters/worker-sandbox.ts';
+import { openIdentity } from './adapters/web-crypto.ts';
 import { objectSource } from './dashboard/data/objects.ts';
 import { donorSource } from './dashboard/donate/donor-source.ts';
 import { keepingSource } from './dashboard/job/keeping.ts';
@@ -29,21 +24,20 @@ import { trialSource } from './dashboard/new-job/trials.ts';
 import { inUseLimits } from './dashboard/settings/in-use.ts';
 import { followSite } from './dashboard/shell/newer-site.ts';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshots.ts';
-import { hexOf } from './kernel/lib/bytes.ts';
-import type { PeerId } from './kernel/lib/ids.ts';
-import { carryOver } from './kernel/carry-over.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
-import type { Platform, Storage } from './kernel/platform.ts';
-import { introductionProofBytes, introductionToken } from './kernel/protocol/directory.ts';
+import type { Storage } from './kernel/platform.ts';
 import { createLull } from './sdk/lull.ts';
-import { pythonPackages } from './sdk/python-packages.ts';
 import { profileSettings } from './profile-settings.ts';
 import { PageKernel } from './sdk/page-kernel.ts';
 import { nameSettings } from './name-settings.ts';
 import { teamSettings } from './team-settings.ts';
 
 // Begun at once and waited for later: the page is drawn while the kernel comes.
-const kernel = import('./kernel/kernel.ts');
+const kernelParts = Promise.all([
+  import('./kernel-starter.ts'),
+  import('./adapters/browser-machine.ts'),
+  import('./adapters/worker-sandbox.ts'),
+]);
 
 trustOwnScripts();
 const root = document.getElementById('root')!;
@@ -51,14 +45,10 @@ const missing = missingFeature();
 if (missing === undefined) void run();
 else renderProblem(root, missing);
 
-const report: Platform['report'] = (level, message, detail) => {
-  const write = level === 'bug' ? console.error : level === 'warning' ? console.warn : console.info;
-  write(message, detail ?? '');
-};
-
 async function run(): Promise<void> {
   const random = browserRandom();
   const opening = openIdentity({ random });
+  const relay = relayOnly();
   const profile = profileSettings(random, opening);
   const name = nameSettings();
   const team = teamSettings(random, profile.joined.network);
@@ -89,7 +79,8 @@ async function run(): Promise<void> {
     name,
     team,
     trials: trialSource(() => host.bus()),
-    packages: pythonPackages,
+    packages: async (...asked) => (await import('./sdk/python-packages.ts')).pythonPackages(...asked),
+    chooseRelayOnly: (on) => relay.choose(on),
   });
 
   const [site, identity, aheadMs] = await Promise.all([loadSite(), opening, clockAheadMs(), profile.answered()]);
@@ -98,51 +89,32 @@ async function run(): Promise<void> {
   if (!site.ok) return host.failed(site.fault);
   if (!identity.ok) return host.failed(identity.fault);
   snapshots.setState({ siteVersion: site.value.siteVersion, identityKept: identity.value.kept });
-  const { signer } = identity.value;
-  const operator = operatorDesk(site.value.operator);
-  const ice = new IceServers({ clock, fixed: site.value.iceServers, turn: site.value.turn, report });
-  const tokenOf = async (self: PeerId) => introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
-  const shared = {
-    clock,
-    random,
-    digest: webDigest,
-    coder: codec.coder,
-    signer,
-    machine: browserMachine(),
-    report,
-    ...(operator && { operator }),
-  };
-  const carry = async (from: Storage, to: Storage) => {
-    const carried = await carryOver(from, to);
-    if (!carried.ok) report('warning', 'Not all that this page kept in memory could be kept', carried.fault);
-  };
+  const showRelay = () => snapshots.setState({ relay: { offered: site.value.hasRelay, only: relay.isOn() } });
+  showRelay();
+  const starter = kernelParts.then(([{ kernelStarter }, { browserMachine }, { workerSandbox }]) =>
+    kernelStarter({
+      clock,
+      random,
+      coder: codec.coder,
+      signer: identity.value.signer,
+      machine: browserMachine(),
+      sandbox: () => workerSandbox({ clock }),
+      site: site.value,
+      joined: profile.joined,
+      relay,
+      onSite: (siteOffered) => snapshots.setState({ siteOffered }),
+    }),
+  );
   /** The kernel once more, with what it had. */
   let again: () => void = () => undefined;
   const start = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage): Promise<boolean> => {
-    // Once, however often the start is tried: what is counted is added to what is there.
-    let carried: Promise<void> | undefined;
     again = () => void start(storage, profileRole);
-    return host.run(async () => {
-      if (before !== undefined) await (carried ??= carry(before, storage));
-      const directory = peerDirectory({
-        clock,
-        random,
-        url: directoryUrlOf(new URL(location.href)),
-        onSite: (siteOffered) => snapshots.setState({ siteOffered }),
-      });
-      const server = peerServerAt(location);
-      const platform: Platform = {
-        ...shared,
-        storage,
-        profileRole,
-        transport: peerjsTransport({ clock, random, report, tokenOf, server, ice, after: directory.begun }),
-        directory,
-        sandbox: workerSandbox({ clock }),
-      };
-      const { startKernel } = await kernel;
-      return startKernel(platform, { bootDocument: site.value.bootDocument, ...profile.joined });
-    });
+    return host.run(async () => (await starter)(storage, profileRole, before));
   };
+  relay.onChange(() => {
+    showRelay();
+    again();
+  });
   /** What this page kept while another tab of the profile spoke. */
   let waited: Storage | undefined;
   const wait = () => void start((waited = memoryStorage(random)), 'second');

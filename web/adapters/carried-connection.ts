@@ -27,10 +27,10 @@ export class CarriedConnection implements Connecting {
   constructor(
     private readonly clock: Clock,
     random: Random,
-    iceServers: readonly RTCIceServer[],
+    config: RTCConfiguration,
   ) {
     this.connectionId = `carried_${hexOf(random.bytes(8))}`;
-    this.peerConnection = new RTCPeerConnection({ iceServers: [...iceServers] });
+    this.peerConnection = new RTCPeerConnection(config);
     this.dataChannel = this.peerConnection.createDataChannel(controlLabel, { negotiated: true, id: controlChannelId, ordered: true });
   }
 

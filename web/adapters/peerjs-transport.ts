@@ -33,6 +33,8 @@ export interface PeerjsTransportOptions {
   readonly random: Random;
   readonly server: PeerServerAddress;
   readonly ice: Pick<IceServers, 'list' | 'ready'>;
+  /** Every link goes through a TURN server, so that no peer learns this tab's address. Without such a server there are no links. */
+  readonly relayOnly?: boolean;
   readonly report: Platform['report'];
   /** Makes the token that shows the PeerServer that this id is ours (protocol/directory.ts). */
   readonly tokenOf: (self: PeerId) => Promise<string>;
@@ -78,7 +80,7 @@ class PeerjsTransport implements Transport {
   readonly #relayed = new Set<PeerId>();
   #started: Promise<Outcome<void>> | undefined;
   /** PeerJS reads this for every connection that it makes. */
-  readonly #config: RTCConfiguration = {};
+  readonly #config: RTCConfiguration;
   readonly #links = new Set<RtcLink>();
   /** A tab that is being closed says so. Otherwise the others would only notice after about ten seconds of silence. */
   readonly #leave = () => {
@@ -86,7 +88,9 @@ class PeerjsTransport implements Transport {
   };
   readonly #opening = new Set<Opening>();
 
-  constructor(private readonly options: PeerjsTransportOptions) {}
+  constructor(private readonly options: PeerjsTransportOptions) {
+    this.#config = { iceTransportPolicy: options.relayOnly === true ? 'relay' : 'all' };
+  }
 
   start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>> {
     this.#started ??= this.#start(self, onLink);
@@ -173,13 +177,13 @@ class PeerjsTransport implements Transport {
   }
 
   #serversFor(remote: PeerId): RTCIceServer[] {
-    return this.options.ice.list(this.#relayed.has(remote));
+    return this.options.ice.list(this.options.relayOnly === true || this.#relayed.has(remote));
   }
 
   #carried(remote: PeerId): CarriedConnection | undefined {
     const { clock, random } = this.options;
     try {
-      return new CarriedConnection(clock, random, this.#serversFor(remote));
+      return new CarriedConnection(clock, random, { ...this.#config, iceServers: this.#serversFor(remote) });
     } catch {
       return undefined;
     }

@@ -26,6 +26,8 @@ export interface Site {
   readonly operator: IdentityId | null;
   readonly iceServers: RTCIceServer[];
   readonly turn: boolean;
+  /** Whether there is a TURN server at all: under /turn.json, or among `iceServers`. */
+  readonly hasRelay: boolean;
   readonly bootDocument: string;
 }
 
@@ -46,7 +48,8 @@ export async function loadSite(): Promise<Outcome<Site>> {
     }));
     const { siteVersion, operator, stunPort, turn } = parsed.output;
     const own = stunPort === null ? [] : [{ urls: `stun:${location.hostname}:${stunPort}` }];
-    return success({ siteVersion, operator, iceServers: [...own, ...iceServers], turn, bootDocument: await boot.text() });
+    const hasRelay = turn || iceServers.flatMap(({ urls }) => urls).some((url) => url.startsWith('turn'));
+    return success({ siteVersion, operator, iceServers: [...own, ...iceServers], turn, hasRelay, bootDocument: await boot.text() });
   } catch {
     return failure('unreachable', 'The server cannot be reached: see whether you are online, then reload the page.');
   }

@@ -52,6 +52,8 @@ export interface Snapshot {
   readonly given: PublicationOf<typeof schedulerContract, 'given'>;
   readonly kept: PublicationOf<typeof blocksContract, 'usage'> | null;
   readonly links: readonly LinkInfo[];
+  /** Whether the site has a TURN server, and whether this browser connects through it alone; null until it is known. */
+  readonly relay: { readonly offered: boolean; readonly only: boolean } | null;
   /** What people call themselves, by identity. */
   readonly ownNames: Readonly<Record<string, string>>;
   /** What the operator of the site has denied; null until it is known. */
@@ -92,6 +94,7 @@ export function createSnapshotStore(): SnapshotStore {
     given: { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0, waitingFor: '' },
     kept: null,
     links: [],
+    relay: null,
     ownNames: {},
     denied: null,
     identityKept: true,

@@ -3,6 +3,7 @@ import type { Limits, ResourceState } from '../../kernel/protocol/contracts/reso
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { bytes, plural, ticking } from '../view/format.ts';
+import { AddressField } from './address.tsx';
 import { HoursField } from './hours-field.tsx';
 import { PersonField } from './person-field.tsx';
 import { Slider } from './slider.tsx';
@@ -64,6 +65,7 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
               : `Without this, ${plural(limits.coresInUse, 'core')} may go on when you touch the machine.`}
         </span>
       </div>
+      <AddressField />
       <details className="more-limits">
         <summary>More limits</summary>
         <div className="limits-grid">

@@ -6,6 +6,7 @@ import { useSnapshot } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { membersMet } from '../snapshots.ts';
 import { bytes, plural, rate } from '../view/format.ts';
+import { AddressField } from './address.tsx';
 import { liveNow } from './live.ts';
 
 /** What somebody sees who has never said yes or no: what this is, that it is alive, and two ways in. */
@@ -72,9 +73,13 @@ export function Opening({ resources, busy, onStart }: { resources: ResourceState
           </div>
           <div>
             <dt>What is kept</dt>
+            <dd>Code and data of other people’s jobs, at most {bytes(limits.storageMiB * 2 ** 20)}, in this browser’s storage.</dd>
+          </div>
+          <div>
+            <dt>What others see</dt>
             <dd>
-              Code and data of other people’s jobs, at most {bytes(limits.storageMiB * 2 ** 20)}, in this browser’s storage. Others see this
-              tab’s two-word name, how many cores it offers, and your internet address, as in any call between browsers.
+              This tab’s two-word name, and how many cores it offers.
+              <AddressField />
             </dd>
           </div>
           <div>

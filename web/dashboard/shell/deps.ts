@@ -27,6 +27,7 @@ export interface Deps {
   readonly profile: ProfileSource;
   readonly name: NameSource;
   readonly team: TeamSource;
+  readonly chooseRelayOnly: (on: boolean) => void;
 }
 
 export const DepsContext = createContext<Deps | null>(null);

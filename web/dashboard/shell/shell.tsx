@@ -73,6 +73,7 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
       <main id="main">
         <PhaseNotice />
         <ClockNotice />
+        <RelayNotice />
         <StorageNotice />
         <SiteNotice />
         {children}
@@ -159,6 +160,19 @@ function ClockNotice() {
       right time. Set date and time in the settings of the machine, then reload this page.
     </Notice>
   );
+}
+
+function RelayNotice() {
+  const { chooseRelayOnly } = useDeps();
+  const isCutOff = useSnapshot(({ relay }) => relay !== null && relay.only && !relay.offered);
+  return isCutOff ? (
+    <Notice tone="dusk">
+      You chose to hide your address, but this site has no relay, so this tab connects to nobody.{' '}
+      <button type="button" className="link" onClick={() => chooseRelayOnly(false)}>
+        Show my address and connect
+      </button>
+    </Notice>
+  ) : null;
 }
 
 function StorageNotice() {

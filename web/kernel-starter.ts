@@ -1,0 +1,62 @@
+// Wires a kernel to the adapters that the site's pages and /embed have in common. The site draws its first page while this is fetched.
+import { IceServers } from './adapters/ice-servers.ts';
+import { operatorDesk } from './adapters/operator-desk.ts';
+import { directoryUrlOf, peerDirectory } from './adapters/peer-directory.ts';
+import { peerjsTransport, peerServerAt } from './adapters/peerjs-transport.ts';
+import type { RelayOnly } from './adapters/relay-only.ts';
+import type { Site } from './adapters/site-config.ts';
+import { webDigest } from './adapters/web-crypto.ts';
+import { carryOver } from './kernel/carry-over.ts';
+import { startKernel, type Kernel, type KernelOptions } from './kernel/kernel.ts';
+import { hexOf } from './kernel/lib/bytes.ts';
+import type { PeerId } from './kernel/lib/ids.ts';
+import type { Outcome } from './kernel/lib/outcome.ts';
+import type { Platform, Storage } from './kernel/platform.ts';
+import { introductionProofBytes, introductionToken } from './kernel/protocol/directory.ts';
+
+export interface StarterOptions extends Pick<Platform, 'clock' | 'random' | 'coder' | 'signer' | 'machine'> {
+  readonly site: Site;
+  readonly joined: Pick<KernelOptions, 'network' | 'networkKey'>;
+  readonly relay: RelayOnly;
+  /** Each kernel gets one of its own. */
+  readonly sandbox: () => Platform['sandbox'];
+  readonly onSite?: (version: string) => void;
+}
+
+/** `before` is what the page has kept in memory until it got `storage`. */
+export type KernelStarter = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage) => Promise<Outcome<Kernel>>;
+
+const report: Platform['report'] = (level, message, detail) => {
+  const write = level === 'bug' ? console.error : level === 'warning' ? console.warn : console.info;
+  write(message, detail ?? '');
+};
+
+export function kernelStarter({ site, joined, relay, sandbox, onSite, ...ports }: StarterOptions): KernelStarter {
+  const { clock, random, signer } = ports;
+  const operator = operatorDesk(site.operator);
+  const ice = new IceServers({ clock, fixed: site.iceServers, turn: site.turn, report });
+  const tokenOf = async (self: PeerId) => introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
+  const carried = new WeakSet<Storage>();
+  return async (storage, profileRole, before) => {
+    // Once, however often the start is tried: what is counted is added to what is there.
+    if (before !== undefined && !carried.has(before)) {
+      carried.add(before);
+      const outcome = await carryOver(before, storage);
+      if (!outcome.ok) report('warning', 'Not all that this page kept in memory could be kept', outcome.fault);
+    }
+    const directory = peerDirectory({ clock, random, url: directoryUrlOf(new URL(location.href)), ...(onSite && { onSite }) });
+    const server = peerServerAt(location);
+    const platform: Platform = {
+      ...ports,
+      digest: webDigest,
+      report,
+      ...(operator && { operator }),
+      storage,
+      profileRole,
+      transport: peerjsTransport({ clock, random, report, tokenOf, server, ice, relayOnly: relay.isOn(), after: directory.begun }),
+      directory,
+      sandbox: sandbox(),
+    };
+    return startKernel(platform, { bootDocument: site.bootDocument, ...joined });
+  };
+}
