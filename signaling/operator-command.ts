@@ -11,9 +11,9 @@ import {
   type DenyList,
   type Report,
 } from '../web/kernel/protocol/deny-list.ts';
+import { denyListKind } from '../web/kernel/protocol/operator-lists.ts';
 import {
   closeList,
-  listFile,
   openList,
   openReport,
   publicFile,
@@ -32,7 +32,9 @@ export const usage = `lull operator <command>, with OPERATOR_DIRECTORY set:
   reports                           what donors have reported, the most reported first
   list                              what is denied now
   deny job|code|identity <id> <why> denies it: everybody concerned reads the reason
-  allow <id>                        takes it off the list`;
+  allow <id>                        takes it off the list
+
+The page /operator of the site does the same with operator.key, and also manages apps and credentials.`;
 
 export interface Surroundings {
   readonly directory: string | undefined;
@@ -86,9 +88,9 @@ async function makeKey(directory: string, say: Surroundings['say']): Promise<voi
 }
 
 async function listIn(directory: string): Promise<DenyList> {
-  const text = await textOf(join(directory, listFile));
-  if (text === undefined) return { v: 1, version: 0, signedAt: 0, entries: [] };
-  const opened = openList(text, await publicKeyIn(directory));
+  const text = await textOf(join(directory, denyListKind.file));
+  if (text === undefined) return denyListKind.empty;
+  const opened = openList(denyListKind, text, await publicKeyIn(directory));
   if ('problem' in opened) throw new Error(opened.problem);
   return opened.list;
 }
@@ -105,7 +107,7 @@ async function change(
   if (key.identity !== (await publicKeyIn(directory))) throw new Error(`${secretFile} and ${publicFile} are of different keys.`);
   const before = await listIn(directory);
   const list: DenyList = { v: 1, version: before.version + 1, signedAt: now(), entries: entriesOf(before.entries) };
-  await writeWhole(join(directory, listFile), closeList(list, key));
+  await writeWhole(join(directory, denyListKind.file), closeList(list, key));
   showList(list, say);
 }
 

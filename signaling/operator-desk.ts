@@ -1,20 +1,37 @@
-// Where tabs deal with the operator of the site. They fetch the deny list and hand in reports, which are only written to a file.
+// Where tabs deal with the operator of the site. They fetch the signed lists and hand in reports, which are only written to a file.
 //
-//   GET /deny-list.json   the signed list, or null
-//   POST /reports         204 taken (or here already) · 400, 403 never · 429, 503 later
+//   GET /deny-list.json, /access-list.json   the signed list, or null
+//   POST /reports                            204 taken (or here already) · 400, 403 never · 429, 503 later
+//
+// For the operator's console, which signs each request (403 otherwise):
+//
+//   PUT /deny-list.json, /access-list.json   204 taken · 409 not the next version · 400, 413, 503
+//   GET /reports                             one signed report a line
 import { appendFile, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import type { IdentityId } from '../web/kernel/lib/ids.ts';
 import { parseSignedText, signedText } from '../web/kernel/protocol/deny-list.ts';
+import { denyListBytesMax } from '../web/kernel/limits.ts';
+import { listKinds, proofHeader, requestStatement } from '../web/kernel/protocol/operator-lists.ts';
 import { requestAddress } from './addresses.ts';
+import { provenBy } from './identity-proof.ts';
 import type { Limits } from './limits.ts';
 import type { Metrics } from './metrics.ts';
-import { listFile, openList, openReport, publicKeyIn, reportsFile, textOf } from './operator-files.ts';
+import { openReport, publicKeyIn, reportsFile, textOf } from './operator-files.ts';
+import { ServedList } from './operator-list.ts';
 import { TokenBucket, TokenBuckets } from '../web/kernel/lib/token-bucket.ts';
 
-const lookEveryMs = 1_000;
+/** How long a signed request is valid. */
+const proofMsMax = 60_000;
+/** A list in hex, with its signature. */
+const listBodyBytesMax = 2 * denyListBytesMax + 256;
 const appendsMax = 32;
+
+export interface DeskAnswer {
+  readonly status: number;
+  readonly text?: string;
+}
 
 export interface OperatorDeskOptions {
   readonly directory: string;
@@ -29,14 +46,13 @@ export interface OperatorDeskOptions {
 export async function openOperatorDesk(options: OperatorDeskOptions): Promise<OperatorDesk> {
   const key = await publicKeyIn(options.directory);
   const desk = new OperatorDesk(key, options);
-  await desk.list();
+  for (const list of desk.lists.values()) await list.text();
   return desk;
 }
 
 export class OperatorDesk {
-  #list = 'null';
-  #listStamp = '';
-  #lookedAt = -Infinity;
+  /** By path. */
+  readonly lists: ReadonlyMap<string, ServedList>;
   /** Who has reported which job, according to the file. */
   #known = new Set<string>();
   #bytes = -1;
@@ -48,31 +64,33 @@ export class OperatorDesk {
     readonly key: IdentityId,
     private readonly options: OperatorDeskOptions,
   ) {
+    this.lists = new Map(listKinds.map((kind) => [`/${kind.file}`, new ServedList(kind, key, options)]));
     this.#perAddress = new TokenBuckets(options.limits.reportRate, options.nowMs);
     this.#all = new TokenBucket(options.limits.reportRateOfAll, options.nowMs);
   }
 
-  /**
-   * The list as JSON text, read again when its file has changed. A list that the key did not sign is not served; the last good one stays.
-   */
-  async list(): Promise<string> {
-    const { directory, nowMs, report } = this.options;
-    if (nowMs() - this.#lookedAt < lookEveryMs) return this.#list;
-    this.#lookedAt = nowMs();
-    const path = join(directory, listFile);
-    const found = await stat(path).catch(() => undefined);
-    const stamp = found === undefined ? '' : `${found.mtimeMs} ${found.size}`;
-    if (stamp === this.#listStamp) return this.#list;
-    this.#listStamp = stamp;
-    const text = await textOf(path).catch(() => undefined);
-    const opened = text === undefined ? { problem: `${listFile} has gone; the one before is still handed out.` } : openList(text, this.key);
-    if ('problem' in opened) report(opened.problem);
-    else this.#list = text!.trim();
-    return this.#list;
+  /** Undefined if the request is not for this desk. */
+  answer(path: string, request: IncomingMessage): Promise<DeskAnswer> | undefined {
+    const { method } = request;
+    const list = this.lists.get(path);
+    if (path === '/reports' && method === 'POST') return this.#take(request).then((status) => ({ status }));
+    if (!(path === '/reports' && method === 'GET') && !(list !== undefined && method === 'PUT')) return undefined;
+    if (!this.#isOperator(path, request)) return Promise.resolve({ status: 403 });
+    return list === undefined ? this.#reports() : replace(list, request);
+  }
+
+  #isOperator(path: string, { method = '', headers }: IncomingMessage): boolean {
+    const [, at, signature = ''] = /^(\d{1,15}) ([0-9a-f]{128})$/.exec(String(headers[proofHeader])) ?? [];
+    const atMs = Number(at);
+    return Math.abs(Date.now() - atMs) < proofMsMax && provenBy(this.key, requestStatement(method, path, atMs), signature);
+  }
+
+  async #reports(): Promise<DeskAnswer> {
+    return { status: 200, text: (await textOf(join(this.options.directory, reportsFile))) ?? '' };
   }
 
   /** Takes a report from a tab. Never throws. @returns the HTTP status of the answer */
-  async take(request: IncomingMessage): Promise<number> {
+  async #take(request: IncomingMessage): Promise<number> {
     const { limits, metrics, trustProxy } = this.options;
     if (!this.#perAddress.take(requestAddress(request, trustProxy)) || !this.#all.take()) {
       metrics.refused('reports');
@@ -123,6 +141,11 @@ export class OperatorDesk {
     const reports = text.split('\n').flatMap((line) => (line === '' ? [] : [openReport(line)]));
     this.#known = new Set(reports.flatMap((report) => (report === undefined ? [] : [`${report.reporter} ${report.job}`])));
   }
+}
+
+async function replace(list: ServedList, request: IncomingMessage): Promise<DeskAnswer> {
+  const body = await bodyOf(request, listBodyBytesMax);
+  return { status: body === undefined ? 413 : await list.replace(body) };
 }
 
 /** undefined if the body is too long or breaks off. The server's request timeout ends one that never does. */

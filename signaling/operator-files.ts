@@ -1,4 +1,4 @@
-// What the operator of a site keeps in one directory: the key, the deny list signed with it, and the reports from donors.
+// What the operator of a site keeps in one directory: the key, the lists signed with it, and the reports from donors.
 import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,6 +14,7 @@ import {
   type DenyList,
   type Report,
 } from '../web/kernel/protocol/deny-list.ts';
+import type { ListKind, Versioned } from '../web/kernel/protocol/operator-lists.ts';
 import { encodeWire } from '../web/kernel/lib/wire-codec.ts';
 import { denyListBytesMax } from '../web/kernel/limits.ts';
 import { provenBy } from './identity-proof.ts';
@@ -21,7 +22,6 @@ import { provenBy } from './identity-proof.ts';
 /** The secret key: 32 bytes in hex, for the command that signs. The server itself does not need it. */
 export const secretFile = 'operator.key';
 export const publicFile = 'operator.pub';
-export const listFile = 'deny-list.json';
 export const reportsFile = 'reports.jsonl';
 
 /** undefined if there is no such file. @throws any other error of the file system */
@@ -58,12 +58,16 @@ export function signingKey(seed: string): SigningKey {
 }
 
 /** The list in a file's text if `operator` signed it; otherwise a sentence that says what is wrong. */
-export function openList(text: string, operator: IdentityId): { readonly list: DenyList } | { readonly problem: string } {
+export function openList<List extends Versioned>(
+  kind: ListKind<List>,
+  text: string,
+  operator: IdentityId,
+): { readonly list: List } | { readonly problem: string } {
   const signed = parseSignedText(text);
-  const list = signed === undefined ? undefined : readDenyList(signed.bytes);
-  if (signed === undefined || list === undefined) return { problem: `${listFile} is no deny list.` };
-  if (!provenBy(operator, denyListStatement(signed.bytes), hexOf(signed.signature)))
-    return { problem: `${listFile} is not signed by the key in ${publicFile}.` };
+  const list = signed === undefined ? undefined : kind.read(signed.bytes);
+  if (signed === undefined || list === undefined) return { problem: `${kind.file} is no ${kind.name}.` };
+  if (!provenBy(operator, kind.statement(signed.bytes), hexOf(signed.signature)))
+    return { problem: `${kind.file} is not signed by the key in ${publicFile}.` };
   return { list };
 }
 

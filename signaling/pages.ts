@@ -1,5 +1,4 @@
-// Answers HTTP requests: the site, its settings, the deny list, health and metrics. It also takes reports; everything else is GET and HEAD
-// only.
+// Answers HTTP requests: the site, its settings, health and metrics. Apart from what the operator's desk takes, it is GET and HEAD only.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
@@ -15,7 +14,7 @@ export interface PagesContext {
   /** The content of /turn.json: new credentials for each request, or null. */
   readonly turn: () => unknown;
   /** If absent, the site takes no reports and denies nothing. */
-  readonly operator?: Pick<OperatorDesk, 'list' | 'take'> | undefined;
+  readonly operator?: Pick<OperatorDesk, 'lists' | 'answer'> | undefined;
   /** Python packages beside those of the site. */
   readonly packages?: PackageFolder | undefined;
   /** The content of /clock.json. `here` is the time by the asking tab's own clock. */
@@ -41,9 +40,18 @@ export class Pages {
     response.on('error', () => response.destroy());
     const path = (request.url ?? '/').split(/[?#]/, 1)[0] ?? '/';
     const { operator } = this.context;
-    if (path === '/reports' && request.method === 'POST' && operator !== undefined) {
-      operator.take(request).then(
-        (status) => this.#text(request, response, status, '', 'text/plain; charset=utf-8', status === 413 ? { Connection: 'close' } : {}),
+    const ofDesk = operator?.answer(path, request);
+    if (ofDesk !== undefined) {
+      ofDesk.then(
+        ({ status, text = '' }) =>
+          this.#text(
+            request,
+            response,
+            status,
+            text,
+            'text/plain; charset=utf-8',
+            status === 403 || status === 413 ? { Connection: 'close' } : {},
+          ),
         () => response.destroy(),
       );
       return;
@@ -57,7 +65,8 @@ export class Pages {
     }
     switch (path) {
       case '/deny-list.json':
-        void (operator?.list() ?? Promise.resolve('null')).then((list) =>
+      case '/access-list.json':
+        void (operator?.lists.get(path)?.text() ?? Promise.resolve('null')).then((list) =>
           this.#text(request, response, 200, `${list}\n`, 'application/json; charset=utf-8'),
         );
         return;

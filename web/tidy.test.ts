@@ -229,7 +229,7 @@ const recorded = {
   version: 1,
   hashes: {
     apps: '6b4b63380a0b6b5a',
-    abuse: '3709b93f7e1eed1a',
+    abuse: 'a3b4f32f71d6bb1f',
     blocks: 'ba60cac1500ede45',
     directory: 'b6fb30d74ef16752',
     executor: 'a39672d60b99f550',

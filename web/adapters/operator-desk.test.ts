@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { identityId } from '../kernel/lib/ids.ts';
 import { signedText } from '../kernel/protocol/deny-list.ts';
+import { denyListKind } from '../kernel/protocol/operator-lists.ts';
 import { operatorDesk } from './operator-desk.ts';
 
 const key = identityId('a'.repeat(64));
@@ -15,11 +16,11 @@ test('a site without an operator has no desk', () => {
 });
 
 test('the list comes as the server has it, or none, or why not', async () => {
-  expect(await deskOf(200, `${signedText(signed)}\n`).fetchList()).toEqual({ ok: true, value: signed });
-  expect(await deskOf(200, 'null\n').fetchList()).toEqual({ ok: true, value: null });
-  expect(await deskOf(200, '<html>').fetchList()).toMatchObject({ ok: false, fault: { code: 'malformed' } });
-  expect(await deskOf(502).fetchList()).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
-  expect(await noServer.fetchList()).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
+  expect(await deskOf(200, `${signedText(signed)}\n`).fetchList(denyListKind)).toEqual({ ok: true, value: signed });
+  expect(await deskOf(200, 'null\n').fetchList(denyListKind)).toEqual({ ok: true, value: null });
+  expect(await deskOf(200, '<html>').fetchList(denyListKind)).toMatchObject({ ok: false, fault: { code: 'malformed' } });
+  expect(await deskOf(502).fetchList(denyListKind)).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
+  expect(await noServer.fetchList(denyListKind)).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
 });
 
 test('a report is taken, to be tried again, or never to be taken', async () => {

@@ -13,14 +13,14 @@ export function operatorDesk(key: IdentityId | null, ask: typeof fetch = (...req
   if (key === null) return undefined;
   return {
     key,
-    fetchList: async () => {
+    fetchList: async ({ file, name }) => {
       try {
-        const answer = await ask('/deny-list.json', { cache: 'no-store', signal: AbortSignal.timeout(answerMsMax) });
+        const answer = await ask(`/${file}`, { cache: 'no-store', signal: AbortSignal.timeout(answerMsMax) });
         if (!answer.ok) return away();
         const text = (await answer.text()).trim();
         if (text === 'null') return success(null);
         const signed = parseSignedText(text);
-        return signed === undefined ? failure('malformed', 'What the server hands out is no deny list.') : success(signed);
+        return signed === undefined ? failure('malformed', `What the server hands out is no ${name}.`) : success(signed);
       } catch {
         return away();
       }

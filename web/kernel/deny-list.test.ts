@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { JobId } from './lib/ids.ts';
 import { success, unwrap } from './lib/outcome.ts';
 import { denyListFetchEveryMs } from './limits.ts';
+import { contactCharsMax } from './protocol/access-list.ts';
 import { abuseContract, type DeniedState } from './protocol/contracts/abuse.ts';
 import { blocksContract } from './protocol/contracts/blocks.ts';
 import { executorContract } from './protocol/contracts/executor.ts';
@@ -11,7 +12,7 @@ import { membershipContract } from './protocol/contracts/membership.ts';
 import { queueContract } from './protocol/contracts/queue.ts';
 import { resourcesContract } from './protocol/contracts/resources.ts';
 import type { DenyEntry } from './protocol/deny-list.ts';
-import { MadeUpDesk, signedList } from './testing/made-up-operator.ts';
+import { MadeUpDesk, signedAccess, signedList } from './testing/made-up-operator.ts';
 import { testSigner } from './testing/test-crypto.ts';
 import { TestGroup, type TestPeer } from './testing/test-group.ts';
 
@@ -210,4 +211,25 @@ test('a site without an operator takes no reports and no lists, and the job is n
   expect(reply).toMatchObject({ ok: false, fault: { code: 'refused' } });
   expect(unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body.limits.never).toEqual([job]);
   expect(state()).toMatchObject({ operator: null, version: 0 });
+});
+
+test('where submitting needs a credential, tabs take the jobs of those who have one, until it is taken back', async () => {
+  const { group, desk, submitter, donors, peers, job } = await working('credentials');
+  const { identity } = submitter.kernel.self;
+  /** One tab fetches it, and the others have it from there. */
+  const publish = async (...list: Parameters<typeof signedAccess>) => {
+    desk.access = await signedAccess(...list);
+    unwrap(await group.clock.finish(donors[0]!.kernel.bus.ask(abuseContract, 'lists', 'update', {})));
+    await group.clock.advance(soonMs);
+  };
+  await publish({ version: 1, restricted: ['submit'], credentials: [{ identity, may: ['submit'] }] });
+  await publish({ version: 2, restricted: ['submit'] }, testSigner('somebody else'));
+  expect((await group.summary(donors[1]!, job))!.state).toBe('running');
+  await expect(group.submit(donors[1]!, 1)).rejects.toThrow('you need a credential');
+
+  const contact = 'Ask at the front desk.'.padEnd(contactCharsMax, '!');
+  await publish({ version: 2, restricted: ['submit'], contact, credentials: [{ identity, may: ['host'] }] });
+  for (const donor of donors) expect(await group.summary(donor, job)).toBeUndefined();
+  expect((await group.summary(submitter, job))!.reason).toContain(`to submit jobs. Your public key is ${identity}. ${contact}`);
+  noBugs(peers);
 });

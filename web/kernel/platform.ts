@@ -5,6 +5,7 @@ import type { GroupId, IdentityId, PeerId, StoreId } from './lib/ids.ts';
 import type { LinkRoute, Obstacle } from './protocol/contracts/network.ts';
 import type { MachineSignals } from './protocol/contracts/resources.ts';
 import type { SignedDenyList, SignedReport } from './protocol/deny-list.ts';
+import type { ListKind } from './protocol/operator-lists.ts';
 import type { Layer } from './lib/layer.ts';
 import type { FileRange, ProbeReading, SavedPiece, SandboxEvent, SandboxJob, SandboxSpan } from './protocol/sandbox.ts';
 
@@ -244,10 +245,10 @@ export interface Machine {
 
 /** The operator of the site, as a tab meets them. The caller checks what comes from here. */
 export interface OperatorDesk {
-  /** Signs the deny list. */
+  /** Signs the deny list and the access list. */
   readonly key: IdentityId;
   /** The list that the site hands out now; null where it has none. Faults: 'unreachable', 'malformed'. */
-  fetchList(): Promise<Outcome<SignedDenyList | null>>;
+  fetchList(kind: ListKind): Promise<Outcome<SignedDenyList | null>>;
   /** Hands a report in. Faults: 'unreachable' and 'overloaded', where it may be tried again later; 'refused', where it may not. */
   sendReport(report: SignedReport): Promise<Outcome<void>>;
 }

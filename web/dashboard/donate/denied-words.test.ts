@@ -9,6 +9,7 @@ const state = (changes: Partial<DeniedState> = {}): DeniedState => ({
   version: 3,
   signedAt: Date.UTC(2026, 0, 1, 12),
   entries: [],
+  access: null,
   refused: [],
   reportsWaiting: 0,
   ...changes,

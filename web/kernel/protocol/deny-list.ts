@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { bytesOfHex, hexOf } from '../lib/bytes.ts';
 import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
 import { denyEntriesMax, denyListBytesMax, reportBytesMax } from '../limits.ts';
+import { whyNotAllowed, type Access } from './access-list.ts';
 import { amount, bytes, hashSchema, identityIdSchema, jobIdSchema, listOf, positive, text } from './schemas.ts';
 
 export const deniedKinds = ['job', 'code', 'identity'] as const;
@@ -103,33 +104,45 @@ export function parseSignedText(line: string): { readonly bytes: Uint8Array; rea
   return parsed.success ? { bytes: bytesOfHex(parsed.output.bytes), signature: bytesOfHex(parsed.output.signature) } : undefined;
 }
 
-/** Looks up the entries of a list by id. */
+interface Work {
+  readonly id: string;
+  readonly codeHash: string;
+  readonly submitter: string;
+}
+
+/** What the operator does not allow: the entries of the deny list, and the work of those who lack a credential. */
 export class Denied {
   readonly #reasons: ReadonlyMap<string, string>;
 
-  constructor(entries: readonly DenyEntry[]) {
+  constructor(
+    entries: readonly DenyEntry[],
+    private readonly access: Access = { operator: null, access: null },
+  ) {
     this.#reasons = new Map(entries.map(({ what, id, reason }) => [`${what} ${id}`, reason]));
   }
 
   /** Why this job is denied, as a sentence for whoever reads its page; undefined if it is not. */
-  whyJob(job: { readonly id: string; readonly codeHash: string; readonly submitter: string }): string | undefined {
-    return this.#said('job', job.id) ?? this.#said('code', job.codeHash) ?? this.#said('identity', job.submitter);
+  whyJob(job: Work): string | undefined {
+    return this.#listed(job, 'job') ?? whyNotAllowed(this.access, job.submitter, 'submit');
+  }
+
+  /** An app is denied by an entry of the kind 'job' with its id. */
+  whyApp(app: Work): string | undefined {
+    return this.#listed(app, 'app') ?? whyNotAllowed(this.access, app.submitter, 'host');
   }
 
   whyIdentity(identity: string): string | undefined {
-    return this.#said('identity', identity);
+    return this.#said('identity', identity, 'everything of whoever submitted it');
   }
 
-  #said(what: DeniedKind, id: string): string | undefined {
+  #listed({ id, codeHash, submitter }: Work, noun: string): string | undefined {
+    return this.#said('job', id, `this ${noun}`) ?? this.#said('code', codeHash, `the code of this ${noun}`) ?? this.whyIdentity(submitter);
+  }
+
+  #said(what: DeniedKind, id: string, words: string): string | undefined {
     const reason = this.#reasons.get(`${what} ${id}`);
-    return reason === undefined ? undefined : `The operator of this site has denied ${deniedWords[what]}: ${reason}`;
+    return reason === undefined ? undefined : `The operator of this site has denied ${words}: ${reason}`;
   }
 }
-
-const deniedWords: Readonly<Record<DeniedKind, string>> = {
-  job: 'this job',
-  code: 'the code of this job',
-  identity: 'everything of whoever submitted it',
-};
 
 export const nothingDenied = new Denied([]);

@@ -3,6 +3,8 @@ import { encodeWire } from '../lib/wire-codec.ts';
 import { failure, success } from '../lib/outcome.ts';
 import type { OperatorDesk } from '../platform.ts';
 import { denyListStatement, readReport, type DenyEntry, type Report, type SignedDenyList } from '../protocol/deny-list.ts';
+import type { AccessList } from '../protocol/access-list.ts';
+import { accessListKind, type ListKind } from '../protocol/operator-lists.ts';
 import { testSigner } from './test-crypto.ts';
 
 const signer = testSigner('the operator');
@@ -14,18 +16,24 @@ export async function signedList(version: number, entries: readonly DenyEntry[],
   return { bytes, signature: await by.sign(denyListStatement(bytes)) };
 }
 
+export async function signedAccess(list: Partial<AccessList>, by = signer): Promise<SignedDenyList> {
+  const bytes = encodeWire({ ...accessListKind.empty, ...list });
+  return { bytes, signature: await by.sign(accessListKind.statement(bytes)) };
+}
+
 export class MadeUpDesk implements OperatorDesk {
   readonly key = operatorKey;
   /** What the server hands out. */
   list: SignedDenyList | null = null;
+  access: SignedDenyList | null = null;
   /** The server cannot be reached. */
   away = false;
   readonly reports: Report[] = [];
   fetches = 0;
 
-  fetchList() {
-    this.fetches++;
-    return Promise.resolve(this.away ? failure('unreachable', 'The server is away.') : success(this.list));
+  fetchList({ resource }: ListKind) {
+    if (resource === 'list') this.fetches++;
+    return Promise.resolve(this.away ? failure('unreachable', 'The server is away.') : success(this[resource]));
   }
 
   sendReport({ bytes }: { readonly bytes: Uint8Array }) {

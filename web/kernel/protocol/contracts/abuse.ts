@@ -1,5 +1,6 @@
 // What the site's operator has denied, and what this person reports to the operator.
 import * as v from 'valibot';
+import { accessListSchema } from '../access-list.ts';
 import { contract, operation } from '../contract.ts';
 import { denyEntriesMax } from '../../limits.ts';
 import { denyEntrySchema, reportReasonSchema, reportWordsMax, signedDenyListSchema } from '../deny-list.ts';
@@ -24,6 +25,8 @@ export const deniedSchema = v.strictObject({
   /** By the operator's clock, in ms since 1970. */
   signedAt: amount,
   entries: listOf(denyEntrySchema, denyEntriesMax),
+  /** null while the operator has signed none: everybody may submit and host. */
+  access: v.nullable(accessListSchema),
   /** The latest last. */
   refused: listOf(refusedListSchema, refusedListsMax),
   /** Reports that could not be handed in yet. */
@@ -31,15 +34,20 @@ export const deniedSchema = v.strictObject({
 });
 export type DeniedState = v.InferOutput<typeof deniedSchema>;
 
+const signedList = {
+  /** The signed list, if the one here is newer than `version`. */
+  query: operation('member', v.strictObject({ version: natural }), v.strictObject({ list: v.nullable(signedDenyListSchema) })),
+  /** The sender has a list of this version. Whoever has an older one asks for it. */
+  update: operation('member', v.strictObject({ version: positive }), empty),
+};
+
 export const abuseContract = contract({
   name: 'abuse',
   resources: {
-    list: {
-      /** The signed list, if the one here is newer than `version`. */
-      query: operation('member', v.strictObject({ version: natural }), v.strictObject({ list: v.nullable(signedDenyListSchema) })),
-      /** The sender has a list of this version. Whoever has an older one asks for it. */
-      update: operation('member', v.strictObject({ version: positive }), empty),
-    },
+    list: signedList,
+    access: signedList,
+    /** Fetches both lists from the server now: the operator has just changed one. */
+    lists: { update: operation('local', empty, empty) },
     reports: {
       /**
        * Never runs the job here again (with `submitter`, nothing else of theirs either), and reports it to the operator, now or as soon as

@@ -1,4 +1,4 @@
-// Passes the deny list from tab to tab, so that it reaches everybody without the server. Tabs tell each other which version they have, and
+// Passes a signed list from tab to tab, so that it reaches everybody without the server. Tabs tell each other which version they have, and
 // ask for a newer one.
 //
 //   a newcomer, and every tab now and then   query {version} -> the list, if it is newer; if the one asked is behind, it asks back
@@ -12,6 +12,7 @@ import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import type { GroupsView } from '../../protocol/contracts/groups.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { SignedDenyList } from '../../protocol/deny-list.ts';
+import type { ListKind } from '../../protocol/operator-lists.ts';
 import type { ServiceContext } from '../../service.ts';
 
 /** How long not to ask a member again whose list was refused. */
@@ -30,6 +31,7 @@ export class Gossip {
 
   constructor(
     private readonly context: ServiceContext<typeof abuseContract>,
+    private readonly resource: ListKind['resource'],
     private readonly version: () => number,
     /** True if the list counts from now on; false if it was refused, or known already. */
     private readonly take: (list: SignedDenyList, by: PeerId) => Promise<boolean>,
@@ -68,7 +70,7 @@ export class Gossip {
     const fromHere = this.#members.some(({ peer }) => peer === from);
     const told = fromHere ? this.#bridges : [...this.#members.map(({ peer }) => peer), ...this.#bridges];
     for (const peer of told)
-      if (peer !== from) void this.context.ask(abuseContract, 'list', 'update', { version: this.version() }, { peer });
+      if (peer !== from) void this.context.ask(abuseContract, this.resource, 'update', { version: this.version() }, { peer });
   }
 
   #schedule(everyMs: number): void {
@@ -87,7 +89,7 @@ export class Gossip {
     if (this.#asking.has(peer) || this.#asking.size >= asksMax || now < (this.#avoided.get(peer) ?? -Infinity)) return;
     this.#asking.add(peer);
     try {
-      const reply = await this.context.ask(abuseContract, 'list', 'query', { version: this.version() }, { peer });
+      const reply = await this.context.ask(abuseContract, this.resource, 'query', { version: this.version() }, { peer });
       const list = reply.ok ? reply.value.body.list : null;
       if (list === null) return;
       const before = this.version();

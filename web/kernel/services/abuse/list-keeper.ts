@@ -1,29 +1,32 @@
-// The deny list that counts in this tab: the newest one that the operator has signed. It is kept over restarts.
+// The deny list or access list that counts in this tab: the newest one that the operator has signed. It is kept over restarts.
 import * as v from 'valibot';
 import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import type { Platform } from '../../platform.ts';
-import { denyListStatement, readDenyList, signedDenyListSchema, type DenyList, type SignedDenyList } from '../../protocol/deny-list.ts';
+import { signedDenyListSchema, type SignedDenyList } from '../../protocol/deny-list.ts';
 import { refusedListsMax, type RefusedList } from '../../protocol/contracts/abuse.ts';
+import type { ListKind, Versioned } from '../../protocol/operator-lists.ts';
 
-const key = 'abuse/list';
-
-export class ListKeeper {
+export class ListKeeper<List extends Versioned> {
+  readonly #key: string;
   #signed: SignedDenyList | undefined;
-  #list: DenyList | undefined;
+  #list: List | undefined;
   #refused: readonly RefusedList[] = [];
 
   constructor(
     private readonly platform: Pick<Platform, 'signer' | 'storage' | 'clock' | 'report'>,
     private readonly operator: IdentityId,
-  ) {}
+    readonly kind: ListKind<List>,
+  ) {
+    this.#key = `abuse/${kind.resource}`;
+  }
 
   /** 0 if there is no list. */
   get version(): number {
     return this.#list?.version ?? 0;
   }
 
-  get list(): DenyList | undefined {
+  get list(): List | undefined {
     return this.#list;
   }
 
@@ -37,9 +40,9 @@ export class ListKeeper {
 
   /** Reads the list that the store kept. One that another operator signed no longer counts. */
   async load(): Promise<void> {
-    const kept = await this.platform.storage.get('meta', key);
+    const kept = await this.platform.storage.get('meta', this.#key);
     const parsed = v.safeParse(signedDenyListSchema, kept.ok && kept.value instanceof Uint8Array ? decodeWire(kept.value) : undefined);
-    const list = parsed.success ? readDenyList(parsed.output.bytes) : undefined;
+    const list = parsed.success ? this.kind.read(parsed.output.bytes) : undefined;
     if (!parsed.success || list === undefined || !(await this.#isSigned(parsed.output))) return;
     if (list.version <= this.version) return;
     this.#signed = parsed.output;
@@ -51,25 +54,25 @@ export class ListKeeper {
    * refused and noted.
    */
   async offer(signed: SignedDenyList, by: PeerId | null): Promise<boolean> {
-    const list = readDenyList(signed.bytes);
-    if (list === undefined) return this.#refuse(by, 'It is no deny list.');
+    const list = this.kind.read(signed.bytes);
+    if (list === undefined) return this.#refuse(by, `It is no ${this.kind.name}.`);
     if (!(await this.#isSigned(signed))) return this.#refuse(by, 'It is not signed by the operator of this site.');
     if (list.version === this.version) return false;
     if (list.version < this.version)
       return this.#refuse(by, `It is older than the one here: version ${list.version}, not ${this.version}.`);
     this.#signed = signed;
     this.#list = list;
-    const written = await this.platform.storage.write([{ table: 'meta', key, value: encodeWire(signed) }]);
-    if (!written.ok) this.platform.report('warning', 'The deny list could not be written down.', written.fault);
+    const written = await this.platform.storage.write([{ table: 'meta', key: this.#key, value: encodeWire(signed) }]);
+    if (!written.ok) this.platform.report('warning', `The ${this.kind.name} could not be written down.`, written.fault);
     return true;
   }
 
   #isSigned({ bytes, signature }: SignedDenyList): Promise<boolean> {
-    return this.platform.signer.verify(this.operator, denyListStatement(bytes), signature);
+    return this.platform.signer.verify(this.operator, this.kind.statement(bytes), signature);
   }
 
   #refuse(by: PeerId | null, why: string): false {
-    this.platform.report('warning', `A deny list from ${by === null ? 'the server' : by.slice(0, 8)} was refused. ${why}`);
+    this.platform.report('warning', `The ${this.kind.name} from ${by === null ? 'the server' : by.slice(0, 8)} was refused. ${why}`);
     this.#refused = [...this.#refused, { by, why, at: this.platform.clock.wall() }].slice(-refusedListsMax);
     return false;
   }

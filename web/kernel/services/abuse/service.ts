@@ -1,6 +1,6 @@
-// Keeps the list of what the site's operator has denied, and sends donors' reports to the operator. The list comes from the server or from
-// other tabs, and is believed only because it is signed. This service keeps it and passes it on; the ledger, blocks and the kernel enforce
-// it.
+// Keeps the operator's deny list and access list, and sends donors' reports to the operator. A list comes from the server or from other
+// tabs, and is believed only because it is signed. The ledger, blocks, apps and the kernel enforce them.
+import type { PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/wire-codec.ts';
 import { denyListFetchEveryMs } from '../../limits.ts';
@@ -10,7 +10,8 @@ import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { neverMax, resourcesContract } from '../../protocol/contracts/resources.ts';
-import { reportStatement, type Report } from '../../protocol/deny-list.ts';
+import { reportStatement, type Report, type SignedDenyList } from '../../protocol/deny-list.ts';
+import { accessListKind, denyListKind, type ListKind, type Versioned } from '../../protocol/operator-lists.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
 import { Gossip } from './gossip.ts';
 import { ListKeeper } from './list-keeper.ts';
@@ -27,31 +28,53 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
   let running = false;
   let fetching: Cancel | undefined;
 
-  const keeper = operator === undefined ? undefined : new ListKeeper(context.platform, operator.key);
   const outbox = operator === undefined ? undefined : new Outbox(context.platform, operator, () => publish());
-  const gossip = new Gossip(
-    context,
-    () => keeper?.version ?? 0,
-    async (list, by) => {
+  const denyList = follow(denyListKind);
+  const accessList = follow(accessListKind);
+  const lists = [denyList, accessList];
+
+  /** Keeps one list up to date, from the server and from other tabs. */
+  function follow<List extends Versioned>(kind: ListKind<List>) {
+    const keeper = operator === undefined ? undefined : new ListKeeper(context.platform, operator.key, kind);
+    const take = async (list: SignedDenyList, by: PeerId | null) => {
       const taken = running && (await keeper?.offer(list, by)) === true;
       publish();
       return taken;
-    },
-  );
+    };
+    const gossip = new Gossip(context, kind.resource, () => keeper?.version ?? 0, take);
+    /** A server that cannot be reached is not worth reporting: the other tabs have the list too. */
+    const fetch = async () => {
+      const answer = await operator?.fetchList(kind);
+      if (answer?.ok === true && answer.value !== null && (await take(answer.value, null))) gossip.spread(undefined);
+    };
+    const handlers: Service<A>['handlers']['list'] = {
+      query: ({ version }, call) => {
+        if (keeper === undefined) return { list: null };
+        gossip.heard(call.from, version);
+        return { list: version < keeper.version ? keeper.signed! : null };
+      },
+      update: ({ version }, call) => {
+        if (keeper !== undefined) gossip.heard(call.from, version);
+        return {};
+      },
+    };
+    return { keeper, gossip, fetch, handlers };
+  }
 
   const state = (): DeniedState => ({
     operator: operator?.key ?? null,
-    version: keeper?.version ?? 0,
-    signedAt: keeper?.list?.signedAt ?? 0,
-    entries: keeper?.list?.entries ?? [],
-    refused: [...(keeper?.refused ?? [])],
+    version: denyList.keeper?.version ?? 0,
+    signedAt: denyList.keeper?.list?.signedAt ?? 0,
+    entries: denyList.keeper?.list?.entries ?? [],
+    access: accessList.keeper?.list ?? null,
+    refused: [...(denyList.keeper?.refused ?? [])],
     reportsWaiting: outbox?.waiting ?? 0,
   });
   let published = '';
   function publish(): void {
     if (!running) return;
     const now = state();
-    const stamp = `${now.version} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
+    const stamp = `${now.version} ${now.access?.version ?? 0} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
     if (stamp === published) return;
     published = stamp;
     context.publish('denied', now);
@@ -60,31 +83,17 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
   function fetchAfter(ms: number): void {
     fetching = clock.after(ms, () => {
       fetchAfter(denyListFetchEveryMs * (0.75 + random.fraction() / 2));
-      void fetchList();
+      void fetchLists();
     });
   }
-  /** A server that cannot be reached is not worth reporting: the other tabs have the list too. */
-  async function fetchList(): Promise<void> {
-    const answer = await operator!.fetchList();
-    if (!running || !answer.ok || answer.value === null) return;
-    if (await keeper!.offer(answer.value, null)) gossip.spread(undefined);
-    publish();
-  }
+  const fetchLists = () => Promise.all(lists.map(({ fetch }) => fetch()));
 
   return {
     contract: abuseContract,
     handlers: {
-      list: {
-        query: ({ version }, call) => {
-          if (keeper === undefined) return { list: null };
-          if (version > keeper.version) gossip.heard(call.from, version);
-          return { list: version < keeper.version ? keeper.signed! : null };
-        },
-        update: ({ version }, call) => {
-          if (keeper !== undefined) gossip.heard(call.from, version);
-          return {};
-        },
-      },
+      list: denyList.handlers,
+      access: accessList.handlers,
+      lists: { update: () => fetchLists().then(() => ({})) },
       reports: {
         create: async ({ job, reason, words, submitter: theirs }) => {
           const { jobs } = unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body;
@@ -107,15 +116,17 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
       if (running) return;
       running = true;
       published = '';
-      await keeper?.load();
+      for (const { keeper } of lists) await keeper?.load();
       publish();
       if (operator === undefined || !running) return;
       await outbox!.start();
-      gossip.start();
-      cancels.push(
-        context.watch(membershipContract, 'view', ({ members }) => gossip.setMembers(members)),
-        context.watch(groupsContract, 'view', (view) => gossip.setGroups(view)),
-      );
+      for (const { gossip } of lists) {
+        gossip.start();
+        cancels.push(
+          context.watch(membershipContract, 'view', ({ members }) => gossip.setMembers(members)),
+          context.watch(groupsContract, 'view', (view) => gossip.setGroups(view)),
+        );
+      }
       fetchAfter(random.fraction() * firstFetchMsMax);
     },
     stop: () => {
@@ -123,7 +134,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
       for (const cancel of cancels.splice(0)) cancel();
       fetching?.();
       fetching = undefined;
-      gossip.stop();
+      for (const { gossip } of lists) gossip.stop();
       outbox?.stop();
     },
   };

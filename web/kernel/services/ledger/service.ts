@@ -126,7 +126,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     bridges.start();
     seeker.start();
     unwatch = [
-      context.watch(abuseContract, 'denied', ({ entries }) => void deny(new Denied(entries))),
+      context.watch(abuseContract, 'denied', (state) => void deny(new Denied(state.entries, state))),
       context.watch(membershipContract, 'view', (view) => {
         for (const member of members.replace(view.members)) antiEntropy.meet(member.peer);
       }),

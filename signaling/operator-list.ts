@@ -1,0 +1,72 @@
+// One of the operator's signed lists, as the server hands it out. The file counts, so the command line and the console can both change it.
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { IdentityId } from '../web/kernel/lib/ids.ts';
+import type { ListKind } from '../web/kernel/protocol/operator-lists.ts';
+import { openList, textOf, writeWhole } from './operator-files.ts';
+
+const lookEveryMs = 1_000;
+
+interface Surroundings {
+  readonly directory: string;
+  readonly nowMs: () => number;
+  readonly report: (message: string) => void;
+}
+
+export class ServedList {
+  readonly #path: string;
+  #text = 'null';
+  #version = 0;
+  #stamp = '';
+  #lookedAt = -Infinity;
+  #replacing = false;
+
+  constructor(
+    private readonly kind: ListKind,
+    private readonly key: IdentityId,
+    private readonly surroundings: Surroundings,
+  ) {
+    this.#path = join(surroundings.directory, kind.file);
+  }
+
+  /** As JSON, read again when its file has changed. A list that the key did not sign is not served; the last good one stays. */
+  async text(): Promise<string> {
+    if (this.surroundings.nowMs() - this.#lookedAt >= lookEveryMs) await this.#look();
+    return this.#text;
+  }
+
+  /** Takes only the next version, so that a change made elsewhere is not overwritten. @returns the HTTP status of the answer */
+  async replace(text: string): Promise<number> {
+    const opened = openList(this.kind, text, this.key);
+    if ('problem' in opened) return 400;
+    if (this.#replacing) return 409;
+    this.#replacing = true;
+    try {
+      await this.#look();
+      if (opened.list.version !== this.#version + 1) return 409;
+      await writeWhole(this.#path, `${text.trim()}\n`);
+      await this.#look();
+      return 204;
+    } catch (error) {
+      this.surroundings.report(`The ${this.kind.name} could not be written: ${(error as Error).message}`);
+      return 503;
+    } finally {
+      this.#replacing = false;
+    }
+  }
+
+  async #look(): Promise<void> {
+    const { nowMs, report } = this.surroundings;
+    this.#lookedAt = nowMs();
+    const found = await stat(this.#path).catch(() => undefined);
+    const stamp = found === undefined ? '' : `${found.ino} ${found.mtimeMs} ${found.size}`;
+    if (stamp === this.#stamp) return;
+    const text = await textOf(this.#path).catch(() => undefined);
+    this.#stamp = stamp;
+    if (text === undefined) return report(`${this.kind.file} has gone; the one before is still handed out.`);
+    const opened = openList(this.kind, text, this.key);
+    if ('problem' in opened) return report(opened.problem);
+    this.#text = text.trim();
+    this.#version = opened.list.version;
+  }
+}
