@@ -98,7 +98,7 @@ const rooms: readonly {
   { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
   { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text'] },
   { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk'] },
-  { room: 'terminal', files: /^web\/terminal\//, uses: ['lib', 'sdk', 'dashboard', 'text', 'worker'] },
+  { room: 'terminal', files: /^web\/terminal\//, uses: ['lib', 'sdk', 'dashboard', 'text', 'worker', 'rewriter'] },
   { room: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
   { room: 'dashboard', files: /^web\/dashboard\//, uses: ['lib', 'protocol', 'platform', 'samples', 'text', 'site data'], types: ['sdk'] },
   {

@@ -38,7 +38,9 @@ export async function withStoppablePrograms(
       programs.set(file, isRef(file.data) ? await read(file.data) : await bytesOf(file.data));
   const threaded = [...programs].find(([, bytes]) => isThreaded(bytes) && !isStoppable(bytes))?.[0];
   if (threaded !== undefined && (checkpoints === false || rewrite === undefined)) throw badInput(`${threaded.path} ${threadsNeedStops}`);
-  if (rewrite === undefined || (!isWanted && threaded === undefined)) return files;
+  // A prepared program (`lull prepare`) has its cost built in, so its items may as well be saved.
+  const isPrepared = checkpoints !== false && programs.size > 0 && [...programs.values()].every(isStoppable);
+  if (rewrite === undefined || (!isWanted && !isPrepared && threaded === undefined)) return files;
   const stoppable = new Map<GivenFile, GivenFile>();
   for (const file of files) {
     if (file.role !== 'program') continue;

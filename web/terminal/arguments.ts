@@ -81,6 +81,12 @@ export interface GatewayCommand {
   readonly attached: boolean;
 }
 
+export interface PrepareCommand {
+  readonly kind: 'prepare';
+  readonly from: string;
+  readonly to: string;
+}
+
 /** The arguments make no sense; the message is one sentence. */
 export class UsageError extends Error {}
 
@@ -96,7 +102,7 @@ type Values = ReturnType<typeof parsed>['values'];
 export function commandOf(
   argv: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
-): StartCommand | JobCommand | DonorsCommand | GatewayCommand {
+): StartCommand | JobCommand | DonorsCommand | GatewayCommand | PrepareCommand {
   // What is behind them may look like an option.
   const lists = argv.findIndex((word) => /^:{3,4}$/.test(word));
   const { values, positionals } = parsed(lists < 0 ? argv : argv.slice(0, lists));
@@ -154,6 +160,12 @@ export function commandOf(
       const { url, identityFile } = ofSite;
       const port = wholeOf('--port', values.port ?? '0', 0, 65_535);
       return { kind, url, identityFile, host: values.host ?? '127.0.0.1', port, attached: values.attached === true };
+    }
+    case 'prepare': {
+      const [from, to, more] = rest;
+      if (from === undefined || to === undefined || more !== undefined)
+        throw new UsageError('Which program, and where to? lull prepare tool.wasm prepared/tool.wasm');
+      return { kind, from, to };
     }
     case undefined:
       throw new UsageError('What is to be done? lull help lists it.');

@@ -38,6 +38,10 @@ async function main(): Promise<number> {
       await (await import('./gateway/gateway.ts')).keepGateway(command, process, over.signal);
       return exitCodes.fine;
     }
+    if (command.kind === 'prepare') {
+      await (await import('./prepare-program.ts')).prepareProgram(command, process.env, console.error);
+      return exitCodes.fine;
+    }
     const { stdin, stdout, stderr, env } = process;
     if (env['npm_lifecycle_event'] === 'lull' && env['npm_config_loglevel'] !== 'silent' && !stdout.isTTY)
       console.error('lull: npm has written two lines of its own into the pipe: use "npx lull", or "npm run -s lull --".');

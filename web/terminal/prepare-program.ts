@@ -1,0 +1,58 @@
+// lull prepare: makes a compiled program stoppable ahead of time, so that no submitter's browser has to. Native Binaryen is many times
+// faster than the JavaScript build that browsers use.
+import { spawnSync } from 'node:child_process';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { delimiter, dirname } from 'node:path';
+import { isStoppable, programProblem } from '../kernel/lib/wasm-program.ts';
+import { NotStoppable } from '../rewriter/instructions.ts';
+import { rewriteWith, type Passes } from '../rewriter/stages.ts';
+import { UsageError, type PrepareCommand } from './arguments.ts';
+import { asUsage } from './given-files.ts';
+
+const features = [
+  'threads',
+  'mutable-globals',
+  'sign-ext',
+  'nontrapping-float-to-int',
+  'bulk-memory',
+  'simd',
+  'multivalue',
+  'reference-types',
+  'extended-const',
+].map((name) => `--enable-${name}`);
+/** Older releases have no --skip-pass. */
+const noInlining = ['always', 'flexible', 'one-caller'].map((kind) => `--${kind}-inline-max-function-size=0`);
+
+/** @throws UsageError */
+export async function prepareProgram({ from, to }: PrepareCommand, env: NodeJS.ProcessEnv, say: (line: string) => void): Promise<void> {
+  const program = await readFile(from).catch((error: unknown) => asUsage(error, from));
+  const problem = programProblem(program) ?? (isStoppable(program) ? 'is prepared already.' : undefined);
+  if (problem !== undefined) throw new UsageError(`${from} ${problem}`);
+  const unwritable = (error: Error) => Promise.reject(new UsageError(`${to} cannot be written: ${error.message}`));
+  await mkdir(dirname(to), { recursive: true }).catch(unwritable);
+  const passes: Passes = {
+    asyncify: (bytes) => wasmOpt(bytes, ['--optimize-level=2', '--asyncify'], env),
+    optimize: (bytes) => wasmOpt(bytes, ['--enable-tail-call', ...noInlining, '-O2'], env),
+  };
+  let prepared: Uint8Array;
+  try {
+    prepared = rewriteWith(passes, program, (share) => say(`Preparing ${from}: ${Math.floor(share * 100)} %`));
+  } catch (error) {
+    throw error instanceof NotStoppable ? new UsageError(`${from} ${error.message}`) : error;
+  }
+  await writeFile(to, prepared).catch(unwritable);
+  say(`Wrote ${to}. Use it in place of ${from}: its items go on elsewhere when a donor leaves.`);
+}
+
+function wasmOpt(input: Uint8Array, options: readonly string[], env: NodeJS.ProcessEnv): Uint8Array {
+  // npx puts the slow JavaScript build, which has the same name, first on the PATH.
+  const PATH = (env['PATH'] ?? '')
+    .split(delimiter)
+    .filter((folder) => !folder.includes('node_modules'))
+    .join(delimiter);
+  const args = ['-', '--output=-', ...features, ...options];
+  const { pid, status, signal, stdout, stderr } = spawnSync('wasm-opt', args, { input, env: { ...env, PATH }, maxBuffer: Infinity });
+  if (status === 0) return stdout;
+  if (pid === 0) throw new UsageError('This needs wasm-opt on the PATH: apt install binaryen, or brew install binaryen.');
+  throw new UsageError(`wasm-opt did not finish: ${signal ?? stderr.toString().trim().slice(0, 500)}`);
+}
