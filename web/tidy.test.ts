@@ -232,7 +232,7 @@ const recorded = {
     abuse: 'a3b4f32f71d6bb1f',
     blocks: 'ba60cac1500ede45',
     directory: 'b6fb30d74ef16752',
-    executor: 'a39672d60b99f550',
+    executor: '4ff37233669519d5',
     frame: '8c93e7250dfad2cb',
     groups: '177ad5f4628c8c33',
     hello: '6a5894b741da523d',
@@ -243,7 +243,7 @@ const recorded = {
     network: 'c36fda607a2a732e',
     queue: 'bade48efe10d7ef7',
     resources: '774f5484fac3f9ac',
-    scheduler: '1f6451fe079d01c1',
+    scheduler: '53a4949b014cc815',
     signed: '0ae91c8a9d84db28',
   },
 };

@@ -5,6 +5,7 @@ import { taskRuntime } from 'virtual:task-runtime';
 import {
   chatterBurstMax,
   chatterPerSecondMax,
+  isStill,
   parseQuestion,
   parseSaved,
   parseWorkerMessage,
@@ -13,6 +14,7 @@ import {
   type FrameToHost,
   type FrameToWorker,
   type HostToFrame,
+  type Still,
 } from '../web/kernel/protocol/sandbox-frame.ts';
 import type { SandboxEvent, SandboxJob } from '../web/kernel/protocol/sandbox.ts';
 import { LatestState } from './latest-state.ts';
@@ -85,6 +87,7 @@ function relay(host: MessagePort): void {
       }
       return tell(question);
     }
+    if (savesAsked > 0 && isStill(data, job)) return host.postMessage({ t: 'still' } satisfies Still);
     const saved = parseSaved(data, running, savesAsked > 0);
     if (saved === 'wrong') return die('garbled', 'The code sent a state that nobody had asked for.');
     if (saved !== undefined) {

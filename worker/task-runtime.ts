@@ -13,6 +13,7 @@ import {
   type EngineFiles,
   type FrameToWorker,
   type SentSpan,
+  type Still,
   type WorkerToFrame,
 } from '../web/kernel/protocol/sandbox-frame.ts';
 import type { SandboxJob } from '../web/kernel/protocol/sandbox.ts';
@@ -32,7 +33,7 @@ import { scrub } from './scrub.ts';
 import { capWebAssembly } from './wasm-cap.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & { console: unknown };
-const post = scope.postMessage.bind(scope) as (message: WorkerToFrame, transfer?: Transferable[]) => void;
+const post = scope.postMessage.bind(scope) as (message: WorkerToFrame | Still, transfer?: Transferable[]) => void;
 const clockNow = performance.now.bind(performance);
 const later = setTimeout.bind(scope);
 const notLater = clearTimeout.bind(scope);
@@ -147,6 +148,7 @@ const assetsOf = (assets: EngineFiles['assets']) => (name: string) => bytesOf(as
 /** Answers the page with the state of the item that runs. */
 async function save(stay: boolean): Promise<void> {
   staying ||= stay;
+  if (stay && task?.job.runtime === 'wasi') post({ t: 'still' });
   const index = currentIndex;
   let state: Blob | null = null;
   let follows = false;

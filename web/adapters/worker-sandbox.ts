@@ -10,6 +10,7 @@ import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../ke
 import { engineFiles } from './engine-files.ts';
 import { serviceWorkers } from './site-data.ts';
 import {
+  isStill,
   parseFrameMessage,
   parseQuestion,
   parseSaved,
@@ -53,6 +54,8 @@ const pingsMissedBlamingMax = 2 * pingsMissedMax;
 const itemGraceMs = 250;
 /** An item that is to stand still and does not by then is killed: whoever has come back does not wait for it. */
 const standStillMsMax = 500;
+/** Once it stands still only our own code runs, to copy its state. That takes longer for a large memory. */
+const copyMsMax = 5_000;
 /** Looks right after the item's time is up, not up to a second later. */
 const deadlineSlackMs = 20;
 /** The first items of the job that took the warm frame go first. But somebody who runs many small jobs soon needs the next frame. */
@@ -257,6 +260,8 @@ function instance(frame: Frame, { job, engine }: Loading, clock: Clock, host: Sa
   /** Since when it has been loading, or running its span. */
   let busySince = 0;
   let nextLook: Cancel | undefined;
+  /** Kills an item that is late in standing still, or in giving its state. */
+  let late: Cancel | undefined;
   /** Whoever has asked for a state, in order. */
   const asking: ((saved: Saved | undefined) => void)[] = [];
   /** Large states are read one after the other: what has changed belongs to what was there before. */
@@ -372,6 +377,11 @@ function instance(frame: Frame, { job, engine }: Loading, clock: Clock, host: Sa
 
   frame.port.addEventListener('message', (event) => {
     if (state === 'dead') return;
+    if (late !== undefined && isStill(event.data, job)) {
+      late();
+      late = clock.after(copyMsMax, kill);
+      return;
+    }
     const asked = parseQuestion(event.data, job) ?? parseSaved(event.data, state === 'running' ? { end } : undefined, asking.length > 0);
     onFrame(asked === 'wrong' ? undefined : (asked ?? parseFrameMessage(event.data, expected())));
   });
@@ -396,9 +406,9 @@ function instance(frame: Frame, { job, engine }: Loading, clock: Clock, host: Sa
     },
     save(stay) {
       if (state !== 'running' || !isStoppableWith(job.shared)) return Promise.resolve(undefined);
-      const late = stay ? clock.after(standStillMsMax, kill) : undefined;
+      if (stay) late = clock.after(standStillMsMax, kill);
       const answered = new Promise<Saved | undefined>((resolve) => asking.push(resolve)).then((saved) => {
-        late?.();
+        if (stay) late?.();
         if (stay && state === 'running') state = 'still';
         return saved;
       });

@@ -1,6 +1,7 @@
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { DonatePage } from './donate/donate-page.tsx';
+import { askBeforeClosingDuringHandOver } from './donate/hand-over.tsx';
 import { DepsContext, useSnapshot, type Deps } from './shell/deps.ts';
 import { tellWhenDone } from './job/notify.ts';
 import { fetchPages, later } from './shell/later.tsx';
@@ -28,6 +29,7 @@ const UsagePage = later(() => import('./usage/usage-page.tsx').then((module) => 
 /** Draws the pages into `root`. They read `snapshots` and send commands through the rest; none of it has to be ready yet. */
 export function mountDashboard(root: HTMLElement, deps: Deps): void {
   tellWhenDone(deps.snapshots, navigate);
+  askBeforeClosingDuringHandOver(deps.snapshots);
   void deps.lull.ready.then(fetchPages, fetchPages);
   createRoot(root).render(
     <StrictMode>

@@ -50,6 +50,7 @@ export interface Snapshot {
   /** null until the ledger has answered. */
   readonly jobs: readonly JobSummary[] | null;
   readonly given: PublicationOf<typeof schedulerContract, 'given'>;
+  readonly handOver: Timed<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
   readonly kept: PublicationOf<typeof blocksContract, 'usage'> | null;
   readonly links: readonly LinkInfo[];
   /** Whether the site has a TURN server, and whether this browser connects through it alone; null until it is known. */
@@ -92,6 +93,7 @@ export function createSnapshotStore(): SnapshotStore {
     running: { value: [], atMs: 0 },
     jobs: null,
     given: { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0, waitingFor: '' },
+    handOver: null,
     kept: null,
     links: [],
     relay: null,
@@ -129,6 +131,7 @@ export function connectSnapshots(
     }),
     bus.watch(ledgerContract, 'jobs', ({ jobs }) => soon({ jobs })),
     bus.watch(schedulerContract, 'given', (given) => soon({ given })),
+    bus.watch(schedulerContract, 'handOver', (handOver) => atOnce({ handOver: timed(handOver) })),
     bus.watch(blocksContract, 'usage', (kept) => soon({ kept })),
     bus.watch(namesContract, 'names', ({ names }) =>
       soon({ ownNames: Object.fromEntries(names.map(({ identity, name }) => [identity, name])) }),

@@ -5,7 +5,9 @@ import { unwrap } from './lib/outcome.ts';
 import { decodeValue } from './lib/value-codec.ts';
 import { blocksContract } from './protocol/contracts/blocks.ts';
 import { executorContract } from './protocol/contracts/executor.ts';
+import { queueContract } from './protocol/contracts/queue.ts';
 import { resourcesContract } from './protocol/contracts/resources.ts';
+import { schedulerContract, type HandOver } from './protocol/contracts/scheduler.ts';
 import { chained } from './testing/scripted-sandbox.ts';
 import { TestGroup, type TestPeer } from './testing/test-group.ts';
 
@@ -34,6 +36,9 @@ async function value(group: TestGroup, peer: TestPeer, job: JobId) {
   const [result] = await group.results(peer, job);
   return typeof result === 'string' ? result : decodeValue(result!);
 }
+
+const itemsAt = async (group: TestGroup, { kernel }: TestPeer, job: JobId) =>
+  unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract, 'items', 'query', { job }))).body.items;
 
 /** What is left of checkpoints: in the books of the queue, and as objects. */
 async function leftOf(group: TestGroup, peers: readonly TestPeer[]) {
@@ -80,9 +85,29 @@ describe.each([
   it('loses nothing when its donor comes back to the machine', async () => {
     const { group, submitter, donor, job, computed } = await longItem('polite', manifest);
     const second = await group.start('second');
+    const told: HandOver['state'][] = [];
+    donor.kernel.bus.watch(schedulerContract, 'handOver', ({ state }) => void told.push(state));
     await group.clock.advance(25_400);
     unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false })));
     await group.donate(second);
+    expect(await value(group, submitter, job)).toBe(chained({ steps, seed: 7 }));
+    expect(computed()).toBe(steps);
+    expect(told).toEqual(['sending', 'done']);
+  });
+
+  it.each(['stays', 'dies'])('is moved without loss, to a donor that %s', async (fate) => {
+    const { group, submitter, donor, job, computed } = await longItem('moved', manifest);
+    await group.clock.advance(5_000);
+    const heir = await group.start('heir');
+    await group.donate(heir);
+    await group.joined([submitter, donor, heir], 2);
+    const move = (by: TestPeer) =>
+      group.clock.finish(by.kernel.bus.ask(schedulerContract, 'items', 'delete', { job, item: 0 }, { peer: donor.kernel.bus.self.peer }));
+    expect(await move(heir)).toMatchObject({ fault: { code: 'refused' } });
+    expect(unwrap(await move(submitter)).body.left).toBe(true);
+    if (fate === 'dies') await group.crash(heir);
+    await group.clock.advance(20_000);
+    expect(await itemsAt(group, fate === 'dies' ? donor : heir, job)).toMatchObject([{ item: 0, moving: false }]);
     expect(await value(group, submitter, job)).toBe(chained({ steps, seed: 7 }));
     expect(computed()).toBe(steps);
   });
@@ -97,4 +122,36 @@ describe.each([
     expect(await value(group, submitter, job)).toBe(chained({ steps, seed: 7 }));
     expect(computed()).toBe(steps);
   });
+});
+
+it('the next donor builds on the state that it got, and does not store it again', async () => {
+  const { group, submitter, donor, job } = await longItem('inherited', stoppable);
+  const second = await group.start('second');
+  await group.clock.advance(5_000);
+  unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false })));
+  await group.donate(second);
+  await group.clock.advance(15_000);
+  const found = await group.clock.finish(submitter.kernel.bus.ask(queueContract, 'checkpoints', 'lookup', { job, range: [0, 1] }));
+  const [latest, first] = unwrap(found).body.checkpoints;
+  expect(latest!.before).toEqual([first!.object]);
+  expect((await itemsAt(group, second, job))[0]!.unsavedMsMax / 1_000).toBeCloseTo(10, 0);
+});
+
+it.each([
+  ['moves to the donor that was much quicker, past one that is only idle, and stays there', 5_000, 'quick'],
+  ['stays where nobody was much quicker', 45_000, 'slow'],
+] as const)('a straggler %s', async (_, otherItemMs, where) => {
+  const group = new TestGroup({ seed: 'straggler', script: (index) => (index === 0 ? { steps: 200, stepMs: 1_000, seed: 7 } : { ms: otherItemMs, value: 0 }) });
+  const [idle, slow, quick] = [await group.start('idle'), await group.start('slow'), await group.start('quick')];
+  await group.donate(slow);
+  await group.joined([idle, slow, quick], 1);
+  const job = await group.submit(idle, 2, [[0, 2]], true, stoppable);
+  await group.clock.advance(2_000);
+  await group.donate(quick);
+  await group.clock.advance(20_000);
+  await group.donate(idle);
+  for (const ms of [15_000, 45_000]) {
+    await group.clock.advance(ms);
+    expect(await itemsAt(group, { slow, quick }[where], job)).toMatchObject([{ item: 0 }]);
+  }
 });

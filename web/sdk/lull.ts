@@ -79,6 +79,7 @@ export function createLull(host: KernelHost): Lull {
   let presentBefore = '';
   let resources: ResourceState | undefined;
   let running: readonly Running[] = [];
+  let lastHandOver: Metrics['handOver'];
   let given: Metrics['given'] = { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0 };
   const madeAt = host.clock.now();
   const handingOver = new Turns(handedOverAtOnce);
@@ -157,6 +158,7 @@ export function createLull(host: KernelHost): Lull {
     current.watch(resourcesContract, 'state', (next) => (resources = next));
     current.watch(executorContract, 'running', (next) => (running = next.running));
     current.watch(schedulerContract, 'given', (next) => (given = next));
+    current.watch(schedulerContract, 'handOver', (next) => (lastHandOver = next));
   });
   const refresh = () => {
     for (const handle of handles.values()) {
@@ -445,7 +447,7 @@ export function createLull(host: KernelHost): Lull {
     groups: () => (view === undefined ? [] : groupInfos(view, around)),
     metrics: () => {
       if (resources === undefined) throw new LullError('overloaded', 'The kernel is still starting: await lull.ready first.');
-      return { resources, running, given, ...heldBack(view?.members ?? []) };
+      return { resources, running, given, ...(lastHandOver && { handOver: lastHandOver }), ...heldBack(view?.members ?? []) };
     },
   };
   return lull;

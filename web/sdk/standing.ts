@@ -10,7 +10,7 @@ import { constraintsOf, constraintSentence, exclusionThere, type ExclusionCode }
 import type { Bus } from '../kernel/service.ts';
 import { valueOf } from './errors.ts';
 import { journeysOf } from './journeys.ts';
-import type { Metrics, MemberStanding, Standing } from './types.ts';
+import type { Journey, Metrics, MemberStanding, Standing } from './types.ts';
 
 type Told = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
 const silent: ExclusionCode = 'silent';
@@ -21,7 +21,7 @@ export async function standingOf(bus: Bus, job: JobId): Promise<Standing> {
     'The members could not be asked',
   ).body;
   const saved = await bus.ask(queueContract, 'checkpoints', 'query', { job, range: [0, jobItemsMax] });
-  const journeys = journeysOf(saved.ok ? saved.value.body.checkpoints : []);
+  const journeys = await withPresent(bus, job, journeysOf(saved.ok ? saved.value.body.checkpoints : []), members);
   const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
   return {
     members: members.map((member) => inWords(member, bus.self.peer)),
@@ -32,6 +32,22 @@ export async function standingOf(bus: Bus, job: JobId): Promise<Standing> {
     lentItems,
     ...(journeys.length > 0 && { journeys }),
   };
+}
+
+/** Adds what the donors that compute these items say of them. */
+async function withPresent(bus: Bus, job: JobId, journeys: readonly Journey[], members: readonly Told[]): Promise<Journey[]> {
+  const present = new Map<number, Journey['now']>();
+  const working = journeys.length === 0 ? [] : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);
+  await Promise.all(
+    working.map(async ({ peer, identity }) => {
+      const reply = await bus.ask(schedulerContract, 'items', 'query', { job }, { peer, timeoutMs: 2_000 });
+      for (const { item, ...now } of reply.ok ? reply.value.body.items : []) present.set(item, { name: nameOf(identity), ...now });
+    }),
+  );
+  return journeys.map((journey) => {
+    const now = present.get(journey.item);
+    return { ...journey, ...(now && { now }) };
+  });
 }
 
 /** What keeps members from working at all, according to their offers. */

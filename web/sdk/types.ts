@@ -124,6 +124,16 @@ export interface Standing {
 export interface Journey {
   readonly item: number;
   readonly stretches: readonly { readonly identity: IdentityId; readonly name: string; readonly ms: number }[];
+  /** What the donor that computes it says. Absent while nobody does. */
+  readonly now?: {
+    readonly name: string;
+    /** 0 to 1; null if the code reports none. */
+    readonly progress: number | null;
+    readonly moving: boolean;
+    /** The work that would be lost if that machine went off now, and just before its next checkpoint. */
+    readonly unsavedMs: number;
+    readonly unsavedMsMax: number;
+  };
 }
 
 export type Inputs =
@@ -256,10 +266,7 @@ export interface Job extends AsyncIterable<Result> {
   pause(): Promise<void>;
   resume(): Promise<void>;
   cancel(): Promise<void>;
-  /**
-   * Lets an unfinished item go on elsewhere, from where it is; it need not be on a slow machine until its end. Resolves with whether somebody has left it: only items that
-   * save their state can move.
-   */
+  /** Moves a running item to the fastest free donor. Resolves as the move begins; false if the item does not run, or saves no state. */
   move(index: number): Promise<boolean>;
   setPriority(priority: number): Promise<void>;
   /** Changes what stands between the programs of a job and their machine, also for items that run. Only for a job submitted with `layers`. */
@@ -367,6 +374,8 @@ export interface Metrics {
   readonly resources: ResourceState;
   readonly running: readonly Running[];
   readonly given: { readonly parts: number; readonly items: number; readonly cpuMs: number; readonly itemsPerSecond: number };
+  /** The latest hand-over of items that were stopped here. Closing the tab while it is 'sending' loses work. */
+  readonly handOver?: { readonly state: 'sending' | 'done' | 'failed'; readonly ms: number; readonly bytes: number; readonly leftBytes: number };
   /**
    * How many members of the group, this one included, cannot work for anybody, by reason, the largest number first. This is what jobs
    * usually wait for. For reasons that concern a single job, such as its memory or a donor's choice, ask `job.standing()`.

@@ -37,7 +37,7 @@ const encoder = new TextEncoder();
 
 export class ItemRun {
   readonly #scheduler: Scheduler;
-  readonly #snapshots = new Snapshots();
+  readonly #snapshots: Snapshots;
   readonly #said = new Map<number, ErrorText>();
   readonly #chance: ItemRandom;
   #ticks: number;
@@ -45,8 +45,8 @@ export class ItemRun {
 
   static async begin(needs: RunNeeds): Promise<ItemRun> {
     if (needs.from === undefined) return new ItemRun(needs, await needs.fresh(), new Map(), undefined);
-    const { machine, memories, beside } = restored(needs.from);
-    return new ItemRun(needs, machine, memories, beside as Beside);
+    const { machine, memories, beside, base } = restored(needs.from);
+    return new ItemRun(needs, machine, memories, beside as Beside, new Snapshots(base));
   }
 
   private constructor(
@@ -54,12 +54,12 @@ export class ItemRun {
     readonly machine: Machine,
     memories: ReadonlyMap<number, Uint8Array>,
     beside: Beside | undefined,
+    snapshots = new Snapshots(),
   ) {
+    this.#snapshots = snapshots;
     const { around, programs, bytes, task } = needs;
     this.#ticks = beside?.ticks ?? 0;
     this.#chance = itemRandom(around.seed, task.index, beside?.chance);
-    // Its log goes with its result, so it is written again here.
-    for (const [id, text] of beside?.said ?? []) this.#textOf(id).add(encoder.encode(text));
     const outside = {
       now: () => around.epochMs + this.#ticks++,
       random: this.#chance,
@@ -67,6 +67,8 @@ export class ItemRun {
       shared: (file: number, from: number, end: number) => bytes.get(file, from, end),
     };
     this.#scheduler = new Scheduler(machine, programs, outside, memories);
+    // Its log goes with its result, so it is written again here.
+    for (const [id, text] of beside?.said ?? []) this.#textOf(id).add(encoder.encode(text));
   }
 
   /** The program that has not ended well; undefined if all have. */
@@ -92,7 +94,7 @@ export class ItemRun {
       chance: this.#chance.state(),
       said: [...this.#said].map(([id, text]) => [id, text.kept]),
     };
-    return this.#snapshots.take(this.machine, this.#scheduler.memories(), beside);
+    return this.#snapshots.take(this.machine, this.#scheduler.memories(), beside, stay);
   }
 
   saidBy = ({ id }: Process): ErrorText => this.#textOf(id);

@@ -46,7 +46,7 @@ async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram
   const module = await WebAssembly.compile(bytes);
   const facts = factsIn(WebAssembly.Module.customSections(module, stoppableSection));
   if (facts !== undefined && facts.version !== stoppableVersion)
-    throw new LoadError('The program was made stoppable by another version of Lull. Reload the page, and submit the job again.');
+    throw new LoadError('The program was made stoppable by another version of Lull. Reload the page and submit the job again, or repeat "lull prepare".');
   return { module, facts };
 }
 
@@ -79,6 +79,8 @@ class CommandProgram implements Program {
     };
     const run = await ItemRun.begin({ around, programs: this.programs, bytes: this.#bytes, task: task as ItemTask, fresh, from });
     this.#runs = run;
+    // They may have changed since its state was saved.
+    run.machine.layers = this.#layers;
     try {
       const failed = await run.toItsEnd();
       const { machine } = run;

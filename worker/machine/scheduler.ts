@@ -314,7 +314,11 @@ export class Scheduler {
     for (const [id, bytes] of memories) {
       const memory = this.#memories.get(id)!;
       const missing = (bytes.length + hiddenBytes - memory.buffer.byteLength) / 65_536;
-      if (missing > 0) memory.grow(missing);
+      try {
+        if (missing > 0) memory.grow(missing);
+      } catch {
+        throw new Error(`The saved state needs ${Math.ceil(bytes.length / 2 ** 20)} MiB of memory, and this browser does not give so much.`);
+      }
       new Uint8Array(memory.buffer).set(bytes);
     }
     for (const thread of begun)

@@ -40,6 +40,11 @@ interface Head {
   readonly spaces: readonly { readonly id: number; readonly size: number; readonly pages: Uint32Array }[];
 }
 
+interface Base {
+  readonly spaces: ReadonlyMap<number, Uint8Array<ArrayBuffer>>;
+  readonly pieceBytes: readonly number[];
+}
+
 export class Snapshots {
   /** As they were last time. */
   readonly #before = new Map<number, Uint8Array<ArrayBuffer>>();
@@ -47,9 +52,24 @@ export class Snapshots {
   #since = Infinity;
   #pieces = 0;
 
-  /** Whole the first time, and once the changes together are as large as the whole, or very many. The parts are good until the next time. */
-  take(machine: Machine, memories: Spaces, beside: unknown): SavedPiece {
-    const follows = this.#since < this.#whole && this.#pieces < statePiecesMax;
+  /** `base`: what the machine was restored from. The first snapshot is then an increment on that. */
+  constructor(base?: Base) {
+    if (base === undefined) return;
+    const [whole, ...increments] = base.pieceBytes;
+    for (const [id, bytes] of base.spaces) this.#before.set(id, bytes);
+    this.#whole = whole!;
+    this.#since = increments.reduce((sum, bytes) => sum + bytes, 0);
+    this.#pieces = base.pieceBytes.length;
+  }
+
+  /**
+   * Whole the first time, and once the increments together are as large as the whole, or very many. The `last` one is an increment if at
+   * all possible, because a donor waits for it. The parts are good until the next time.
+   */
+  take(machine: Machine, memories: Spaces, beside: unknown, last = false): SavedPiece {
+    const follows = last
+      ? this.#since < 2 * this.#whole && this.#pieces < statePiecesMax
+      : this.#since < this.#whole && this.#pieces < statePiecesMax - 1;
     if (!follows) this.#before.clear();
     this.#pieces = follows ? this.#pieces + 1 : 1;
     const { packed, entries, contents } = pack(machine);
@@ -134,7 +154,8 @@ const wordsOf = ({ buffer, byteOffset, length }: Uint8Array): Int32Array | Uint8
 function isSame(a: Int32Array | Uint8Array, b: Int32Array | Uint8Array, from: number, end: number): boolean {
   const size = a.BYTES_PER_ELEMENT;
   if (size !== b.BYTES_PER_ELEMENT) return false;
-  for (let i = from / size; i < Math.floor(end / size); i++) if (a[i] !== b[i]) return false;
+  // Whole numbers, so that the engine does not count in floats.
+  for (let i = (from / size) | 0, stop = (end / size) | 0; i < stop; i++) if (a[i] !== b[i]) return false;
   return true;
 }
 
@@ -143,6 +164,8 @@ export interface Restored {
   /** By process. */
   readonly memories: ReadonlyMap<number, Uint8Array>;
   readonly beside: unknown;
+  /** For `Snapshots`, which then overwrites the bytes of `memories`. */
+  readonly base: Base;
 }
 
 /** The first is a whole state, the others follow it. @throws Error where they are of another version of this */
@@ -156,9 +179,9 @@ export function restored(pieces: readonly Uint8Array[]): Restored {
     let at = headEnd;
     spaces = new Map(
       head.spaces.map(({ id, size, pages }) => {
-        const bytes = new Uint8Array(size);
         const before = head.follows ? spaces.get(id) : undefined;
-        if (before !== undefined) bytes.set(before.subarray(0, size));
+        const bytes = before?.length === size ? before : new Uint8Array(size);
+        if (before !== undefined && before !== bytes) bytes.set(before.subarray(0, size));
         for (const page of pages) {
           const from = page * pageBytes;
           const end = Math.min(from + pageBytes, size);
@@ -172,7 +195,7 @@ export function restored(pieces: readonly Uint8Array[]): Restored {
   }
   const machine = unpack(last!, spaces);
   const memories = new Map(machine.processes.flatMap(({ id }) => (spaces.has(id) ? [[id, spaces.get(id)!] as const] : [])));
-  return { machine, memories, beside: last!.beside };
+  return { machine, memories, beside: last!.beside, base: { spaces, pieceBytes: pieces.map(({ length }) => length) } };
 }
 
 function pack(machine: Machine): { readonly packed: Packed; readonly entries: readonly PackedEntry[]; readonly contents: Spaces } {

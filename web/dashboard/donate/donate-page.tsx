@@ -13,6 +13,7 @@ import { Notice } from '../shell/shell.tsx';
 import { isSecondTab } from '../snapshots.ts';
 import { bytes, duration, items, plural } from '../view/format.ts';
 import { ChoiceCard } from './choice-card.tsx';
+import { HandOverLine } from './hand-over.tsx';
 import { HistoryCard } from './history-card.tsx';
 import { LastHour } from './hour-card.tsx';
 import { JobDialog } from './job-dialog.tsx';
@@ -70,6 +71,7 @@ export function DonatePage() {
               ? 'That one speaks for this browser and keeps its data. This one can submit and watch; if the other closes, this one takes over.'
               : said.sentence}
           </p>
+          <HandOverLine now={now} />
           {on ? <Reasons reasons={said.beside} /> : null}
           {on ? <OwnJob resources={resources.value} /> : null}
         </div>

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
-import { handingOver } from '../../kernel/protocol/contracts/scheduler.ts';
 import { reasonHere } from '../../kernel/protocol/reasons.ts';
 import { madeUpResources, type ResourceChanges } from '../../kernel/testing/made-up-resources.ts';
 import { donating } from './wording.ts';
@@ -18,11 +17,6 @@ describe('the Donate page', () => {
     // A script has said that it goes on whoever is there.
     const goesOn = state({ limits: { ...state({}).limits, whenBusy: 'ignore' } });
     expect(donating(goesOn, [run], 0, '').sentence).toBe('1 of 4 cores is computing, whether somebody uses it or not, as you allow.');
-  });
-
-  it('says that it hands over what was computed, while it does', () => {
-    const stopped = state({ state: 'off', workersAllowed: 0 });
-    expect(donating(stopped, [], 0, handingOver)).toMatchObject({ heading: 'This tab is not donating', sentence: handingOver });
   });
 
   it('says what it waits for when it could work and has none', () => {

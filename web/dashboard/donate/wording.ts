@@ -1,6 +1,5 @@
 // What the Donate page says, from what the kernel publishes. Pure, so that every sentence has a test.
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
-import { handingOver } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { coresBusy } from '../view/cores-busy.ts';
 import { plural, ticking } from '../view/format.ts';
@@ -25,8 +24,7 @@ export function donating(resources: ResourceState, running: readonly Running[], 
   const others = resources.anyway?.alone === true ? [] : resources.reasons.slice(1);
   const said = standing(resources, running, ageMs, waitingFor);
   const beside = others.map(({ sentence }) => sentence);
-  // Why the line is in use, though nothing runs any more.
-  return { ...said, beside, ...(waitingFor === handingOver && { sentence: handingOver }) };
+  return { ...said, beside };
 }
 
 function standing(resources: ResourceState, running: readonly Running[], ageMs: number, waitingFor: string): Omit<Donating, 'beside'> {

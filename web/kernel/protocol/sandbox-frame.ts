@@ -82,6 +82,15 @@ export interface Saved {
   readonly state: FileLike | null;
 }
 
+/** The item has stopped, as a `Save` with `stay` has asked, and its state is being copied. */
+export interface Still {
+  readonly t: 'still';
+}
+
+/** Believed only of compiled programs: JavaScript and Python share the Worker's realm, and could say so and compute on. */
+export const isStill = (data: unknown, job: Pick<SandboxJob, 'runtime'> | undefined): boolean =>
+  job?.runtime === 'wasi' && record(data)?.['t'] === 'still';
+
 /** A span as it is sent: what its first item goes on from as Blobs. */
 export type SentSpan = Omit<SandboxSpan, 'restored'> & { readonly restored?: readonly FileLike[] };
 

@@ -196,7 +196,7 @@ function runSpan(
     const restored = (index === span.first && span.restored) || [];
     let [done, value] = stoppable ? together(restored, seed) : restored.length > 0 ? (decodeValue(restored.at(-1)!) as Reached) : [0, seed];
     let still = false;
-    let [pieces, savedAt]: [number, Reached] = [0, [0, 0]];
+    let [pieces, savedAt]: [number, Reached] = [restored.length, [done, value]];
     const save = (stay: boolean): SavedPiece => {
       still ||= stay;
       const follows = pieces++ % changesOfWhole !== 0;

@@ -32,6 +32,8 @@ export const runningSchema = v.strictObject({
   startedAgoMs: amount,
   /** The progress of the item that reports one, 0 to 1; null if the code reports none. */
   progress: v.nullable(amount),
+  /** The first item without a result. */
+  item: v.optional(natural),
 });
 export type Running = v.InferOutput<typeof runningSchema>;
 
@@ -57,10 +59,10 @@ const resultBlobs = listOf(
 
 /**
  * The latest state of an item without a result, and for how many milliseconds the item had been computed: a whole state, and what has changed
- * since, in order. `before`: how many such pieces the run had before these.
+ * since, in order. `before`: how many such pieces the run had before these. `inherited`: the objects that the first pieces were read from.
  */
 const savedStateSchema = v.nullable(
-  v.strictObject({ item: natural, step: natural, before: natural, data: listOf(bufferIndex, statePiecesMax) }),
+  v.strictObject({ item: natural, step: natural, before: natural, data: listOf(bufferIndex, statePiecesMax), inherited: listOf(objectIdSchema, statePiecesMax) }),
 );
 export type SavedState = v.InferOutput<typeof savedStateSchema>;
 
@@ -140,8 +142,12 @@ export const executorContract = contract({
     finished: {
       delete: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ blobs: resultBlobs })),
     },
-    /** The latest state of the item that runs: where it can be had at any time, that of now. 'not-found' where the run is over. */
-    states: { get: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ saved: savedStateSchema })) },
+    states: {
+      /** The latest state of the item that runs: where it can be had at any time, that of now. 'not-found' where the run is over. */
+      get: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ saved: savedStateSchema })),
+      /** Fetches the state and the programs of an item that is about to move here. */
+      create: operation('local', v.strictObject({ job: jobIdSchema, objects: listOf(objectIdSchema, statePiecesMax) }), empty),
+    },
     /**
      * Runs code outside the queue for the person's own tab, such as a reduce step. It is their own code, so it needs no consent. Each
      * buffer of `values` is a packed run (lib/packed.ts) of encoded values (lib/value-codec.ts), as in a result blob. The code's default

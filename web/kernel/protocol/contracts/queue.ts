@@ -167,10 +167,10 @@ export const queueContract = contract({
         v.strictObject({ claim: v.nullable(claimSchema), tried: v.boolean(), waiting: natural }),
       ),
       query: operation('local', empty, v.strictObject({ claims: listOf(claimSchema, 1_024) })),
-      /** 'done' deletes the record at its holders, 'release' unlocks it. This tab does not claim it again for `avoidMs`. */
+      /** 'done' deletes the record at its holders, 'release' unlocks it. This tab does not claim it again for `avoidMs`; `heir` gets a head start. */
       delete: operation(
         'local',
-        v.strictObject({ record: recordIdSchema, how: v.picklist(['done', 'release']), avoidMs: v.optional(amount) }),
+        v.strictObject({ record: recordIdSchema, how: v.picklist(['done', 'release']), avoidMs: v.optional(amount), heir: v.optional(peerIdSchema) }),
         empty,
       ),
     },

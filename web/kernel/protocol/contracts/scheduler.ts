@@ -18,8 +18,20 @@ import {
 } from '../schemas.ts';
 import { jobStates } from './ledger.ts';
 
-/** What `waitingFor` says while this tab no longer computes, and others get what it has. */
-export const handingOver = 'Handing over what was computed.';
+/** The states of stopped items on their way to others: for how long so far, or how long it took. */
+const handOverSchema = v.strictObject({ state: v.picklist(['sending', 'done', 'failed']), ms: amount, bytes: amount, leftBytes: amount });
+export type HandOver = v.InferOutput<typeof handOverSchema>;
+
+/** An item of a job with checkpoints, as the tab that computes it sees it. */
+const runningItemSchema = v.strictObject({
+  item: natural,
+  progress: v.nullable(amount),
+  moving: v.boolean(),
+  /** The work that would be lost if the tab died now, and just before its next checkpoint. */
+  unsavedMs: amount,
+  unsavedMsMax: amount,
+});
+export type RunningItem = v.InferOutput<typeof runningItemSchema>;
 
 export const receiptsMax = 500;
 
@@ -80,11 +92,18 @@ export const schedulerContract = contract({
         v.strictObject({ declined: listOf(jobIdSchema, 256) }),
       ),
     },
-    /**
-     * The submitter wants an unfinished item to go on elsewhere. Whoever runs it leaves it, and all that it has saved, to others. `left` is false where it does not run, or
-     * saves nothing.
-     */
-    items: { delete: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ left: v.boolean() })) },
+    items: {
+      query: operation('member', v.strictObject({ job: jobIdSchema }), v.strictObject({ items: listOf(runningItemSchema, standingRunsMax) })),
+      /** The submitter wants a running item moved. Answers as the move begins; `left` is false if it does not run here, or saves nothing. */
+      delete: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ left: v.boolean() })),
+    },
+    /** From a tab that moves an item, to one that may get it. */
+    moves: {
+      /** Whether it has a free worker for the job, and how long the job's items take there; null before the first. */
+      lookup: operation('member', v.strictObject({ job: jobIdSchema }), v.strictObject({ free: v.boolean(), itemMs: v.nullable(amount) })),
+      /** Asks it to fetch the sender's latest checkpoint of the item. Answers once it has. */
+      update: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ ready: v.boolean() })),
+    },
     /** How a job is doing. */
     standings: {
       /** As the asked tab's own kernel sees it. */
@@ -127,6 +146,7 @@ export const schedulerContract = contract({
     },
   },
   publishes: {
+    handOver: handOverSchema,
     /** What this tab has given since it was opened, counted like its receipts. */
     given: v.strictObject({ parts: natural, items: natural, cpuMs: amount, itemsPerSecond: amount, waitingFor: text(200) }),
   },

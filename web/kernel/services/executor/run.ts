@@ -202,8 +202,10 @@ export class Run {
   }
 
   async #save(sandbox: LoadedSandbox | undefined, stay: boolean): Promise<void> {
-    const saved = await sandbox?.save(stay);
-    if (saved !== undefined && saved.index >= this.#next) this.#states.save(saved);
+    if (sandbox === undefined) return;
+    const saved = await sandbox.save(stay);
+    if (saved === undefined) this.#states.missed();
+    else if (saved.index >= this.#next) this.#states.save(saved);
   }
 
   running(): Running {
@@ -220,6 +222,7 @@ export class Run {
       phase: this.#seat.phase,
       startedAgoMs: Math.max(0, this.needs.clock.now() - this.#startedAt),
       progress: this.#progress,
+      item: this.#next,
     };
   }
 
@@ -232,20 +235,7 @@ export class Run {
     // Fetched before there is a worker: a core does not wait for the network.
     await this.#seat.unlessStopped(Promise.all([spans.peek(), this.#states.ready(this.#next)]));
     await this.#seat.enter();
-    const shared = sharedFilesOf(manifest);
-    const job: Loadable['job'] = {
-      runtime: manifest.runtime,
-      code,
-      args: manifest.args,
-      seed: this.request.job,
-      epochMs: manifest.createdAt,
-      itemMs: manifest.itemMs,
-      ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
-      ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
-      resultItemBytesMax: itemResultBytesMax,
-      ...(hasCheckpoints(manifest) && { checkpoints: true }),
-    };
-    const loadable: Loadable = { job, read: this.needs.shared(manifest) };
+    const loadable = loadableOf(this.request.job, manifest, code, this.needs);
     while (this.#next < this.#end) {
       const span = await this.#seat.unlessStopped(spans.next());
       if (span === undefined || span.first >= this.#end) break;
@@ -349,6 +339,23 @@ export class Run {
         return undefined;
     }
   }
+}
+
+export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array, needs: Pick<RunNeeds, 'shared'>): Loadable {
+    const shared = sharedFilesOf(manifest);
+    const job: Loadable['job'] = {
+      runtime: manifest.runtime,
+      code,
+      args: manifest.args,
+      seed: id,
+      epochMs: manifest.createdAt,
+      itemMs: manifest.itemMs,
+      ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
+      ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
+      resultItemBytesMax: itemResultBytesMax,
+      ...(hasCheckpoints(manifest) && { checkpoints: true }),
+    };
+return { job, read: needs.shared(manifest) };
 }
 
 /** Items [next, end) of a span, as far as it goes. The bytes are owned: what crosses to the sandbox is the whole buffer. */

@@ -12,6 +12,7 @@ import { isStoppable, sharedFilesOf } from '../../protocol/job-manifest.ts';
 import type { Pace } from '../../protocol/sandbox.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
+import { Arrival } from './arrival.ts';
 import type { CollectedBlob } from './result-collector.ts';
 import { Run, type RunNeeds } from './run.ts';
 import { SandboxPool, Taking } from './sandbox-pool.ts';
@@ -94,7 +95,10 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     for (const ticket of evicted({ allowed, running, waiting })) entries.get(ticket.id)?.run.stop(why);
     // Those that still fetch would only wait.
     if (allowed === 0) for (const { run } of entries.values()) run.stop(why);
-    if (less) pool.killIdle();
+    if (less) {
+ arrival.drop();
+ pool.killIdle();
+}
     // The warm frame goes with the others: as long as one lives, their common process may go on computing.
     platform.sandbox.warm(allowed > 0);
     if (allowed === 0) source.forget();
@@ -133,7 +137,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       return source.fetchAhead(needed.map(({ object }) => object));
     },
     layers: (job) => layers.get(job),
-    state: (object) => source.state(object),
+    state: async (object) => arrival.take(object) ?? source.state(object),
     shared: (manifest) =>
       sharedReader(
         sharedFilesOf(manifest).map(({ object }) => object),
@@ -157,6 +161,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     changed,
     log: (job, index, text) => context.publish('logs', { job, index, text }),
   };
+  const arrival: Arrival = new Arrival(needs);
 
   return {
     contract: executorContract,
@@ -203,6 +208,11 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         },
       },
       states: {
+        create: async ({ job, objects }) => {
+          if (running.length >= allowed) throw new FaultError('refused', 'No worker is free here.');
+          await arrival.expect(job, objects);
+          return {};
+        },
         get: async ({ record }) => {
           const run = runOf(record);
           if (run === undefined) throw notRunning();
@@ -297,7 +307,7 @@ const pair = ([first, end]: Range): [number, number] => [first, end];
 const namedState = (saved: SavedHere | undefined, first: number) =>
   saved === undefined
     ? null
-    : { item: saved.item, step: saved.step, before: saved.before, data: saved.pieces.map((_, place) => first + place) };
+    : { item: saved.item, step: saved.step, before: saved.before, inherited: [...saved.inherited], data: saved.pieces.map((_, place) => first + place) };
 
 /** As they are told beside their bytes. */
 const named = (blobs: readonly CollectedBlob[]) =>

@@ -63,7 +63,7 @@ test('an item with a state begins a span of its own', async () => {
   expect(states.endFrom(5, 10)).toBe(6);
 });
 
-test('what has changed is kept with the whole state before it, of the same sandbox, until the next whole one', () => {
+test('what has changed is kept with the whole state before it, until a piece is missed or the next whole one comes', () => {
   const states = new States([], fetch, () => 0, silent);
   const changed = (index: number, value: number): SavedPiece => ({ ...whole(index, value), follows: true });
   states.begin(span(0, undefined));
@@ -71,8 +71,7 @@ test('what has changed is kept with the whole state before it, of the same sandb
   expect(states.latest, 'it follows nothing').toBeUndefined();
   for (const piece of [whole(0, 2), changed(0, 3), changed(0, 4)]) states.save(piece);
   expect(states.latest).toMatchObject({ pieces: [bytes(2), bytes(3), bytes(4)], before: 0 });
-  // Another sandbox goes on from there, and does not know what the first one had sent.
-  states.begin(span(0, bytes(4)));
+  states.missed();
   states.save(changed(0, 5));
   expect(states.latest!.pieces).toHaveLength(3);
   states.save(whole(0, 6));

@@ -23,6 +23,8 @@ export interface SavedHere {
   readonly pieces: readonly Uint8Array[];
   /** How many pieces this run had before these: so whoever has seen some of them knows which are new. */
   readonly before: number;
+  /** The objects that the first pieces were read from. They need not be stored again. */
+  readonly inherited: readonly ObjectId[];
 }
 
 export class States {
@@ -34,7 +36,7 @@ export class States {
   #since = 0;
   #savedAt = -Infinity;
   #count = 0;
-  /** What comes next may be only what has changed: this sandbox has given the latest state. */
+  /** What comes next may be only what has changed: this sandbox has given the latest state, or began with it. */
   #grows = false;
 
   constructor(
@@ -65,7 +67,7 @@ export class States {
       const [{ step, objects, journey }] = this.#elsewhere.splice(place, 1) as [SavedElsewhere];
       const pieces = await Promise.all(objects.map((object) => this.fetch(object))).catch(() => undefined);
       if (pieces === undefined) continue;
-      this.#set({ item, step, pieces });
+      this.#set({ item, step, pieces, inherited: objects });
       this.tell(item, `It goes on from here, after ${journey}.`);
     }
     return this.#latest;
@@ -81,6 +83,11 @@ export class States {
   begin(span: SandboxSpan): void {
     this.#from = span.restored === undefined ? undefined : this.#latest;
     this.#since = this.now();
+    this.#grows = this.#from !== undefined;
+  }
+
+  /** A state that was asked for has not come. The increments after it would be applied to the wrong one. */
+  missed(): void {
     this.#grows = false;
   }
 
@@ -94,7 +101,7 @@ export class States {
     if (follows) {
       this.#latest = { ...this.#latest!, step, pieces: [...this.#latest!.pieces, state] };
       this.#count++;
-    } else this.#set({ item, step, pieces: [state] });
+    } else this.#set({ item, step, pieces: [state], inherited: [] });
     this.#grows = true;
     this.#savedAt = now;
   }

@@ -39,6 +39,11 @@ export class HintBoard implements Hints {
     this.#note(id, 'ended');
   }
 
+  /** Takes back what has not been sent about a record yet. */
+  withhold(id: RecordId): void {
+    this.#news.delete(id);
+  }
+
   stop(): void {
     this.#timer?.();
     this.#timer = undefined;

@@ -26,6 +26,7 @@ const strangerJobMs = 60_000;
 /** How long to keep records whose holders are lost: by then the stewards have appended their items again. */
 const lostKeepMs = 60_000;
 const changedDelayMs = 20;
+const headStartMs = 1_500;
 const pageRecords = 400;
 const pullPagesMax = 600;
 /** How often to ask another member for missed records, while some unfinished job has nothing queued as far as this tab knows. */
@@ -150,6 +151,13 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
       });
       context.publish('changed', { waiting: claimant.waiting(open) });
     });
+  }
+
+  /** Only the heir hears at once that the part is free. If it does not claim it, the others do a little later. */
+  function giveHeadStart(record: RecordId, heir: PeerId): void {
+    hints.withhold(record);
+    context.tell(queueContract, 'hints', 'update', { owned: [], released: [record], ended: [] }, heir);
+    later(`heir ${record}`, headStartMs, () => claimant.ownerOf(record) === null && hints.released(record));
   }
 
   /** Ends these records, and this tab's claims on them. */
@@ -408,10 +416,11 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
           return { ...(await claimant.claim(open)), waiting: claimant.waiting(open) };
         },
         query: () => ({ claims: claimant.list() }),
-        delete: ({ record, how, avoidMs }) => {
+        delete: ({ record, how, avoidMs, heir }) => {
           claimant.end(record, how, avoidMs ?? 0);
           if (how === 'done') forget([record], true);
           else changed();
+          if (how === 'release' && heir !== undefined) giveHeadStart(record, heir);
           return {};
         },
       },

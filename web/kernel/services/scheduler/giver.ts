@@ -67,6 +67,10 @@ export class Giver<T extends Givable> {
     forgetOldest(this.#itemMs, 256);
   }
 
+  itemMs(job: JobId): number | undefined {
+    return this.#itemMs.get(job);
+  }
+
   hasBegun(record: RecordId): boolean {
     return this.#runsSince.has(record);
   }

@@ -1,36 +1,30 @@
-// Keeps what unfinished items have saved where others find it: now and then while they run, and at once when this tab leaves them. A state is
-// bytes here: a whole one, and then perhaps only what has changed since, piece by piece. Each piece is sent once.
+// Keeps the states of unfinished items where others find them: now and then while they run, and at once when this tab leaves them. A state
+// is a list of pieces: a whole one, then increments. Each piece is sent once, and those that came from the donor before are not sent at all.
 //
 //   a run begins --> ask members what its items can go on from
-//   every 10 s, or when the donor's upload allows it --> the latest state becomes an object --> a checkpoint tells all members (rule 16)
+//   every 10 s, or when the donor's upload allows it --> new pieces become objects --> a checkpoint tells all members (rule 16)
 //   it is stopped, and no core is in use any more --> the same once more, before the part is given back
 import { durationWords } from '../../lib/duration-words.ts';
-import type { ObjectId } from '../../lib/ids.ts';
+import type { ObjectId, RecordId } from '../../lib/ids.ts';
 import { nameOf } from '../../lib/names.ts';
-import type { Cancel, Clock } from '../../platform.ts';
-import { buffersPerMessageMax, segmentBytes } from '../../limits.ts';
-import { checkpointType, objectsOf, stretchesOf, type Checkpoint } from '../../protocol/checkpoint.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { Cancel } from '../../platform.ts';
+import { objectsOf, stretchesOf, type Checkpoint } from '../../protocol/checkpoint.ts';
 import { executorContract, type SavedState } from '../../protocol/contracts/executor.ts';
 import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints, type JobManifest } from '../../protocol/job-manifest.ts';
-import type { Bus } from '../../service.ts';
+import type { ServiceContext } from '../../service.ts';
 import type { RoundPiece } from './commit-plan.ts';
+import { HandOvers } from './hand-overs.ts';
+import { StateUpload } from './state-upload.ts';
 import { UploadShare } from './upload-share.ts';
 
 const saveEveryMs = 10_000;
-/** How long a part is held back at most, so that the person's line is their own again. */
-const handOverMsMax = 15_000;
-const storeMsMax = 120_000;
-/** Nobody reads of what is over in a moment. */
-const momentMs = 300;
+/** A busy machine may need this long for a snapshot of a large memory. */
+const snapshotMsMax = 30_000;
 
-export interface SavingHost {
-  readonly clock: Clock;
-  uploadMiBPerDay(): number;
-  /** `handingOver` has changed. */
-  changed(): void;
-}
+type Context = ServiceContext<typeof schedulerContract>;
+type State = NonNullable<SavedState>;
 
 /** A run that is followed. */
 export interface Saving {
@@ -44,27 +38,38 @@ const nothingSaved: Saving = { saved: [], end: async () => undefined };
 
 export class Savings {
   readonly #share: UploadShare;
-  #handing = 0;
+  readonly #handOvers: HandOvers;
+  readonly #savers = new Map<RecordId, Saver>();
 
   constructor(
-    private readonly bus: Bus,
-    private readonly host: SavingHost,
+    private readonly context: Context,
+    uploadMiBPerDay: () => number,
   ) {
-    this.#share = new UploadShare(() => host.clock.now(), host.uploadMiBPerDay);
+    const { clock } = context.platform;
+    this.#share = new UploadShare(() => clock.now(), uploadMiBPerDay);
+    this.#handOvers = new HandOvers(clock, (handOver) => context.publish('handOver', handOver));
   }
 
-  /** Whether this tab hands over what was computed, and that takes longer than a moment. */
-  get handingOver(): boolean {
-    return this.#handing > 0;
+  /** Undefined unless the part is in hand and its job has checkpoints. */
+  of(record: RecordId): Saver | undefined {
+    return this.#savers.get(record);
   }
 
   async follow(claim: Claim, manifest: JobManifest, pieces: readonly RoundPiece[]): Promise<Saving> {
     if (!hasCheckpoints(manifest)) return nothingSaved;
-    const { clock } = this.host;
-    const { job, range, record } = claim;
     const roundOf = (item: number) => pieces.find(({ range: [first, end] }) => first <= item && item < end)?.round;
-    const found = await this.bus.ask(queueContract, 'checkpoints', 'lookup', { job, range });
-    const told = await this.bus.ask(queueContract, 'checkpoints', 'query', { job, range });
+    const saved = await this.#savedOf(claim, roundOf);
+    const upload = new StateUpload(this.context, manifest, this.#share);
+    const ended = () => this.#savers.get(claim.record) === saver && this.#savers.delete(claim.record);
+    const saver: Saver = new Saver(this.context, { claim, roundOf, upload, share: this.#share, handOvers: this.#handOvers, ended }, saved);
+    this.#savers.get(claim.record)?.stop();
+    this.#savers.set(claim.record, saver);
+    return saver;
+  }
+
+  async #savedOf({ job, range }: Claim, roundOf: SaverNeeds['roundOf']): Promise<Saving['saved']> {
+    const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range });
+    const told = await this.context.ask(queueContract, 'checkpoints', 'query', { job, range });
     const journeyOf = (one: Checkpoint) => {
       const ends = (told.ok ? told.value.body.checkpoints : []).filter(
         ({ item, round, step }) => item === one.item && round === one.round && step < one.step,
@@ -73,90 +78,142 @@ export class Savings {
         .map(({ by, ms }) => `${durationWords(ms)} with ${nameOf(by)}`)
         .join(', ');
     };
-    const saved = (found.ok ? found.value.body.checkpoints : [])
+    return (found.ok ? found.value.body.checkpoints : [])
       .filter(({ item, round }) => round === roundOf(item))
       .map((one) => ({ item: one.item, step: one.step, objects: objectsOf(one), journey: journeyOf(one) }));
-    /** The last step of each item that others can go on from. */
-    const steps = new Map(saved.map(({ item, step }) => [item, step]));
-    /** Pieces of this run that are objects by now, by their number. */
-    const stored = new Map<number, ObjectId>();
-    const save = async (left: SavedState | undefined, buffers: readonly Uint8Array[]) => {
-      const round = left ? roundOf(left.item) : undefined;
-      if (!left || round === undefined || left.step <= (steps.get(left.item) ?? -1)) return;
-      const { item, step, before: first, data } = left;
-      for (const number of stored.keys()) if (number < first) stored.delete(number);
-      for (const [place, buffer] of data.entries()) {
-        const object = stored.get(first + place) ?? (await this.#store(`step=${step};piece=${place}`, manifest, buffers[buffer]!));
-        if (object === undefined) return;
-        stored.set(first + place, object);
-      }
-      const objects = data.map((_, place) => stored.get(first + place)!);
-      const before = objects.slice(0, -1);
-      const at = { job, item, round, step, object: objects.at(-1)!, ...(before.length > 0 && { before }) };
-      const told = await this.bus.ask(queueContract, 'checkpoints', 'create', at);
-      if (told.ok && told.value.body.kept) steps.set(item, step);
-      // The next time everything is sent again.
-      if (!told.ok && told.fault.code === 'conflict') stored.clear();
-    };
-    let cancel: Cancel = () => undefined;
-    let saving: Promise<void> | undefined;
-    const look = async () => {
-      const reply = await this.bus.ask(executorContract, 'states', 'get', { record });
-      if (!reply.ok) return;
-      await save(reply.value.body.saved, reply.value.buffers);
-      next();
-    };
-    const next = () => {
-      cancel = clock.after(Math.max(saveEveryMs, this.#share.freeAt - clock.now()), () => void (saving = look()));
-    };
-    next();
-    return {
-      saved,
-      end: async (left, buffers) => {
-        cancel();
-        if (!left) return;
-        await this.#handOver(async () => {
-          await saving;
-          cancel();
-          await save(left, buffers);
-        });
-      },
-    };
+  }
+}
+
+interface SaverNeeds {
+  readonly claim: Claim;
+  readonly upload: StateUpload;
+  readonly share: UploadShare;
+  readonly handOvers: HandOvers;
+  roundOf(item: number): number | undefined;
+  ended(): void;
+}
+
+/** Saves the items of one run. */
+export class Saver implements Saving {
+  /** Pieces that this run has made objects of, by their number. */
+  readonly #stored = new Map<number, ObjectId>();
+  /** False once stores have dropped something that the state was built on. */
+  #inherits = true;
+  /** The latest state that others have acknowledged, and when it was taken. */
+  #kept: { readonly item: number; readonly step: number; readonly at: number } | undefined;
+  /** One save after the other. */
+  #turn: Promise<unknown> = Promise.resolve();
+  #timer: Cancel | undefined;
+  #nextAt = 0;
+  #stopped = false;
+
+  constructor(
+    private readonly context: Context,
+    private readonly needs: SaverNeeds,
+    readonly saved: Saving['saved'],
+  ) {
+    this.#schedule();
   }
 
-  /** With its `mark` it is an object of its own, even if the state is one that the item has been in before. Undefined if nobody takes it. */
-  async #store(mark: string, { submitter, expires }: JobManifest, state: Uint8Array): Promise<ObjectId | undefined> {
-    const buffers: Uint8Array[] = [];
-    const size = Math.max(segmentBytes, Math.ceil(state.length / buffersPerMessageMax));
-    for (let from = 0; from < state.length; from += size) buffers.push(state.subarray(from, from + size));
-    const stored = await this.bus.ask(
-      blocksContract,
-      'objects',
-      'insert',
-      { name: '', type: `${checkpointType};${mark}`, expires, owner: submitter, segments: buffers.map((_, i) => i) },
-      { buffers, timeoutMs: storeMsMax },
-    );
-    if (!stored.ok) return undefined;
-    const { id, copies } = stored.value.body;
-    this.#share.sent(state.length * copies);
-    return id;
+  /** How much of an item that has run here for `ranMs` would be lost if this tab died now, and just before the next checkpoint. */
+  atRisk(ranMs: number): { readonly unsavedMs: number; readonly unsavedMsMax: number } {
+    const now = this.context.platform.clock.now();
+    const unsavedMs = Math.max(0, Math.min(ranMs, now - (this.#kept?.at ?? -Infinity)));
+    return { unsavedMs, unsavedMsMax: unsavedMs + Math.max(0, this.#nextAt - now) };
   }
 
-  /** Waits for `work`, but not for too long. */
-  async #handOver(work: () => Promise<void>): Promise<void> {
-    const { clock } = this.host;
-    let told = false;
-    const notice = clock.after(momentMs, () => {
-      told = true;
-      this.#handing++;
-      this.host.changed();
+  /** Saves the item that runs. Answers how many bytes that took; undefined if there is no state, or others did not get it. */
+  saveNow(): Promise<number | undefined> {
+    return this.#inTurn(async () => {
+      if (this.#stopped) return undefined;
+      this.#timer?.();
+      const { record } = this.needs.claim;
+      const reply = await this.context.ask(executorContract, 'states', 'get', { record }, { timeoutMs: snapshotMsMax });
+      if (!reply.ok && reply.fault.code === 'not-found') this.stop();
+      const [state, buffers] = reply.ok ? [reply.value.body.saved, reply.value.buffers] : [null, []];
+      const bytes = state === null ? 0 : this.#unsentBytes(state, buffers);
+      const kept = state !== null && (await this.#save(state, buffers));
+      this.#schedule();
+      return kept ? bytes : undefined;
     });
-    let late: Cancel | undefined;
-    await Promise.race([work(), new Promise<void>((resolve) => (late = clock.after(handOverMsMax, resolve)))]);
-    late?.();
-    notice();
-    if (!told) return;
-    this.#handing--;
-    this.host.changed();
+  }
+
+  async end(left: SavedState | undefined, buffers: readonly Uint8Array[]): Promise<void> {
+    this.stop();
+    if (!left || this.#isKept(left)) return;
+    // There is no later checkpoint to make up for this one, so it gets a second try.
+    const saving = this.#inTurn(async () => (await this.#save(left, buffers)) || this.#save(left, buffers));
+    await this.needs.handOvers.follow(saving, () => this.#unsentBytes(left, buffers));
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.();
+    this.needs.ended();
+  }
+
+  #schedule(): void {
+    if (this.#stopped) return;
+    const { clock } = this.context.platform;
+    const now = clock.now();
+    this.#nextAt = Math.max(now + saveEveryMs, this.needs.share.freeAt);
+    this.#timer = clock.after(this.#nextAt - now, () => void this.saveNow());
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work);
+    this.#turn = done;
+    return done;
+  }
+
+  #isKept({ item, step, data, inherited }: State): boolean {
+    return data.length === inherited.length || (this.#kept?.item === item && this.#kept.step === step);
+  }
+
+  #unsentBytes({ before, data, inherited }: State, buffers: readonly Uint8Array[]): number {
+    const unsent = data.filter((_, place) => !this.#stored.has(before + place) && !(this.#inherits && place < inherited.length));
+    return Math.max(0, unsent.reduce((sum, buffer) => sum + buffers[buffer]!.length, 0) - this.needs.upload.sentBytes);
+  }
+
+  /** True once others can go on from this state. */
+  async #save(state: State, buffers: readonly Uint8Array[]): Promise<boolean> {
+    if (this.#isKept(state)) return true;
+    const { item, step } = state;
+    const at = this.context.platform.clock.now();
+    const round = this.needs.roundOf(item);
+    // An item that had to begin anew: members would drop its checkpoints until it has caught up.
+    const ahead = this.saved.filter((one) => one.item === item && one.step >= step);
+    if (round === undefined || ahead.length > 1) return false;
+    const before = await this.#objectsOf(state, buffers);
+    if (before === undefined) return false;
+    const object = before.pop()!;
+    const checkpoint = { job: this.needs.claim.job, item, round, step, object, ...(before.length > 0 && { before }) };
+    const told = await this.context.ask(queueContract, 'checkpoints', 'create', checkpoint);
+    if (!told.ok && told.fault.code === 'conflict') {
+      this.#stored.clear();
+      this.#inherits = false;
+    }
+    if (!told.ok || !told.value.body.kept) return false;
+    this.#kept = { item, step, at };
+    return true;
+  }
+
+  /** Stores the pieces that others lack. Undefined if nobody takes them. */
+  async #objectsOf({ step, before, data, inherited }: State, buffers: readonly Uint8Array[]): Promise<ObjectId[] | undefined> {
+    const { upload } = this.needs;
+    for (const number of this.#stored.keys()) if (number < before) this.#stored.delete(number);
+    const objects: ObjectId[] = [];
+    for (const [place, buffer] of data.entries()) {
+      const theirs = this.#inherits && !this.#stored.has(before + place) ? inherited[place] : undefined;
+      if (theirs !== undefined && (await upload.isHeld(theirs))) {
+        objects.push(theirs);
+        continue;
+      }
+      const object = this.#stored.get(before + place) ?? (await upload.store(`step=${step};piece=${place}`, buffers[buffer]!));
+      if (object === undefined) return undefined;
+      this.#stored.set(before + place, object);
+      objects.push(object);
+    }
+    return objects;
   }
 }

@@ -1,5 +1,4 @@
 // Decides what this tab works on next and, while this tab is the steward, keeps the queue filled.
-import { hasCheckpoints } from '../../protocol/job-manifest.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Cancel } from '../../platform.ts';
@@ -71,12 +70,16 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
           return { declined: jobs.flatMap(({ job, allocated }) => (allocated && worker.declines(job) ? [job] : [])) };
         },
       },
+      moves: {
+        lookup: ({ job }) => worker.mover.offer(job),
+        update: async ({ job, item }, { identity }) => ({ ready: await worker.mover.expect(job, item, identity) }),
+      },
       items: {
+        query: ({ job }) => ({ items: worker.mover.items(job) }),
         delete: ({ job, item }, { identity }) => {
           const manifest = jobsKnown.get(job)?.manifest;
           if (manifest?.submitter !== identity) throw new FaultError('refused', 'Only who has submitted the job moves its items.');
-          // Without a state others would begin anew.
-          return { left: hasCheckpoints(manifest) && worker.leaveItem(job, item) };
+          return { left: worker.mover.move(job, item) };
         },
       },
       standings: {

@@ -3,7 +3,6 @@
 //   claim --> look up what is undecided --> run (the executor fetches while it waits for a slot) --> commit --> done / release
 //
 // Claiming goes on while other parts run and commit. A part that ends early first commits its finished items.
-import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import type { Cancel } from '../../platform.ts';
 import { executorContract, type Running } from '../../protocol/contracts/executor.ts';
@@ -11,7 +10,7 @@ import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
 import type { ResourceState } from '../../protocol/contracts/resources.ts';
-import { handingOver, type schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { isChecked } from '../../protocol/job-manifest.ts';
 import type { ExclusionCode } from '../../protocol/exclusions.ts';
 import type { ReasonCode } from '../../protocol/reasons.ts';
@@ -25,17 +24,18 @@ import { FairShare, type Debit, type Wanting } from './fair-share.ts';
 import { FirstPart } from './first-part.ts';
 import { before, itemsOf } from './gifts.ts';
 import { GivenCounter } from './given.ts';
-import { tooLongHere, withoutItems } from './long-items.ts';
 import { Giver, type Givable } from './giver.ts';
 import { HandIn } from './hand-in.ts';
+import { Mover } from './mover.ts';
 import { isOpen, mayHaveWork, wantsWork } from './open-jobs.ts';
+import { PassingOver } from './passing-over.ts';
 import { Receipts } from './receipts.ts';
 import { Resting } from './resting.ts';
 import { Savings } from './saving.ts';
 import type { Undecided } from './steward.ts';
 import { SpotChecks } from './spot-checks.ts';
 import { Unloadable, unloadableAvoidMs } from './unloadable.ts';
-import { piecesMax, undecidedOf, type Left } from './undecided.ts';
+import { undecidedOf } from './undecided.ts';
 import { waitingFor } from './waiting-for.ts';
 
 const claimsAskedMax = 4;
@@ -46,10 +46,6 @@ const runTimeoutMs = 7 * 24 * 3_600_000;
 const elsewhereAvoidMs = 3_000;
 /** How long parts that were given away are left to others. */
 const givenAvoidMs = 2_000;
-/** A part that failed here is tried here again if nobody else has taken it for this long. */
-const elsewhereMsMax = 10_000;
-/** The same for items that were interrupted again and again. */
-const longItemsMsMax = 60_000;
 /** An item that was stopped sooner says nothing about how long items take. */
 const longItemMsMin = 5_000;
 const troubleAvoidMs = 1_000;
@@ -72,6 +68,7 @@ interface InHand extends Givable {
 export class Worker {
   readonly given = new GivenCounter();
   readonly receipts: Receipts;
+  readonly mover: Mover;
   readonly #committer: Committer;
   readonly #ballots: Ballots;
   readonly #checks: SpotChecks;
@@ -82,7 +79,7 @@ export class Worker {
   readonly #pace: ClaimPace;
   readonly #firstPart: FirstPart;
   readonly #savings: Savings;
-  readonly #skippedSince = new Map<RecordId, number>();
+  readonly #passingOver: PassingOver;
   readonly #unloadable: Unloadable;
   #jobs = new Map<JobId, JobSummary>();
   #members: readonly Member[] = [];
@@ -101,11 +98,19 @@ export class Worker {
     this.#checks = new SpotChecks(context, this.#committer);
     this.#ballots = new Ballots(context, this.#committer, this.#checks);
     const { clock, storage, report } = context.platform;
+    this.#passingOver = new PassingOver(context.self, clock, () => this.#members);
     this.#resting = new Resting(clock);
     this.#unloadable = new Unloadable(clock, context, this.#committer, this.#resting);
     this.#pace = new ClaimPace(clock, () => this.#pump());
     this.#firstPart = new FirstPart(clock, context);
-    this.#savings = new Savings(context, { clock, changed, uploadMiBPerDay: () => this.#resources?.limits.uploadMiBPerDay ?? 0 });
+    this.#savings = new Savings(context, () => this.#resources?.limits.uploadMiBPerDay ?? 0);
+    this.mover = new Mover(context, this.#savings, {
+      members: () => this.#members,
+      isFreeFor: (job) => this.counts().running < this.#allowed() && !this.#finishing() && this.#takes(job),
+      mayMove: (job) => this.#jobs.has(job) && !isChecked(this.#jobs.get(job)!.manifest),
+      itemMs: (job) => this.#giver.itemMs(job),
+      leave: (job, item) => this.#giver.leave(job, item),
+    });
     this.receipts = new Receipts(clock, storage, (message) => report('warning', message));
     this.#share = new FairShare(
       (submitter) => submitter === context.self.identity || this.#resources?.limits.follow.includes(submitter) === true,
@@ -142,15 +147,13 @@ export class Worker {
     if (this.#inHand.size > 0) void this.context.ask(executorContract, 'runs', 'delete', { records: null });
   }
 
-  /** Leaves an item that runs to others. False where it does not run. */
-  leaveItem = (job: JobId, item: number): boolean => this.#giver.leave(job, item);
-
   setTeam(mark: string | null): void {
     this.#committer.team = mark;
   }
 
   setRunning(running: readonly Running[]): void {
     this.#giver.setRunning(running);
+    this.mover.setRunning(running);
   }
 
   setMembers(members: readonly Member[]): void {
@@ -207,7 +210,6 @@ export class Worker {
 
   /** Why nothing runs here, in a sentence for people; '' while something does. */
   waitingFor(): string {
-    if (this.#savings.handingOver) return handingOver;
     return waitingFor({
       mayRun: this.#allowed() > 0,
       reason: this.#resources?.reason.sentence,
@@ -237,6 +239,8 @@ export class Worker {
   declines = (id: JobId): boolean => this.#jobs.has(id) && this.#excluded(this.#jobs.get(id)!) !== '';
 
   readonly #excluded = (job: JobSummary) => shutOut(job, this.#resources, this.context.self.identity);
+
+  readonly #takes = (id: JobId) => this.#jobs.has(id) && !this.declines(id) && this.#resting.of(id) === undefined;
 
   #finishing(): boolean {
     return this.#resources?.finishing === true;
@@ -270,6 +274,7 @@ export class Worker {
       this.#schedulePoll();
       this.#pump();
       this.#giver.look();
+      this.mover.look();
     });
   }
 
@@ -361,7 +366,7 @@ export class Worker {
     const { pieces } = found;
     if (pieces.length === 0) return this.#end(claim, 'done', 0);
     const checked = isChecked(job.manifest);
-    const mine = checked ? this.#ballots.mine(job.id, pieces) : this.#mine(claim.record, found);
+    const mine = checked ? this.#ballots.mine(job.id, pieces) : this.#passingOver.mine(claim.record, found);
     if (mine.length === 0) return this.#end(claim, 'release', checked ? sealedAvoidMs : elsewhereAvoidMs);
     const saving = await this.#savings.follow(claim, job.manifest, mine);
     if (one.stopping || this.#allowed() === 0) return this.#end(claim, 'release', one.given ? givenAvoidMs : 0);
@@ -388,8 +393,9 @@ export class Worker {
     }
     const { ended, message, workerMs, interrupted, blobs, saved } = reply.value.body;
     one.workerMs = workerMs;
+    const handingOver = saving.end(saved, reply.value.buffers);
     if (!checked || ended === 'finished') await handIn.take(blobs, reply.value.buffers);
-    await saving.end(saved, reply.value.buffers);
+    await handingOver;
     const committed = handIn.blobs > 0;
     const failures = handIn.failed > 0;
     this.given.ran(workerMs);
@@ -399,7 +405,7 @@ export class Worker {
       const round = mine.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])?.round ?? 0;
       await this.#committer.announce(job.id, { kind: 'interrupted', ...interrupted, round });
     }
-    if (ended === 'unloadable') await this.#unloadable.report(job.id, message, this.#othersMayTry({ failedBy: [] }));
+    if (ended === 'unloadable') await this.#unloadable.report(job.id, message, this.#passingOver.othersMayTry({ failedBy: [] }));
     else if (ended === 'no-engine') this.#resting.leaveFor(job.id, unloadableAvoidMs, 1, ended, message);
     else if (ended === 'no-data') this.#resting.leave(job.id, 'no-data', message === '' ? 'Waiting for input data from others.' : message);
     else if (ended === 'died') this.#resting.leave(job.id, 'broken', message === '' ? 'The last part broke its sandbox.' : message);
@@ -440,10 +446,11 @@ export class Worker {
     const left = undecided === undefined || givenFrom === undefined ? undecided : before(undecided, givenFrom);
     if (left?.length === 0) return this.#end(claim, 'done', 0);
     // The end has parts of its own. What is left of the beginning gets one too, so that nobody claims both with this one.
-    if (left !== undefined && givenFrom !== undefined && (await this.#giver.append(claim.job, left, 1))) return this.#end(claim, 'done', 0);
+    const isShared = left !== undefined && itemsOf(left) < itemsOf(undecided!);
+    if (isShared && (await this.#giver.append(claim.job, left, 1))) return this.#end(claim, 'done', 0);
     if (one.given) return this.#end(claim, 'release', givenAvoidMs);
     if (freeAtOnce) return this.#end(claim, 'release', 0);
-    const elsewhere = failures && left?.some((piece) => this.#othersMayTry(piece)) === true;
+    const elsewhere = failures && left?.some((piece) => this.#passingOver.othersMayTry(piece)) === true;
     return this.#end(claim, 'release', elsewhere ? elsewhereAvoidMs : failures ? 0 : troubleAvoidMs);
   }
 
@@ -453,47 +460,14 @@ export class Worker {
     this.#end(claim, left?.pieces.length === 0 ? 'done' : 'release', sealedAvoidMs);
   }
 
-  /** Items that were interrupted again and again are first left to members that stay idle for longer than this machine. */
-  #mine(record: RecordId, { pieces, long }: Left): Undecided[] {
-    const { peer } = this.context.self;
-    const stretchSeconds = this.#members.find((member) => member.peer === peer)?.offer?.sandbox.stretchSeconds;
-    const tooLong = tooLongHere(long, stretchSeconds);
-    const here = tooLong.length > 0 && this.#leftAlone(record) < longItemsMsMax ? withoutItems(pieces, tooLong) : pieces;
-    return here.filter((piece) => !this.#betterElsewhere(record, piece)).slice(0, piecesMax);
-  }
-
-  /** For how long this part has been passed over here. */
-  #leftAlone(record: RecordId): number {
-    const now = this.context.platform.clock.now();
-    const since = this.#skippedSince.get(record) ?? now;
-    this.#skippedSince.set(record, since);
-    forgetOldest(this.#skippedSince, 1_024);
-    return now - since;
-  }
-
-  /** What failed here is tried elsewhere, as long as there is somebody who has not tried it and does so in time. */
-  #betterElsewhere(record: RecordId, piece: Undecided): boolean {
-    if (!piece.failedBy.includes(this.context.self.identity) || !this.#othersMayTry(piece)) return false;
-    return this.#leftAlone(record) < elsewhereMsMax;
-  }
-
-  #othersMayTry({ failedBy }: Pick<Undecided, 'failedBy'>): boolean {
-    return this.#members.some(
-      ({ identity, status, offer }) =>
-        identity !== this.context.self.identity &&
-        status === 'alive' &&
-        (offer?.sandbox.workersAllowed ?? 0) > 0 &&
-        !failedBy.includes(identity),
-    );
-  }
-
   #hasEnded(id: JobId): boolean {
     const state = this.#jobs.get(id)?.state;
     return state === 'cancelled' || state === 'failed' || state === 'done';
   }
 
   #end(claim: Claim, how: 'done' | 'release', avoidMs: number): void {
-    if (how === 'done') this.#skippedSince.delete(claim.record);
-    void this.context.ask(queueContract, 'claims', 'delete', { record: claim.record, how, avoidMs });
+    if (how === 'done') this.#passingOver.forget(claim.record);
+    const heir = this.mover.takeHeir(claim.record);
+    void this.context.ask(queueContract, 'claims', 'delete', { record: claim.record, how, avoidMs, ...(heir && { heir }) });
   }
 }

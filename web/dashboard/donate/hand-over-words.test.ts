@@ -1,0 +1,8 @@
+import { expect, test } from 'vitest';
+import { handOverWords } from './hand-over-words.ts';
+
+test('the time to go follows from what has been sent, and is not guessed before that', () => {
+  const sending = { state: 'sending', ms: 10_000, bytes: 4_000_000 } as const;
+  expect(handOverWords({ ...sending, leftBytes: 3_000_000 })).toContain('about 30 s to go');
+  expect(handOverWords({ ...sending, leftBytes: 4_000_000 })).not.toContain('to go');
+});

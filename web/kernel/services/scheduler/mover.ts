@@ -1,0 +1,159 @@
+// Moves a running item to another donor, the heir: when its submitter asks, or when it is a straggler. This is pre-copy migration out of
+// ordinary checkpoints and an ordinary claim, so either tab may die at any point.
+//
+//   ask who has a free worker --> save, and let the heir fetch it, while the item runs on --> again, as long as the increments shrink
+//   --> stop, save the rest, release the part: the heir hears of that before the others
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { IdentityId, JobId, PeerId, RecordId } from '../../lib/ids.ts';
+import { objectsOf } from '../../protocol/checkpoint.ts';
+import { executorContract, type Running } from '../../protocol/contracts/executor.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+import { schedulerContract, standingRunsMax, type RunningItem } from '../../protocol/contracts/scheduler.ts';
+import type { ServiceContext } from '../../service.ts';
+import type { Saver, Savings } from './saving.ts';
+
+const roundsMax = 5;
+/** Another round would save less time than the claim takes. */
+const smallIncrementBytes = 256 * 1024;
+const askMs = 2_000;
+const fetchMsMax = 120_000;
+/** A straggler has run here at least this long, and somebody idle does the job's items `fasterBy` times as fast. */
+const stragglerMsMin = 30_000;
+const fasterBy = 2;
+const lookEveryMs = 10_000;
+
+export interface MoverHost {
+  members(): readonly Member[];
+  /** Whether this tab would begin a part of the job at once. */
+  isFreeFor(job: JobId): boolean;
+  /** False where results are checked: each voter has to compute an item alone. */
+  mayMove(job: JobId): boolean;
+  /** How long the job's latest items took here; undefined before the first. */
+  itemMs(job: JobId): number | undefined;
+  /** Stops the part that runs the item, and gives it back. */
+  leave(job: JobId, item: number): void;
+}
+
+interface Candidate {
+  readonly peer: PeerId;
+  /** Infinity if it has not finished an item of the job yet. */
+  readonly itemMs: number;
+}
+
+/** A part with checkpoints, and the item of it that is being computed. */
+interface Current extends Pick<Running, 'job' | 'record' | 'progress'> {
+  readonly item: number;
+  readonly since: number;
+  readonly saver: Saver;
+}
+
+export class Mover {
+  #current: readonly Current[] = [];
+  readonly #moving = new Set<RecordId>();
+  readonly #heirs = new Map<RecordId, PeerId>();
+  #lookedAt = -Infinity;
+
+  constructor(
+    private readonly context: ServiceContext<typeof schedulerContract>,
+    private readonly savings: Savings,
+    private readonly host: MoverHost,
+  ) {}
+
+  setRunning(running: readonly Running[]): void {
+    this.#current = running.flatMap(({ job, record, item, progress, phase }) => {
+      const saver = this.savings.of(record);
+      if (saver === undefined || item === undefined || phase !== 'running') return [];
+      return [{ job, record, item, progress, saver, since: this.#find(job, item)?.since ?? this.context.platform.clock.now() }];
+    });
+  }
+
+  items(job: JobId): RunningItem[] {
+    const now = this.context.platform.clock.now();
+    return this.#current
+      .filter((one) => one.job === job)
+      .slice(0, standingRunsMax)
+      .map(({ item, progress, record, saver, since }) => ({ item, progress, moving: this.#moving.has(record), ...saver.atRisk(now - since) }));
+  }
+
+  /** Begins to move an item. False if it does not run here, or cannot move. */
+  move(job: JobId, item: number): boolean {
+    const one = this.host.mayMove(job) ? this.#find(job, item) : undefined;
+    if (one !== undefined) void this.#move(one, () => true);
+    return one !== undefined;
+  }
+
+  /** To be called now and then. Moves the item that has run longest, if it is a straggler. */
+  look(): void {
+    const now = this.context.platform.clock.now();
+    const [oldest] = this.#current.filter(({ job }) => this.host.mayMove(job)).toSorted((a, b) => a.since - b.since);
+    if (oldest === undefined || now - oldest.since < stragglerMsMin || now - this.#lookedAt < lookEveryMs) return;
+    this.#lookedAt = now;
+    if (!this.host.members().some(({ offer }) => offer !== null && offer.sandbox.claimed < offer.sandbox.workersAllowed)) return;
+    // An item that is merely long stays with a donor that was quick with the others, so it does not go back and forth.
+    const itemMs = this.host.itemMs(oldest.job) ?? now - oldest.since;
+    void this.#move(oldest, (heir) => heir !== undefined && heir.itemMs * fasterBy <= itemMs);
+  }
+
+  /** Who is to get a part that is being given back. Answers once. */
+  takeHeir(record: RecordId): PeerId | undefined {
+    const heir = this.#heirs.get(record);
+    this.#heirs.delete(record);
+    return heir;
+  }
+
+  /** What this tab tells a member that looks for an heir. */
+  offer(job: JobId): { readonly free: boolean; readonly itemMs: number | null } {
+    return { free: this.host.isFreeFor(job), itemMs: this.host.itemMs(job) ?? null };
+  }
+
+  /** As the heir: fetches the latest state that `from` has saved of the item. True once this tab is ready to go on from it. */
+  async expect(job: JobId, item: number, from: IdentityId): Promise<boolean> {
+    if (!this.host.isFreeFor(job)) return false;
+    const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range: [item, item + 1] });
+    const latest = found.ok ? found.value.body.checkpoints.find(({ by }) => by === from) : undefined;
+    if (latest === undefined) return false;
+    return (await this.context.ask(executorContract, 'states', 'create', { job, objects: objectsOf(latest) }, { timeoutMs: fetchMsMax })).ok;
+  }
+
+  #find(job: JobId, item: number): Current | undefined {
+    return this.#current.find((one) => one.job === job && one.item === item);
+  }
+
+  /** `goesTo` is also asked about nobody: the part is then left to whoever claims it, such as a tab that does not know of moves. */
+  async #move(one: Current, goesTo: (heir: Candidate | undefined) => boolean): Promise<void> {
+    const { job, item, record } = one;
+    const fastest = await this.#fastestFree(job);
+    if (!goesTo(fastest) || this.#moving.has(record)) return;
+    this.#moving.add(record);
+    const heir = fastest !== undefined && (await this.#copyAhead(one, fastest.peer)) ? fastest : undefined;
+    this.#moving.delete(record);
+    if (!goesTo(heir) || this.#find(job, item)?.saver !== one.saver) return;
+    if (heir !== undefined) this.#heirs.set(record, heir.peer);
+    forgetOldest(this.#heirs, standingRunsMax);
+    this.host.leave(job, item);
+  }
+
+  async #fastestFree(job: JobId): Promise<Candidate | undefined> {
+    const asked = this.host.members().map(async ({ peer, status }): Promise<Candidate[]> => {
+      if (peer === this.context.self.peer || status !== 'alive') return [];
+      const reply = await this.context.ask(schedulerContract, 'moves', 'lookup', { job }, { peer, timeoutMs: askMs });
+      return reply.ok && reply.value.body.free ? [{ peer, itemMs: reply.value.body.itemMs ?? Infinity }] : [];
+    });
+    return (await Promise.all(asked)).flat().toSorted((a, b) => a.itemMs - b.itemMs)[0];
+  }
+
+  /** False if the state could not be saved, or the heir did not get it. */
+  async #copyAhead({ job, item, saver }: Current, peer: PeerId): Promise<boolean> {
+    for (let round = 1, before = Infinity; ; round++) {
+      const bytes = await saver.saveNow();
+      if (bytes === undefined) return false;
+      const reply = await this.context.ask(schedulerContract, 'moves', 'update', { job, item }, { peer, timeoutMs: fetchMsMax });
+      if (!reply.ok || !reply.value.body.ready) return false;
+      // In the first round the heir fetches everything, however little was new, and the item changes meanwhile.
+      if (round === 1) continue;
+      if (bytes <= smallIncrementBytes || bytes > before * 0.8 || round === roundsMax) return true;
+      before = bytes;
+    }
+  }
+}

@@ -1,0 +1,69 @@
+// Turns the pieces of an item's state into objects, and counts the bytes: for the donor's upload allowance, and to show a hand-over's progress.
+import type { ObjectId } from '../../lib/ids.ts';
+import { putSegmentsInFlightMax, segmentBytes } from '../../limits.ts';
+import { checkpointType } from '../../protocol/checkpoint.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { JobManifest } from '../../protocol/job-manifest.ts';
+import type { Bus } from '../../service.ts';
+import type { UploadShare } from './upload-share.ts';
+
+/** For one segment, so that a large state gets through a slow line too. */
+const timeoutMs = 120_000;
+
+interface Settings extends Pick<JobManifest, 'name' | 'expires'> {
+  readonly type: string;
+  readonly owner: JobManifest['submitter'];
+}
+type Stored = { readonly id: ObjectId; readonly copies: number } | undefined;
+
+export class StateUpload {
+  /** How much of the piece under way has arrived. */
+  sentBytes = 0;
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly manifest: JobManifest,
+    private readonly share: UploadShare,
+  ) {}
+
+  /** `mark` makes it a new object even if an equal one was dropped before. Undefined if nobody takes it. */
+  async store(mark: string, piece: Uint8Array): Promise<ObjectId | undefined> {
+    const { expires, submitter: owner } = this.manifest;
+    const settings = { name: '', type: `${checkpointType};${mark}`, expires, owner };
+    const stored = await (piece.length > segmentBytes ? this.#inSegments(settings, piece) : this.#atOnce(settings, piece));
+    this.sentBytes = 0;
+    if (stored !== undefined) this.share.sent(piece.length * stored.copies);
+    return stored?.id;
+  }
+
+  /** Whether others could still read the object without this tab. */
+  async isHeld(id: ObjectId): Promise<boolean> {
+    const health = await this.bus.ask(blocksContract, 'objects', 'lookup', { id });
+    return health.ok && health.value.body.copies > 0;
+  }
+
+  async #atOnce(settings: Settings, piece: Uint8Array): Promise<Stored> {
+    const stored = await this.bus.ask(blocksContract, 'objects', 'insert', { ...settings, segments: [0] }, { buffers: [piece], timeoutMs });
+    return stored.ok ? stored.value.body : undefined;
+  }
+
+  async #inSegments(settings: Settings, piece: Uint8Array): Promise<Stored> {
+    const begun = await this.bus.ask(blocksContract, 'puts', 'create', settings);
+    if (!begun.ok) return undefined;
+    const { put } = begun.value.body;
+    let next = 0;
+    const send = async (): Promise<boolean> => {
+      while (next < piece.length) {
+        const segment = piece.subarray(next, (next += segmentBytes));
+        if (!(await this.bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [segment], timeoutMs })).ok) return false;
+        this.sentBytes += segment.length;
+      }
+      return true;
+    };
+    const sent = await Promise.all(Array.from({ length: putSegmentsInFlightMax }, send));
+    const stored = sent.every(Boolean) ? await this.bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs }) : undefined;
+    if (stored?.ok === true) return stored.value.body;
+    await this.bus.ask(blocksContract, 'puts', 'delete', { put });
+    return undefined;
+  }
+}
