@@ -141,7 +141,10 @@ it.each([
   ['moves to the donor that was much quicker, past one that is only idle, and stays there', 5_000, 'quick'],
   ['stays where nobody was much quicker', 45_000, 'slow'],
 ] as const)('a straggler %s', async (_, otherItemMs, where) => {
-  const group = new TestGroup({ seed: 'straggler', script: (index) => (index === 0 ? { steps: 200, stepMs: 1_000, seed: 7 } : { ms: otherItemMs, value: 0 }) });
+  const group = new TestGroup({
+    seed: 'straggler',
+    script: (index) => (index === 0 ? { steps: 200, stepMs: 1_000, seed: 7 } : { ms: otherItemMs, value: 0 }),
+  });
   const [idle, slow, quick] = [await group.start('idle'), await group.start('slow'), await group.start('quick')];
   await group.donate(slow);
   await group.joined([idle, slow, quick], 1);

@@ -375,7 +375,12 @@ export interface Metrics {
   readonly running: readonly Running[];
   readonly given: { readonly parts: number; readonly items: number; readonly cpuMs: number; readonly itemsPerSecond: number };
   /** The latest hand-over of items that were stopped here. Closing the tab while it is 'sending' loses work. */
-  readonly handOver?: { readonly state: 'sending' | 'done' | 'failed'; readonly ms: number; readonly bytes: number; readonly leftBytes: number };
+  readonly handOver?: {
+    readonly state: 'sending' | 'done' | 'failed';
+    readonly ms: number;
+    readonly bytes: number;
+    readonly leftBytes: number;
+  };
   /**
    * How many members of the group, this one included, cannot work for anybody, by reason, the largest number first. This is what jobs
    * usually wait for. For reasons that concern a single job, such as its memory or a donor's choice, ask `job.standing()`.

@@ -46,7 +46,9 @@ async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram
   const module = await WebAssembly.compile(bytes);
   const facts = factsIn(WebAssembly.Module.customSections(module, stoppableSection));
   if (facts !== undefined && facts.version !== stoppableVersion)
-    throw new LoadError('The program was made stoppable by another version of Lull. Reload the page and submit the job again, or repeat "lull prepare".');
+    throw new LoadError(
+      'The program was made stoppable by another version of Lull. Reload the page and submit the job again, or repeat "lull prepare".',
+    );
   return { module, facts };
 }
 

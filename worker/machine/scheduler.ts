@@ -317,7 +317,9 @@ export class Scheduler {
       try {
         if (missing > 0) memory.grow(missing);
       } catch {
-        throw new Error(`The saved state needs ${Math.ceil(bytes.length / 2 ** 20)} MiB of memory, and this browser does not give so much.`);
+        throw new Error(
+          `The saved state needs ${Math.ceil(bytes.length / 2 ** 20)} MiB of memory, and this browser does not give so much.`,
+        );
       }
       new Uint8Array(memory.buffer).set(bytes);
     }

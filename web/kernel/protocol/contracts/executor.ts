@@ -62,7 +62,13 @@ const resultBlobs = listOf(
  * since, in order. `before`: how many such pieces the run had before these. `inherited`: the objects that the first pieces were read from.
  */
 const savedStateSchema = v.nullable(
-  v.strictObject({ item: natural, step: natural, before: natural, data: listOf(bufferIndex, statePiecesMax), inherited: listOf(objectIdSchema, statePiecesMax) }),
+  v.strictObject({
+    item: natural,
+    step: natural,
+    before: natural,
+    data: listOf(bufferIndex, statePiecesMax),
+    inherited: listOf(objectIdSchema, statePiecesMax),
+  }),
 );
 export type SavedState = v.InferOutput<typeof savedStateSchema>;
 

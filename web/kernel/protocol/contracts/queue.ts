@@ -170,7 +170,12 @@ export const queueContract = contract({
       /** 'done' deletes the record at its holders, 'release' unlocks it. This tab does not claim it again for `avoidMs`; `heir` gets a head start. */
       delete: operation(
         'local',
-        v.strictObject({ record: recordIdSchema, how: v.picklist(['done', 'release']), avoidMs: v.optional(amount), heir: v.optional(peerIdSchema) }),
+        v.strictObject({
+          record: recordIdSchema,
+          how: v.picklist(['done', 'release']),
+          avoidMs: v.optional(amount),
+          heir: v.optional(peerIdSchema),
+        }),
         empty,
       ),
     },

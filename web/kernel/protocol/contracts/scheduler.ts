@@ -93,7 +93,11 @@ export const schedulerContract = contract({
       ),
     },
     items: {
-      query: operation('member', v.strictObject({ job: jobIdSchema }), v.strictObject({ items: listOf(runningItemSchema, standingRunsMax) })),
+      query: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema }),
+        v.strictObject({ items: listOf(runningItemSchema, standingRunsMax) }),
+      ),
       /** The submitter wants a running item moved. Answers as the move begins; `left` is false if it does not run here, or saves nothing. */
       delete: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ left: v.boolean() })),
     },

@@ -342,20 +342,20 @@ export class Run {
 }
 
 export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array, needs: Pick<RunNeeds, 'shared'>): Loadable {
-    const shared = sharedFilesOf(manifest);
-    const job: Loadable['job'] = {
-      runtime: manifest.runtime,
-      code,
-      args: manifest.args,
-      seed: id,
-      epochMs: manifest.createdAt,
-      itemMs: manifest.itemMs,
-      ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
-      ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
-      resultItemBytesMax: itemResultBytesMax,
-      ...(hasCheckpoints(manifest) && { checkpoints: true }),
-    };
-return { job, read: needs.shared(manifest) };
+  const shared = sharedFilesOf(manifest);
+  const job: Loadable['job'] = {
+    runtime: manifest.runtime,
+    code,
+    args: manifest.args,
+    seed: id,
+    epochMs: manifest.createdAt,
+    itemMs: manifest.itemMs,
+    ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
+    ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
+    resultItemBytesMax: itemResultBytesMax,
+    ...(hasCheckpoints(manifest) && { checkpoints: true }),
+  };
+  return { job, read: needs.shared(manifest) };
 }
 
 /** Items [next, end) of a span, as far as it goes. The bytes are owned: what crosses to the sandbox is the whole buffer. */

@@ -96,9 +96,9 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     // Those that still fetch would only wait.
     if (allowed === 0) for (const { run } of entries.values()) run.stop(why);
     if (less) {
- arrival.drop();
- pool.killIdle();
-}
+      arrival.drop();
+      pool.killIdle();
+    }
     // The warm frame goes with the others: as long as one lives, their common process may go on computing.
     platform.sandbox.warm(allowed > 0);
     if (allowed === 0) source.forget();
@@ -307,7 +307,13 @@ const pair = ([first, end]: Range): [number, number] => [first, end];
 const namedState = (saved: SavedHere | undefined, first: number) =>
   saved === undefined
     ? null
-    : { item: saved.item, step: saved.step, before: saved.before, inherited: [...saved.inherited], data: saved.pieces.map((_, place) => first + place) };
+    : {
+        item: saved.item,
+        step: saved.step,
+        before: saved.before,
+        inherited: [...saved.inherited],
+        data: saved.pieces.map((_, place) => first + place),
+      };
 
 /** As they are told beside their bytes. */
 const named = (blobs: readonly CollectedBlob[]) =>

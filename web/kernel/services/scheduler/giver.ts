@@ -139,9 +139,15 @@ export class Giver<T extends Givable> {
     const { record, finished, items } = run;
     const since = this.#runsSince.get(record);
     const known = this.#itemMs.get(one.job.id) ?? 0;
-    if (since === undefined) return { record, begun: false, finished: 0, items, itemMs: known };
+    if (since === undefined) return { record, begun: false, finished: 0, items, itemMs: known || this.#firstItemMs(run.job, now) };
     const itemMs = finished > 0 ? (now - since) / finished : Math.max(now - since, known);
     return { record, begun: true, finished, items, itemMs };
+  }
+
+  /** Before any item is done, the one that has run longest says how long they take at least. */
+  #firstItemMs(job: JobId, now: number): number {
+    const first = [...this.#running.values()].filter((run) => run.job === job && run.finished === 0);
+    return Math.max(0, ...first.map(({ record }) => now - (this.#runsSince.get(record) ?? now)));
   }
 
   async #giveTail(one: T, keep: number, pieces: number): Promise<void> {

@@ -26,7 +26,11 @@ export class HandOvers {
     this.#bytes += leftBytes();
     this.#tell();
     let saved = false;
-    await atMost(this.clock, handOverMsMax, saving.then((kept) => void (saved = kept)));
+    await atMost(
+      this.clock,
+      handOverMsMax,
+      saving.then((kept) => void (saved = kept)),
+    );
     this.#failed ||= !saved;
     this.#sending.delete(leftBytes);
     this.#tell();

@@ -73,7 +73,12 @@ export class Mover {
     return this.#current
       .filter((one) => one.job === job)
       .slice(0, standingRunsMax)
-      .map(({ item, progress, record, saver, since }) => ({ item, progress, moving: this.#moving.has(record), ...saver.atRisk(now - since) }));
+      .map(({ item, progress, record, saver, since }) => ({
+        item,
+        progress,
+        moving: this.#moving.has(record),
+        ...saver.atRisk(now - since),
+      }));
   }
 
   /** Begins to move an item. False if it does not run here, or cannot move. */
@@ -113,7 +118,8 @@ export class Mover {
     const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range: [item, item + 1] });
     const latest = found.ok ? found.value.body.checkpoints.find(({ by }) => by === from) : undefined;
     if (latest === undefined) return false;
-    return (await this.context.ask(executorContract, 'states', 'create', { job, objects: objectsOf(latest) }, { timeoutMs: fetchMsMax })).ok;
+    return (await this.context.ask(executorContract, 'states', 'create', { job, objects: objectsOf(latest) }, { timeoutMs: fetchMsMax }))
+      .ok;
   }
 
   #find(job: JobId, item: number): Current | undefined {

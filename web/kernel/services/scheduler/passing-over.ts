@@ -17,7 +17,11 @@ const longItemsMsMax = 60_000;
 export class PassingOver {
   readonly #skippedSince = new Map<RecordId, number>();
 
-  constructor(private readonly self: Bus['self'], private readonly clock: Clock, private readonly members: () => readonly Member[]) {}
+  constructor(
+    private readonly self: Bus['self'],
+    private readonly clock: Clock,
+    private readonly members: () => readonly Member[],
+  ) {}
 
   forget(record: RecordId): void {
     this.#skippedSince.delete(record);
@@ -50,11 +54,7 @@ export class PassingOver {
   othersMayTry({ failedBy }: Pick<Undecided, 'failedBy'>): boolean {
     return this.members().some(
       ({ identity, status, offer }) =>
-        identity !== this.self.identity &&
-        status === 'alive' &&
-        (offer?.sandbox.workersAllowed ?? 0) > 0 &&
-        !failedBy.includes(identity),
+        identity !== this.self.identity && status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0 && !failedBy.includes(identity),
     );
   }
-
 }
