@@ -1,5 +1,6 @@
 // `task.read` and `task.text`: the job's shared files by their path. What was read whole is kept for the next items.
 import type { ListedFile } from '../web/kernel/protocol/sandbox.ts';
+import { FileUses } from '../web/kernel/lib/metered.ts';
 
 const decoder = new TextDecoder();
 
@@ -10,6 +11,7 @@ export class SharedFiles {
   constructor(
     private readonly files: readonly ListedFile[],
     private readonly ask: (file: number, from: number, end: number) => Promise<Uint8Array<ArrayBuffer>>,
+    private readonly uses = new FileUses(),
   ) {}
 
   /** A copy of the bytes, or of [from, end) of them. */
@@ -17,6 +19,7 @@ export class SharedFiles {
     const file = this.#place(path);
     const { bytes } = this.files[file]!;
     const [first, last] = [Math.min(Math.max(0, from), bytes), Math.min(Math.max(0, end), bytes)];
+    this.#count(file, last > first ? last - first : 0);
     if (last <= first) return new Uint8Array(0);
     if (last - first === bytes || this.#bytes.has(file)) return (await this.#whole(file)).slice(first, last);
     return this.ask(file, first, last);
@@ -24,10 +27,17 @@ export class SharedFiles {
 
   text(path: unknown): Promise<string> {
     const file = this.#place(path);
+    this.#count(file, this.files[file]!.bytes);
     const known = this.#texts.get(file) ?? this.#whole(file).then((bytes) => decoder.decode(bytes));
     this.#texts.set(file, known);
     known.catch(() => this.#texts.delete(file));
     return known;
+  }
+
+  #count(file: number, bytes: number): void {
+    const use = this.uses.at(this.files[file]!.path);
+    use.opened++;
+    use.readBytes += bytes;
   }
 
   #whole(file: number): Promise<Uint8Array<ArrayBuffer>> {

@@ -31,6 +31,7 @@ import { SharedFiles } from './shared-files.ts';
 import { quietConsole, TaskLog } from './task-log.ts';
 import { scrub } from './scrub.ts';
 import { capWebAssembly } from './wasm-cap.ts';
+import { Meter } from './meter.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & { console: unknown };
 const post = scope.postMessage.bind(scope) as (message: WorkerToFrame | Still, transfer?: Transferable[]) => void;
@@ -51,7 +52,9 @@ const restMsMin = 20;
 
 /** Stands in stacks as the name of a random blob: else the same error would read differently everywhere. */
 let codeUrl = '';
-let task: { readonly program: Program; readonly args: unknown; readonly files: SharedFiles; readonly job: SandboxJob } | undefined;
+let task:
+  | { readonly program: Program; readonly args: unknown; readonly files: SharedFiles; readonly job: SandboxJob; readonly meter: Meter }
+  | undefined;
 
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
@@ -129,7 +132,8 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
       pause,
     };
     const program = await start(around);
-    task = { program, args: decodeValue(job.args), files: new SharedFiles(shared, read), job };
+    const meter = program.meter ?? new Meter({ files: true });
+    task = { program, args: decodeValue(job.args), files: new SharedFiles(shared, read, meter.files), job, meter };
     post({ t: 'ready' });
   } catch (thrown) {
     post({ t: 'failed', error: describeThrown(thrown, 0, codeUrl) });
@@ -165,14 +169,14 @@ async function save(stay: boolean): Promise<void> {
 }
 
 async function runSpan(span: SentSpan): Promise<void> {
-  const { program, job } = task!;
+  const { program, job, meter } = task!;
   const saved = await Promise.all((span.restored ?? []).map(async (piece) => new Uint8Array(await bytesOf(piece))));
   const finished = new FinishedItems();
   taskLog.newSpan();
   let flushedAt = clockNow();
   const flush = () => {
     const lines = taskLog.take();
-    const results = finished.take();
+    const results = { ...finished.take(), metered: meter.take() };
     credits--;
     post({ t: 'results', results, lines }, [results.bytes.buffer, results.ends.buffer, results.tookMs.buffer]);
     flushedAt = clockNow();
@@ -207,6 +211,7 @@ async function runSpan(span: SentSpan): Promise<void> {
     const endedAt = clockNow();
     const tookMs = endedAt - startedAt;
     finished.add(index, value, tookMs, error);
+    if (program.memoryBytes) meter.held(program.memoryBytes(), tookMs);
     owedMs += tookMs * resting;
     if (span.careful || endedAt - flushedAt >= flushEveryMs || finished.bytes >= flushBytes || finished.count >= flushItems) {
       while (credits <= 0) await credited();

@@ -2,6 +2,7 @@
 // is. JavaScript's is part of the sandbox's page. The others are scripts of their own, which a page fetches when it has a job for them.
 import type { Layer } from '../../web/kernel/lib/layer.ts';
 import type { ListedFile } from '../../web/kernel/protocol/sandbox.ts';
+import type { Meter } from '../meter.ts';
 
 export interface Program {
   /** The item's result, or a promise of it. Throws what the code throws. `from`: what `save` gave, and what it gave after that, in order. */
@@ -13,6 +14,10 @@ export interface Program {
   save?(stay: boolean): Promise<SavedPiece | undefined>;
   /** Of compiled programs: what stands between them and their machine from now on. */
   setLayers?(layers: readonly Layer[]): void;
+  /** Absent: only what `task.read` and `task.text` give is counted. */
+  readonly meter?: Meter;
+  /** The size of a memory that all items share. It is metered after each item. */
+  memoryBytes?(): number;
 }
 
 export interface SavedPiece {

@@ -1,12 +1,13 @@
 // One item on its way through its machine. The machine never waits; this lets the page's messages in between its turns, and fetches what its programs read.
 import { itemRandom, type ChanceState, type ItemRandom } from '../item-random.ts';
 import type { Machine, Process } from '../machine/machine.ts';
-import { Scheduler, type Program } from '../machine/scheduler.ts';
+import { Scheduler, type Program, type RunEnd } from '../machine/scheduler.ts';
 import { restored, Snapshots } from '../machine/snapshot.ts';
 import { ProgramError } from './command-result.ts';
 import type { SavedPiece, Surroundings } from './engine.ts';
 import { ErrorText } from './error-text.ts';
 import type { SharedBytes } from './shared-bytes.ts';
+import type { Meter } from '../meter.ts';
 
 /** So long the page waits for an answer at most, and so long a machine goes on after it was told to stop. */
 const turnMs = 40;
@@ -20,6 +21,7 @@ export interface RunNeeds {
   readonly programs: ReadonlyMap<string, Program>;
   readonly bytes: SharedBytes;
   readonly task: ItemTask;
+  readonly meter: Meter;
   /** The machine of an item that begins. */
   fresh(): Promise<Machine>;
   /** What the item goes on from. */
@@ -65,7 +67,9 @@ export class ItemRun {
       random: this.#chance,
       told: ({ id }: Process, said: Uint8Array) => this.#textOf(id).add(said),
       shared: (file: number, from: number, end: number) => bytes.get(file, from, end),
+      meter: needs.meter,
     };
+    needs.meter.processes += machine.processes.length;
     this.#scheduler = new Scheduler(machine, programs, outside, memories);
     // Its log goes with its result, so it is written again here.
     for (const [id, text] of beside?.said ?? []) this.#textOf(id).add(encoder.encode(text));
@@ -75,8 +79,7 @@ export class ItemRun {
   async toItsEnd(): Promise<Process | undefined> {
     const { around, bytes } = this.needs;
     for (;;) {
-      const until = around.elapsed() + turnMs;
-      const end = this.#scheduler.run({ mayGoOn: () => around.elapsed() < until });
+      const end = this.#turn();
       if (end === 'done') return undefined;
       if (end === 'failed') return this.machine.processes.find(({ ended }) => ended !== undefined && ended.exitCode !== 0);
       if (end === 'stuck') throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
@@ -101,6 +104,17 @@ export class ItemRun {
 
   endTexts(): void {
     for (const text of this.#said.values()) text.end(0);
+  }
+
+  #turn(): RunEnd {
+    const { around, meter } = this.needs;
+    const { processes, room, sideBySide } = this.machine;
+    const live = processes.filter(({ ended }) => ended === undefined);
+    const began = around.elapsed();
+    const end = this.#scheduler.run({ mayGoOn: () => around.elapsed() < began + turnMs });
+    const sizes = live.map((process) => this.#scheduler.memoryBytes(process));
+    meter.held(room.held + sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0), around.elapsed() - began);
+    return end;
   }
 
   #textOf(process: number): ErrorText {

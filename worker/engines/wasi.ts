@@ -16,6 +16,7 @@ import { errorOf, outputMax, resultOf, type CommandResult } from './command-resu
 import type { Engine, Program, SavedPiece, Surroundings } from './engine.ts';
 import { ItemRun, type ItemTask } from './item-run.ts';
 import { SharedBytes } from './shared-bytes.ts';
+import { Meter } from '../meter.ts';
 
 export type { CommandResult };
 
@@ -53,6 +54,7 @@ async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram
 }
 
 class CommandProgram implements Program {
+  readonly meter = new Meter({ files: true, memory: true, system: true });
   readonly #bytes: SharedBytes;
   readonly #sideBySide: boolean;
   #runs: ItemRun | undefined;
@@ -79,7 +81,15 @@ class CommandProgram implements Program {
         ...(recording && { recording }),
       });
     };
-    const run = await ItemRun.begin({ around, programs: this.programs, bytes: this.#bytes, task: task as ItemTask, fresh, from });
+    const run = await ItemRun.begin({
+      around,
+      programs: this.programs,
+      bytes: this.#bytes,
+      meter: this.meter,
+      task: task as ItemTask,
+      fresh,
+      from,
+    });
     this.#runs = run;
     // They may have changed since its state was saved.
     run.machine.layers = this.#layers;

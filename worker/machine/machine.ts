@@ -3,6 +3,7 @@
 import type { Layer } from '../../web/kernel/lib/layer.ts';
 import { noMemory, type LayerMemory } from './layers.ts';
 import { release, type Device, type Entry, type Folder, type HeldFile, type Pipe, type Room } from './files.ts';
+import type { Meter } from '../meter.ts';
 
 export interface Open {
   readonly entry: Entry;
@@ -89,6 +90,7 @@ export interface Outside {
   told(process: Process, bytes: Uint8Array): void;
   /** Bytes from `from` on, at most up to `end`, of a file that the job shares; undefined if they have not come yet. */
   shared(file: number, from: number, end: number): Uint8Array | undefined;
+  readonly meter?: Meter | undefined;
 }
 
 const nothing = new Uint8Array(0);

@@ -12,6 +12,7 @@ import { layered } from './layers.ts';
 import { close, goOn, type Ended, type Machine, type Outside, type Process, type Thread } from './machine.ts';
 import { meaningOf } from './traps.ts';
 import { wasiFunctions } from './wasi.ts';
+import { metered } from './metered.ts';
 
 export interface Program {
   readonly module: WebAssembly.Module;
@@ -95,6 +96,12 @@ export class Scheduler {
     return new Map([...this.#memories].map(([id, { buffer }]) => [id, new Uint8Array(buffer, 0, buffer.byteLength - hiddenBytes)]));
   }
 
+  /** How large the program's memory is, or was when it ended. */
+  memoryBytes({ id, program, ended }: Process): number {
+    const hidden = this.programs.get(program)?.facts === undefined ? 0 : hiddenBytes;
+    return ended?.memoryBytes ?? (this.#memories.get(id)?.buffer.byteLength ?? hidden) - hidden;
+  }
+
   #processOf(thread: Thread): Process {
     return this.machine.processes.find(({ id }) => id === thread.process)!;
   }
@@ -143,8 +150,7 @@ export class Scheduler {
       for (const list of [machine.ready, machine.waiting]) if (list.includes(id)) list.splice(list.indexOf(id), 1);
     }
     if (ended === undefined) return;
-    const hidden = this.programs.get(process.program)?.facts === undefined ? 0 : hiddenBytes;
-    process.ended = { ...ended, memoryBytes: (this.#memories.get(process.id)?.buffer.byteLength ?? hidden) - hidden };
+    process.ended = { ...ended, memoryBytes: this.memoryBytes(process) };
     this.#memories.delete(process.id);
     for (const [fd, file] of process.open.entries()) {
       process.open[fd] = undefined;
@@ -158,7 +164,7 @@ export class Scheduler {
     const known = this.#instances.get(thread.id);
     if (known !== undefined) return known;
     const { module, facts } = this.programs.get(process.program)!;
-    const host = layered(this.machine, process, kernel(this.machine, process, thread, this.outside));
+    const host = layered(this.machine, process, metered(this.outside.meter, process, kernel(this.machine, process, thread, this.outside)));
     const memory = () => this.#memories.get(process.id)!;
     const functions: Readonly<Record<string, object>> = {
       [wasiModule]: wasiFunctions(process, thread, host, memory),

@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { concatBytes } from './bytes.ts';
 import { pack, unpack, type Packed } from './packed.ts';
 import { decodeWire, encodeWire } from './wire-codec.ts';
+import { filesIn, type FileUse } from './metered.ts';
 
 export interface ItemError {
   readonly index: number;
@@ -38,8 +39,12 @@ const head = v.strictObject({
   logs: v.optional(v.array(v.strictObject({ index: v.pipe(v.number(), v.safeInteger(), v.minValue(0)), text: v.string() }))),
 });
 
+/** Older tabs refuse a head with new fields. So the files that were used are a log line, in JSON, of an item that no job has. */
+const filesIndex = Number.MAX_SAFE_INTEGER;
+
 /** A packed run of three: the head, tookMs as little-endian floats, and the packed values. */
-export function encodeResultBlob(blob: ResultBlob): Uint8Array<ArrayBuffer> {
+export function encodeResultBlob(blob: ResultBlob, files: readonly FileUse[] = []): Uint8Array<ArrayBuffer> {
+  const logs = files.length === 0 ? blob.logs : [...blob.logs, { index: filesIndex, text: JSON.stringify(files) }];
   const took = new Uint8Array(blob.tookMs.buffer, blob.tookMs.byteOffset, blob.tookMs.byteLength);
   const ends = blob.values.ends;
   const values = concatBytes([
@@ -47,11 +52,7 @@ export function encodeResultBlob(blob: ResultBlob): Uint8Array<ArrayBuffer> {
     new Uint8Array(ends.buffer, ends.byteOffset, ends.byteLength),
     blob.values.bytes,
   ]);
-  return pack([
-    encodeWire({ v: 1, first: blob.first, errors: blob.errors, ...(blob.logs.length > 0 && { logs: blob.logs }) }),
-    took,
-    values,
-  ]);
+  return pack([encodeWire({ v: 1, first: blob.first, errors: blob.errors, ...(logs.length > 0 && { logs }) }), took, values]);
 }
 
 /** undefined if the bytes are not a result blob. */
@@ -65,4 +66,16 @@ export function decodeResultBlob(bytes: Uint8Array): ResultBlob | undefined {
   if (!parsed.success || values === undefined || took.length !== 4 * values.ends.length) return undefined;
   const { first, errors, logs = [] } = parsed.output;
   return { first, errors, logs, values, tookMs: new Float32Array(took.buffer) };
+}
+
+/** The files that a part has used, from the first bytes of its blob. None if the head is not all in them. */
+export function filesInBlob(start: Uint8Array): FileUse[] {
+  try {
+    // The head stands behind the count and the three ends of the packed run.
+    const headBytes = new DataView(start.buffer, start.byteOffset, start.byteLength).getUint32(4, true);
+    const { logs = [] } = v.parse(head, decodeWire(start.subarray(16, 16 + headBytes)));
+    return filesIn(JSON.parse(logs.findLast(({ index }) => index === filesIndex)?.text ?? '[]'));
+  } catch {
+    return [];
+  }
 }

@@ -15,6 +15,7 @@ import type {
   SandboxResults,
   SandboxSpan,
 } from './sandbox.ts';
+import { meteredIn } from '../lib/metered.ts';
 
 /** How many result messages the Worker may have on their way. The page gives the credit back once it has taken them. */
 export const sandboxCreditsMax = 64;
@@ -306,7 +307,8 @@ function parseResults(value: unknown, expected: Expected): SandboxResults | unde
     failed.push(error);
     before = error.index;
   }
-  return { first: expected.next, bytes: owned(bytes), ends: owned(ends), tookMs: owned(tookMs), errors: failed };
+  const metered = results['metered'] !== undefined && { metered: meteredIn(results['metered']) };
+  return { first: expected.next, bytes: owned(bytes), ends: owned(ends), tookMs: owned(tookMs), errors: failed, ...metered };
 }
 
 function parseError(value: unknown, indexMin: number, indexEnd: number): SandboxError | undefined {

@@ -3,6 +3,7 @@
 
 import type { Runtime } from '../lib/runtimes.ts';
 import type { SharedFile } from './job-manifest.ts';
+import type { Metered } from '../lib/metered.ts';
 
 /** A shared file as the sandbox knows it: it asks for the bytes. */
 export type ListedFile = Pick<SharedFile, 'role' | 'path' | 'bytes'>;
@@ -94,6 +95,8 @@ export interface SandboxResults {
   /** How many milliseconds each item took. */
   readonly tookMs: Float32Array;
   readonly errors: readonly SandboxError[];
+  /** What these items have used together. */
+  readonly metered?: Metered;
 }
 
 export interface SandboxError {

@@ -4,6 +4,7 @@ import type { PyProxy } from 'pyodide/ffi';
 import { itemRandom } from '../../item-random.ts';
 import type { Program, Surroundings } from '../engine.ts';
 import { forPython } from './values.ts';
+import { Meter } from '../../meter.ts';
 
 /** What it uses of an item's task. */
 interface Task {
@@ -54,15 +55,19 @@ export function followTask(): void {
 
 /** Runs the job's module. @throws what is wrong with it, with a name, a message and a traceback */
 export async function openProgram(around: Surroundings, start: () => Promise<PyodideAPI>): Promise<Program> {
+  let heap: { readonly HEAP8: Int8Array };
   let running: Program | undefined = await opened();
 
   async function opened(): Promise<Program> {
     const python = await start();
+    heap = (python as unknown as { readonly _module: typeof heap })._module;
     await putFiles(python, around);
     return programIn(python, around, () => (running = undefined));
   }
 
   return {
+    meter: new Meter({ memory: true }),
+    memoryBytes: () => heap.HEAP8.length,
     run: (item, itsTask) => {
       if (running !== undefined) return running.run(item, itsTask);
       // The item before this one took Python down with it.

@@ -20,6 +20,7 @@ import {
   recordIdSchema,
   text,
 } from '../schemas.ts';
+import { usedSchema } from '../usage.ts';
 
 export const runningSchema = v.strictObject({
   job: jobIdSchema,
@@ -53,6 +54,7 @@ const resultBlobs = listOf(
     failed: listOf(rangeSchema, 1_000_000),
     data: bufferIndex,
     tookMs: amount,
+    used: v.optional(usedSchema),
   }),
   1_024,
 );

@@ -147,6 +147,21 @@ export const teamGiftSchema = v.strictObject({
 export type TeamGift = v.InferOutput<typeof teamGiftSchema>;
 export const teamGiftsMax = 20_000;
 
+/** A computed event, whether or not it has decided anything. */
+export const computedPartSchema = v.strictObject({
+  event: eventIdSchema,
+  by: identityIdSchema,
+  at: amount,
+  range: rangeSchema,
+  /** Whether any of its items failed. */
+  failed: v.boolean(),
+  result: objectIdSchema,
+  tookMs: amount,
+  team: v.optional(teamMarkSchema),
+});
+export type ComputedPart = v.InferOutput<typeof computedPartSchema>;
+export const partsPerAnswerMax = 512;
+
 export const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
 
 /** How what is known of a job here compares with what a neighbouring group knows, as far as the bridge has heard. */
@@ -319,6 +334,12 @@ export const ledgerContract = contract({
       ),
     },
     events: {
+      /** The computed events in the order in which they came here. Ask again from `next`; an empty answer is the end. */
+      query: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, from: natural }),
+        v.strictObject({ parts: listOf(computedPartSchema, partsPerAnswerMax), next: natural }),
+      ),
       /**
        * Numbers, signs and keeps an event, and sends it to the members. Answers when `ackStoresMin` identities hold it (or all there are;
        * this one counts), or after `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the highest so far,

@@ -4,8 +4,10 @@ import { concatBytes } from '../../lib/bytes.ts';
 import type { EventId } from '../../lib/ids.ts';
 import { encodeResultBlob, type ItemError, type ItemLog } from '../../lib/result-blob.ts';
 import { logBytesPerPartMax } from '../../limits.ts';
-import type { SandboxResults } from '../../protocol/sandbox.ts';
+import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox.ts';
 import type { Range } from '../../protocol/schemas.ts';
+import { FileUses } from '../../lib/metered.ts';
+import { addUsed, type Used } from '../../lib/used.ts';
 
 /** With one more item (resultItemBytes) and the head it still fits a segment. */
 export const blobBytesMax = 4 * 1024 * 1024;
@@ -18,6 +20,7 @@ export interface CollectedBlob {
   readonly batch: EventId | null;
   readonly failed: readonly Range[];
   readonly tookMs: number;
+  readonly used: Used;
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
@@ -28,6 +31,8 @@ export class ResultCollector {
   #first = 0;
   #next = 0;
   #size = 0;
+  #used: Used = {};
+  readonly #files = new FileUses();
   #errors: ItemError[] = [];
   /** Of items whose blob is not cut yet; those of an item that is run again stay, for they may say why. */
   #logs: ItemLog[] = [];
@@ -43,7 +48,8 @@ export class ResultCollector {
     this.#batch = batch;
   }
 
-  add(results: SandboxResults): void {
+  /** `span`: what the sandbox was given. */
+  add(results: SandboxResults, span?: SandboxSpan): void {
     let at = 0;
     let end = 0;
     let size = 0;
@@ -51,7 +57,13 @@ export class ResultCollector {
     const count = results.ends.length;
     const failedAt = new Map(results.errors.map((error) => [error.index - results.first, error]));
     const close = () => {
-      if (end > at) this.#take(some(results, at, end), size);
+      if (end > at) {
+        this.#take(some(results, at, end), size);
+        const share = (end - at) / count;
+        const inputBytes = span && inputBytesBefore(span, results.first + end) - inputBytesBefore(span, results.first + at);
+        this.#used = addUsed(addUsed(this.#used, { inputBytes }), results.metered?.used ?? {}, share);
+        this.#files.add(results.metered?.files ?? [], share);
+      }
       at = end;
       size = errors = 0;
     };
@@ -126,13 +138,18 @@ export class ResultCollector {
       batch: this.#batch,
       failed: rangesOf(this.#errors),
       tookMs: took.reduce((sum, ms) => sum + ms, 0),
-      bytes: encodeResultBlob({ first: this.#first, values, tookMs: took, errors: this.#errors, logs }),
+      used: { ...this.#used, calls: count, outputBytes: base },
+      bytes: encodeResultBlob({ first: this.#first, values, tookMs: took, errors: this.#errors, logs }, this.#files.take()),
     });
+    this.#used = {};
     this.#results = [];
     this.#errors = [];
     this.#size = 0;
   }
 }
+
+const inputBytesBefore = ({ first, inputs }: SandboxSpan, item: number): number =>
+  inputs.kind === 'range' ? 0 : (inputs.ends[item - first - 1] ?? 0);
 
 const errorBytes = (error: ItemError) => 32 + 3 * (error.name.length + error.message.length + error.stack.length);
 

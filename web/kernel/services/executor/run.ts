@@ -310,7 +310,7 @@ export class Run {
         const [error] = results.errors;
         if (error !== undefined && this.#states.blames(this.#next))
           return this.#tell(this.#next, `It failed after it had gone on from a saved state, so it begins before that: ${error.message}`);
-        this.#collector.add(results);
+        this.#collector.add(results, span);
         this.#next += results.ends.length;
         this.#states.done(this.#next);
         this.#itemSince = this.needs.clock.now();

@@ -317,7 +317,8 @@ const namedState = (saved: SavedHere | undefined, first: number) =>
 
 /** As they are told beside their bytes. */
 const named = (blobs: readonly CollectedBlob[]) =>
-  blobs.map(({ range, batch, failed, tookMs }, data) => ({
+  blobs.map(({ range, batch, failed, tookMs, used }, data) => ({
+    used,
     range: pair(range),
     batch: batch,
     failed: failed.map(pair),

@@ -18,6 +18,7 @@ import type { Added } from './changes.ts';
 import { JobFold } from './fold.ts';
 import { Rate } from './rate.ts';
 import type { OpenedEvent, OpenedJob } from './signed.ts';
+import { partsPerAnswerMax, type ComputedPart } from '../../protocol/contracts/ledger.ts';
 
 export interface ExchangeEntry {
   job: JobId;
@@ -167,6 +168,19 @@ export class JobLog {
     const results = this.fold.decidedSpans(0, resultsNamedMax).map(({ result }) => result);
     const shared = sharedFilesOf(this.manifest).map(({ object }) => object);
     return [...new Set([code, ...(reduce === null ? [] : [reduce]), ...shared, ...inputs, ...results])];
+  }
+
+  /** A page of the computed events from row `from` on. */
+  parts(from: number): { parts: ComputedPart[]; next: number } {
+    const parts: ComputedPart[] = [];
+    let row = from;
+    for (; row < this.#table.size && parts.length < partsPerAnswerMax; row++) {
+      const { identity: by, at, body } = this.#table.eventAt(row);
+      if (body.kind !== 'computed') continue;
+      const { range, failed, result, tookMs, team } = body;
+      parts.push({ event: this.#table.idAt(row), by, at, range, failed: failed.length > 0, result, tookMs, team });
+    }
+    return { parts, next: row };
   }
 
   /** The bytes of each identity's events. */

@@ -236,6 +236,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       },
     },
     events: {
+      query: async ({ job, from }) => (await logOf(job)).parts(from),
       create: async ({ job, body }) => unwrap(await writer.write(await logOf(job), body)),
       insert: async ({ job, ...piece }, call) => {
         const log = await logOf(job, call);

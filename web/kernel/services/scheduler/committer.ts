@@ -18,6 +18,8 @@ import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { planEvents, type PlannedEvent, type RoundPiece } from './commit-plan.ts';
+import { resultType } from '../../lib/result-type.ts';
+import type { Used } from '../../lib/used.ts';
 
 const retryAfterMs = 500;
 const storeTimeoutMs = 60_000;
@@ -40,6 +42,7 @@ export interface FinishedRun {
   readonly failed: readonly Range[];
   readonly bytes: Uint8Array;
   readonly tookMs: number;
+  readonly used?: Used | undefined;
 }
 
 /** What a run says about some items, as it is announced. */
@@ -146,7 +149,7 @@ export class Committer {
     for (let at = 0; at < run.bytes.length; at += step) buffers.push(run.bytes.subarray(at, at + step));
     const request = {
       name: '',
-      type: 'application/x-lull-results',
+      type: resultType(run.used),
       expires: manifest.expires + afterLifeMs,
       owner: manifest.submitter,
       segments: buffers.map((_, i) => i),

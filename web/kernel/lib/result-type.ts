@@ -1,0 +1,34 @@
+// What a part has used travels in the media type of its result object. The donor's event names the object by hash, so the signature covers
+// the reading; it can be had without the results; and older tabs, which refuse unknown fields in events, pass it on untouched.
+import type { Resource, Used } from './used.ts';
+
+const plain = 'application/x-lull-results';
+const prefix = `${plain};u=`;
+/** The limit of an object's type. */
+const typeCharsMax = 100;
+/** In base 36, between dots, and empty if not measured. New ones go at the end. */
+const order: readonly Resource[] = [
+  'calls',
+  'inputBytes',
+  'outputBytes',
+  'memoryMiBMs',
+  'memoryPeakBytes',
+  'readBytes',
+  'writtenBytes',
+  'filesOpened',
+  'systemCalls',
+  'processes',
+];
+
+export function resultType(used: Used | undefined): string {
+  if (used === undefined) return plain;
+  const type = prefix + order.map((resource) => (used[resource] === undefined ? '' : Math.round(used[resource]).toString(36))).join('.');
+  return type.length <= typeCharsMax ? type : plain;
+}
+
+/** Undefined if the type carries no reading. */
+export function usedInType(type: string): Used | undefined {
+  const fields = type.slice(prefix.length).split('.');
+  if (!type.startsWith(prefix) || !fields.every((field) => /^[0-9a-z]{0,10}$/.test(field))) return undefined;
+  return Object.fromEntries(order.flatMap((resource, i) => (fields[i] ? [[resource, Number.parseInt(fields[i], 36)]] : [])));
+}

@@ -1,0 +1,45 @@
+// Amounts of resources, and how they add up. A resource that is absent was not measured, which is not the same as 0.
+
+export const resources = [
+  'calls',
+  'cpuMs',
+  'memoryMiBMs',
+  'memoryPeakBytes',
+  'inputBytes',
+  'outputBytes',
+  'readBytes',
+  'writtenBytes',
+  'filesOpened',
+  'systemCalls',
+  'processes',
+  'users',
+  /** Calls of which only the time is known. */
+  'unmetered',
+] as const;
+export type Resource = (typeof resources)[number];
+export type Used = { [R in Resource]?: number | undefined };
+
+const isPeak = (resource: Resource): boolean => resource === 'memoryPeakBytes' || resource === 'users';
+
+/** Both together: the higher of two peaks, and the sum of everything else. `share` is how much of `more` counts. */
+export function addUsed(used: Used, more: Used, share = 1): Used {
+  const sum = { ...used };
+  for (const resource of resources) {
+    const [before = 0, amount] = [used[resource], more[resource]];
+    if (amount !== undefined) sum[resource] = isPeak(resource) ? Math.max(before, amount) : before + share * amount;
+  }
+  return sum;
+}
+
+/** Whole numbers add up to the same sum in any order. */
+export const roundUsed = (used: Used): Used =>
+  Object.fromEntries(resources.flatMap((resource) => (used[resource] === undefined ? [] : [[resource, Math.round(used[resource])]])));
+
+let calendar: Intl.DateTimeFormat | undefined;
+
+/** The month of a time since 1970, in UTC: '2026-03'. */
+export function monthOf(ms: number): string {
+  calendar ??= new Intl.DateTimeFormat('en', { timeZone: 'UTC', year: 'numeric', month: '2-digit' });
+  const { year, month } = Object.fromEntries(calendar.formatToParts(ms).map(({ type, value }) => [type, value]));
+  return `${year}-${month}`;
+}

@@ -1,0 +1,20 @@
+// Counts a program's calls for the job's statement. Unlike a layer it is always there, and is no part of the machine's state.
+import type { Meter } from '../meter.ts';
+import type { Answer, Call, Host, Operation } from './calls.ts';
+import type { Process } from './machine.ts';
+
+export function metered(meter: Meter | undefined, { open }: Process, inner: Host): Host {
+  if (meter === undefined) return inner;
+  const fileAt = (fd: number) => meter.files.at(open[fd]!.entry.kind === 'pipe' ? '(pipes)' : open[fd]!.path);
+  return ((call: Call): Answer<Operation> => {
+    const answer: Answer<Operation> = inner(call);
+    // A call that has to wait is made again, and counted then.
+    if (typeof answer === 'object' && 'waitsFor' in answer) return answer;
+    meter.systemCalls++;
+    if (typeof answer === 'number') return answer;
+    if (call.op === 'open' && 'fd' in answer) fileAt(answer.fd).opened++;
+    else if (call.op === 'read' && 'data' in answer) fileAt(call.fd).readBytes += answer.data.length;
+    else if (call.op === 'write' && 'written' in answer) fileAt(call.fd).writtenBytes += answer.written;
+    return answer;
+  }) as Host;
+}

@@ -1,0 +1,33 @@
+// Counts what items use, between two messages with results.
+import { FileUses, type Metered } from '../web/kernel/lib/metered.ts';
+import type { Used } from '../web/kernel/lib/used.ts';
+
+export class Meter {
+  readonly files = new FileUses();
+  systemCalls = 0;
+  processes = 0;
+  #memoryMiBMs = 0;
+  #memoryPeakBytes = 0;
+
+  /** `sees`: what the engine can measure. The rest is left out of the readings. */
+  constructor(private readonly sees: { readonly files?: true; readonly memory?: true; readonly system?: true }) {}
+
+  held(bytes: number, ms: number): void {
+    this.#memoryMiBMs += (bytes / 2 ** 20) * ms;
+    this.#memoryPeakBytes = Math.max(this.#memoryPeakBytes, bytes);
+  }
+
+  /** Reads the meter and sets it back. */
+  take(): Metered {
+    const { sees, systemCalls, processes } = this;
+    const files = this.files.take();
+    const sum = (field: 'opened' | 'readBytes' | 'writtenBytes') => files.reduce((all, file) => all + file[field], 0);
+    const used: Used = {
+      ...(sees.files && { filesOpened: sum('opened'), readBytes: sum('readBytes'), writtenBytes: sum('writtenBytes') }),
+      ...(sees.memory && { memoryMiBMs: this.#memoryMiBMs, memoryPeakBytes: this.#memoryPeakBytes }),
+      ...(sees.system && { systemCalls, processes }),
+    };
+    this.systemCalls = this.processes = this.#memoryMiBMs = this.#memoryPeakBytes = 0;
+    return { used, files: sees.files ? files : [] };
+  }
+}
