@@ -5,6 +5,7 @@ import type { Page } from 'playwright';
 import { fractal, type FractalArgs } from '../web/samples/fractal.ts';
 import { monteCarlo } from '../web/samples/monte-carlo.ts';
 import type { Sample } from '../web/samples/sample.ts';
+import { goTo } from './harness/go-to.ts';
 import { donate, Profile, seesMembers, type ProfileOptions } from './harness/profile.ts';
 import { startServer } from './harness/server.ts';
 
@@ -76,14 +77,6 @@ async function hasCommitted(page: Page, id: string, items: number): Promise<void
     timeout: 60_000,
     polling: 50,
   });
-}
-
-/** Within the page, as its links go: a page that is loaded anew leaves the group for a moment. */
-async function goTo(page: Page, path: string): Promise<void> {
-  await page.evaluate((to) => {
-    history.pushState(null, '', to);
-    dispatchEvent(new PopStateEvent('popstate'));
-  }, path);
 }
 
 /** Of `path`, a moment after `shown` is there. */

@@ -11,6 +11,7 @@ import { foreign } from './foreign.ts';
 import { frames } from './frames.ts';
 import { idle } from './idle.ts';
 import { million } from './million.ts';
+import { pages } from './pages.ts';
 import { report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
@@ -25,6 +26,7 @@ const figures = [
   'coding',
   'transfer',
   'million',
+  'pages',
   'foreign',
   'frames',
   'idle',
@@ -55,6 +57,7 @@ try {
   if (runs('coding')) await coding();
   if (runs('transfer')) await transfer();
   if (runs('million')) await million(server);
+  if (runs('pages')) await pages(server);
   if (runs('foreign')) await foreign(server);
   if (runs('frames')) await frames(server);
   if (runs('idle')) await idle(server);

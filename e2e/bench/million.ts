@@ -2,23 +2,12 @@
 import type { Page } from 'playwright';
 import { donate, Profile, seesMembers } from '../harness/profile.ts';
 import type { Server } from '../harness/server.ts';
+import { longest, traced, type TraceEvent } from './main-thread.ts';
 
 const items = 1_000_000;
 const taskMsMax = 50;
 const memoryMiBMax = 300;
 const watchMsMax = 180_000;
-
-interface TraceEvent {
-  readonly name: string;
-  readonly pid: number;
-  readonly tid: number;
-  /** When it began, in microseconds. */
-  readonly ts: number;
-  /** Microseconds by the clock, and of the processor. */
-  readonly dur?: number;
-  readonly tdur?: number;
-  readonly args: { readonly name?: string };
-}
 
 /** Looks at the page of a running job of a million items, from its first item to its last or for three minutes. */
 export async function million(server: Server): Promise<void> {
@@ -70,29 +59,6 @@ export async function million(server: Server): Promise<void> {
 }
 
 const slowest = (tasks: readonly TraceEvent[]) => tasks.reduce((most, task) => ((task.dur ?? 0) > (most.dur ?? 0) ? task : most));
-
-const longest = (tasks: readonly TraceEvent[], by: 'dur' | 'tdur') =>
-  tasks.reduce((most, task) => Math.max(most, task[by] ?? 0), 0) / 1_000;
-
-/** Records the tasks of the main threads of the profile's pages, until the answer is called. */
-async function traced(profile: Profile): Promise<() => Promise<TraceEvent[]>> {
-  const session = await profile.context.browser()!.newBrowserCDPSession();
-  const events: TraceEvent[] = [];
-  session.on('Tracing.dataCollected', ({ value }) => {
-    for (const event of value as unknown as TraceEvent[])
-      if (event.name === 'thread_name' || event.name.endsWith('RunTask')) events.push(event);
-  });
-  await session.send('Tracing.start', { traceConfig: { includedCategories: ['toplevel', '__metadata'] }, transferMode: 'ReportEvents' });
-  return async () => {
-    const complete = new Promise((resolve) => session.once('Tracing.tracingComplete', resolve));
-    await session.send('Tracing.end');
-    await complete;
-    const threads = new Set(events.filter(({ name, args }) => name === 'thread_name' && args.name === 'CrRendererMain').map(threadOf));
-    return events.filter((event) => event.name !== 'thread_name' && threads.has(threadOf(event)));
-  };
-}
-
-const threadOf = ({ pid, tid }: TraceEvent) => `${pid}/${tid}`;
 
 async function watch(page: Page, job: string): Promise<{ state: string; committed: number; seconds: number }> {
   const begunAt = Date.now();

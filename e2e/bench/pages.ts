@@ -1,0 +1,55 @@
+// How quick the pages are: the script that a newcomer waits for, and the longest task of the main thread while each page opens.
+import type { Page } from 'playwright';
+import { submitRange } from '../harness/cluster.ts';
+import { goTo } from '../harness/go-to.ts';
+import { donate, Profile, seesMembers } from '../harness/profile.ts';
+import type { Server } from '../harness/server.ts';
+import { longest, traced } from './main-thread.ts';
+
+const scriptKilobytesMax = 150;
+const taskMsMax = 50;
+/** A task's processor time is multiplied by this. The browser's own throttling would take one of the two cores. */
+const slower = 4;
+const items = 200_000;
+const tableRows = 100_000;
+/** Pages go on drawing as their first answers come. */
+const settleMs = 1_500;
+
+export async function pages(server: Server): Promise<void> {
+  const [profile, donor] = await Promise.all([Profile.open(), Profile.open()]);
+  try {
+    const page = await profile.tab(server.url);
+    const kilobytes = await firstScriptKilobytes(page);
+    say(kilobytes <= scriptKilobytesMax, `script before the first page: ${kilobytes.toFixed(0)} kB as sent, target ${scriptKilobytesMax}`);
+
+    await donate(await donor.tab(server.url));
+    await seesMembers(page, 2);
+    const job = await submitRange(page, 'Large', 'export default (n) => ({ n, root: Math.sqrt(n), wave: Math.sin(n / 5000) });', items);
+    await page.evaluate((id) => globalThis.lull.job(id)!.done, job);
+    await donate(page);
+
+    const measure = async (what: string, act: () => Promise<void>) => {
+      const stop = await traced(profile);
+      await act();
+      await page.waitForTimeout(settleMs);
+      const ms = longest(await stop(), 'tdur') * slower;
+      say(ms <= taskMsMax, `${what}: longest task ${ms.toFixed(0)} ms at a quarter of the speed, target ${taskMsMax}`);
+    };
+    for (const path of ['/jobs', '/network', '/data', '/usage', '/settings', '/samples', '/']) await measure(path, () => goTo(page, path));
+    await measure(`a job of ${items.toLocaleString('en')} results`, () => goTo(page, `/jobs/${job}`));
+    await measure('/jobs/new', () => goTo(page, '/jobs/new'));
+  } finally {
+    await Promise.allSettled([profile, donor].map((each) => each.close()));
+  }
+}
+
+const say = (met: boolean, figure: string) => console.log(`${met ? 'met    ' : 'NOT met'}  ${figure}`);
+
+/** All scripts that the page's HTML names. */
+async function firstScriptKilobytes(page: Page): Promise<number> {
+  const html = await (await page.request.get(page.url())).text();
+  const loaded = await page.evaluate(() =>
+    (performance.getEntriesByType('resource') as PerformanceResourceTiming[]).map(({ name, encodedBodySize }) => [new URL(name).pathname, encodedBodySize] as const),
+  );
+  return [...new Map(loaded)].reduce((sum, [path, bytes]) => (path.endsWith('.js') && html.includes(path) ? sum + bytes : sum), 0) / 1_000;
+}
