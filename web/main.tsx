@@ -80,6 +80,7 @@ async function run(): Promise<void> {
     team,
     trials: trialSource(() => host.bus()),
     packages: async (...asked) => (await import('./sdk/python-packages.ts')).pythonPackages(...asked),
+    summarizeTable: codec.summarizeTable,
     chooseRelayOnly: (on) => relay.choose(on),
   });
 

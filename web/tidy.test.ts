@@ -106,7 +106,7 @@ const rooms: readonly {
     files: /^web\/[a-z-]+\.tsx?$/,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed'],
   },
-  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol'] },
+  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text'] },
   { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
 ];
 const roomOf = (file: string) => rooms.find(({ files }) => files.test(file));

@@ -1,4 +1,7 @@
 // How quick the pages are: the script that a newcomer waits for, and the longest task of the main thread while each page opens.
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Page } from 'playwright';
 import { submitRange } from '../harness/cluster.ts';
 import { goTo } from '../harness/go-to.ts';
@@ -17,6 +20,7 @@ const settleMs = 1_500;
 
 export async function pages(server: Server): Promise<void> {
   const [profile, donor] = await Promise.all([Profile.open(), Profile.open()]);
+  const folder = await mkdtemp(join(tmpdir(), 'lull-table-'));
   try {
     const page = await profile.tab(server.url);
     const kilobytes = await firstScriptKilobytes(page);
@@ -38,8 +42,18 @@ export async function pages(server: Server): Promise<void> {
     for (const path of ['/jobs', '/network', '/data', '/usage', '/settings', '/samples', '/']) await measure(path, () => goTo(page, path));
     await measure(`a job of ${items.toLocaleString('en')} results`, () => goTo(page, `/jobs/${job}`));
     await measure('/jobs/new', () => goTo(page, '/jobs/new'));
+    const buffer = Buffer.from(['id,dose,name', ...Array.from({ length: tableRows }, (_, i) => `${i},${i / 7},sample ${i}`)].join('\n'));
+    const file = join(folder, 'large.csv');
+    await writeFile(file, buffer);
+    await page.getByLabel('Kind of input').selectOption('table');
+    const chooser = await page.getByLabel('A file with a table').elementHandle();
+    await measure(`a table of ${tableRows.toLocaleString('en')} rows`, async () => {
+      await chooser!.setInputFiles(file);
+      await page.locator('.table-preview').waitFor();
+    });
   } finally {
     await Promise.allSettled([profile, donor].map((each) => each.close()));
+    await rm(folder, { recursive: true });
   }
 }
 

@@ -1,6 +1,8 @@
-// Calls to the codec Worker, which prepares large inputs and computes the erasure code.
-import type { Codec, PackedPage } from '../../worker/codec.ts';
+// Calls to the Workers that prepare large inputs and compute the erasure code.
+import type { Codec } from '../../worker/codec.ts';
 import type { CodingMethod } from '../../worker/erasure.ts';
+import type { PackedPage } from '../../worker/item-pages.ts';
+import type { Tables } from '../../worker/tables.ts';
 import type { LineCount, TextSoFar } from '../kernel/lib/line-count.ts';
 import type { Clock, Coder } from '../kernel/platform.ts';
 import { workerCalls } from './worker-calls.ts';
@@ -9,20 +11,26 @@ import { workerCoder } from './worker-coder.ts';
 export interface CodecClient {
   countLines(bytes: Uint8Array, before: TextSoFar): Promise<LineCount>;
   packPage(values: readonly unknown[], bytesMax: number, itemBytesMax: number): Promise<PackedPage>;
+  readonly packTable: Tables['packTable'];
+  readonly summarizeTable: (...asked: Parameters<Tables['summarizeTable']>) => Promise<ReturnType<Tables['summarizeTable']>>;
   readonly coder: Coder;
   /** Whether slices have been coded with SIMD so far, or in plain arithmetic, which is about twenty times slower. */
   codingMethod(): Promise<CodingMethod>;
 }
 
 const callMsMax = 30_000;
+const tableMsMax = 600_000;
 const tooLate = 'The input could not be prepared in time: try again with less of it.';
 
 export function codecClient(clock: Clock): CodecClient {
   const { call } = workerCalls<Codec>(clock, () => new Worker(new URL('../../worker/codec.ts', import.meta.url), { type: 'module' }));
+  const tables = workerCalls<Tables>(clock, () => new Worker(new URL('../../worker/tables.ts', import.meta.url), { type: 'module' }));
   return {
     countLines: (bytes, before) => call(async (codec) => codec.countLines(bytes, before), callMsMax, tooLate),
     packPage: (values, bytesMax, itemBytesMax) =>
       call(async (codec) => codec.packPage([...values], bytesMax, itemBytesMax), callMsMax, tooLate),
+    packTable: (...asked) => tables.call(async (worker) => worker.packTable(...asked), tableMsMax, tooLate),
+    summarizeTable: (...asked) => tables.call(async (worker) => worker.summarizeTable(...asked), tableMsMax, tooLate),
     codingMethod: () => call(async (codec) => codec.codingMethod(), callMsMax, tooLate),
     coder: workerCoder((run, msMax, late) => call(run, msMax, late)),
   };

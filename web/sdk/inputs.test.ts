@@ -1,6 +1,7 @@
 // What the submitter has, uploaded, and read again item by item.
 import { describe, expect, it } from 'vitest';
 import { objectId } from '../kernel/lib/ids.ts';
+import { packTable } from '../../worker/table-pages.ts';
 import { countLines } from '../../worker/text-lines.ts';
 import { pack } from '../kernel/lib/packed.ts';
 import { encodeValue } from '../kernel/lib/value-codec.ts';
@@ -15,6 +16,7 @@ import type { Inputs, ObjectRef } from './types.ts';
 /** At most three values a page. */
 const codec: InputCodec = {
   countLines: async (bytes, before) => countLines(bytes, before),
+  packTable,
   packPage: async (values) => {
     const bad = values.findIndex((value) => value === 'bad');
     if (bad >= 0 && bad < 3) return { ok: false, index: bad, message: 'cannot be sent' };

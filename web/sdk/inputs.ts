@@ -5,10 +5,11 @@ import { textStart, type LineCount, type TextSoFar } from '../kernel/lib/line-co
 import { jobItemsMax, objectSegmentsMax, segmentBytes, segmentBytesMax, tableColumnCharsMax, tableColumnsMax } from '../kernel/limits.ts';
 import type { JobInput } from '../kernel/protocol/job-manifest.ts';
 import { LineReader, NotTextError } from '../text/lines.ts';
+import type { TableOptions } from '../text/table-options.ts';
 import { badInput, LullError, throwIfAborted } from './errors.ts';
 import { filesAsItems } from './files-input.ts';
 import { getObject, idIn, manifestOf, putSegments, segmentOf, segmentsOf } from './objects.ts';
-import { tableOf } from './table-input.ts';
+import { givenTable } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
 import type { Inputs } from './types.ts';
 
@@ -20,6 +21,12 @@ export interface UploadedInput {
   readonly copies: number | null;
 }
 
+/** Packed values, about one segment of them. */
+interface Page {
+  readonly page: Uint8Array;
+  readonly items: number;
+}
+
 /** Prepares large inputs off the page's thread (adapters/codec-client.ts). */
 export interface InputCodec {
   countLines(bytes: Uint8Array, before: TextSoFar): Promise<LineCount>;
@@ -28,12 +35,15 @@ export interface InputCodec {
     bytesMax: number,
     itemBytesMax: number,
   ): Promise<
-    | { readonly ok: true; readonly page: Uint8Array; readonly items: number }
+    | ({ readonly ok: true } & Page)
     | { readonly ok: false; readonly index: number; readonly message: string }
   >;
+  /** A sentence for what is no table, or may mean two things. */
+  packTable(source: Uint8Array | string, options: TableOptions, bytesMax: number, itemBytesMax: number): Promise<{ readonly columns: readonly string[]; readonly pages: readonly Page[] } | { readonly sentence: string }>;
 }
 
 const lineFeed = 0x0a;
+const itemBytesMax = segmentBytesMax - 16;
 const itemsPerCallMin = 256;
 const itemsPerCallMax = 65_536;
 
@@ -94,35 +104,45 @@ function checkedCount(items: number): number {
 }
 
 async function uploadTable(upload: Upload, inputs: Extract<Inputs, { table: unknown }>): Promise<UploadedInput> {
-  const { columns, rows } = await tableOf(inputs, (ref) => getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }));
-  const uploaded = await uploadItems(upload, rows);
+  const { source, options } = await givenTable(inputs, (ref) => getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }));
+  const packed = await upload.codec.packTable(source, options, segmentBytes, itemBytesMax);
+  if ('sentence' in packed) throw badInput(packed.sentence);
+  const { columns, pages } = packed;
+  const rows = pages.reduce((sum, { items }) => sum + items, 0);
+  const uploaded = await uploadPages(upload, pages, rows);
   // More than fits the manifest come back in the order in which an object has them.
   const fits = columns.length <= tableColumnsMax && columns.join('').length <= tableColumnCharsMax;
   return fits ? { ...uploaded, columns } : uploaded;
 }
 
-async function uploadItems(upload: Upload, items: readonly unknown[]): Promise<UploadedInput> {
-  checkedCount(items.length);
+const uploadItems = (upload: Upload, items: readonly unknown[]) => uploadPages(upload, pagesOf(upload, items), items.length);
+
+async function uploadPages(upload: Upload, pages: AsyncIterable<Page> | Iterable<Page>, items: number): Promise<UploadedInput> {
+  checkedCount(items);
   const perSegment: number[] = [];
-  const stored = await putSegments(upload.bus, pagesOf(upload, items, perSegment), {
+  async function* segments(): AsyncGenerator<Uint8Array> {
+    for await (const packed of pages) {
+      if (perSegment.push(packed.items) > objectSegmentsMax)
+        throw new LullError('too-large', 'The input is too large: put it as an object and map over its lines or chunks.');
+      yield packed.page;
+    }
+  }
+  const stored = await putSegments(upload.bus, segments(), {
     name: 'input',
     type: 'application/x-lull-items',
     expires: upload.expires,
     signal: upload.signal,
   });
-  return { input: { kind: 'items', object: stored.object, items: items.length, perSegment }, copies: stored.copies };
+  return { input: { kind: 'items', object: stored.object, items, perSegment }, copies: stored.copies };
 }
 
 /** Pages of about one segment, packed off the page's thread. An item larger than that has a page of its own. */
-async function* pagesOf(upload: Upload, items: readonly unknown[], perSegment: number[]): AsyncGenerator<Uint8Array> {
+async function* pagesOf(upload: Upload, items: readonly unknown[]): AsyncGenerator<Page> {
   let batch = itemsPerCallMin;
   for (let at = 0; at < items.length;) {
     throwIfAborted(upload.signal);
     const packed = await packedPage(upload.codec, items.slice(at, at + batch), at);
-    if (perSegment.push(packed.items) > objectSegmentsMax) {
-      throw new LullError('too-large', 'The input is too large: put it as an object and map over its lines or chunks.');
-    }
-    yield packed.page;
+    yield packed;
     at += packed.items;
     // If all values fitted, more are sent next time. If not, more than the page can hold would be sent for nothing.
     batch = packed.items === batch ? Math.min(batch * 4, itemsPerCallMax) : Math.max(itemsPerCallMin, packed.items);
@@ -131,7 +151,7 @@ async function* pagesOf(upload: Upload, items: readonly unknown[], perSegment: n
 
 async function packedPage(codec: InputCodec, values: readonly unknown[], first: number) {
   try {
-    const packed = await codec.packPage(values, segmentBytes, segmentBytesMax - 16);
+    const packed = await codec.packPage(values, segmentBytes, itemBytesMax);
     if (packed.ok) return packed;
     throw badInput(`Item ${first + packed.index} ${packed.message}.`);
   } catch (error) {

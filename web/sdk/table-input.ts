@@ -1,9 +1,8 @@
-// The rows of a table as items: donors know nothing of tables.
+// A table as a program gives it: checked, and fetched if it is an object.
 import * as v from 'valibot';
 import { isFile } from '../kernel/lib/files.ts';
 import { tableOptionsEntries } from '../text/table-options-schema.ts';
-import { TableError } from '../text/table-rows.ts';
-import { readCertainTable, type TableRow } from '../text/table.ts';
+import type { TableOptions } from '../text/table-options.ts';
 import { badInput } from './errors.ts';
 import { isRef } from './given-files.ts';
 import { idIn } from './objects.ts';
@@ -13,20 +12,15 @@ import type { Inputs, ObjectRef } from './types.ts';
 export { tableOptionsEntries };
 const optionsSchema = v.strictObject(tableOptionsEntries);
 
-/** @throws LullError 'bad-input' for what is no table, or may mean two things */
-export async function tableOf(
+/** @throws LullError 'bad-input' for wrong options, and for what is neither text nor file */
+export async function givenTable(
   { table, ...options }: Extract<Inputs, { table: unknown }>,
   get: (object: ObjectRef['object']) => Promise<Blob>,
-): Promise<{ readonly columns: readonly string[]; readonly rows: readonly TableRow[] }> {
+): Promise<{ readonly source: Uint8Array | string; readonly options: TableOptions }> {
   const checked = v.safeParse(optionsSchema, options);
   if (!checked.success) throw badInput(checked.issues[0].message);
   if (typeof table !== 'string' && !isFile(table) && !isRef(table))
     throw badInput('A table is a File, a Blob, its text, or what put() gave for it.');
   const source = typeof table === 'string' ? table : new Uint8Array(await (isRef(table) ? await get(idIn(table)) : table).arrayBuffer());
-  try {
-    const { columns, rows } = readCertainTable(source, checked.output);
-    return { columns: columns.map(({ name }) => name), rows };
-  } catch (error) {
-    throw error instanceof TableError ? badInput(error.message) : error;
-  }
+  return { source, options: checked.output };
 }

@@ -14,7 +14,8 @@ import { isPurpose } from '../../kernel/lib/purpose.ts';
 import { commandProblem } from '../../kernel/lib/command-check.ts';
 import { moduleProblem, pythonProblem } from './code-problems.ts';
 import { filesProblem, isUsed, type DraftFile } from './draft-files.ts';
-import { checkInput, emptyInput, isBlank, tableOf, type InputDraft, type ReadyInputs, type Wrong } from './input-draft.ts';
+import { checkInput, emptyInput, isBlank, type InputDraft, type ReadyInputs, type Wrong } from './input-draft.ts';
+import { tableOf } from './table-reading.ts';
 import { jsonOf } from './json-of.ts';
 
 export interface Draft extends InputDraft {

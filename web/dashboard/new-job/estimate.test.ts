@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { coresOffered, estimate } from './estimate.ts';
-import { spread, threeItems, type Head } from './three-items.ts';
+import { spread } from '../../kernel/lib/spread.ts';
+import { threeItems, type Head } from './three-items.ts';
 
 const member = (state: string, workersAllowed: number, status = 'alive') =>
   ({ status, offer: { state, sandbox: { workersAllowed } } }) as unknown as Member;

@@ -36,7 +36,7 @@ describe('a table', () => {
     const table = text('table', 'id;x\na;1,234\n');
     expect(checkInput(table)).toMatchObject({ sentence: expect.stringContaining('Which is the decimal sign?') });
     const said = { ...table, tableOptions: { decimal: ',' } } as const;
-    expect(checkInput(said)).toEqual({ rows: [{ id: 'a', x: 1.234 }], table: { table: 'id;x\na;1,234\n', decimal: ',' } });
+    expect(checkInput(said)).toEqual({ rows: 1, sample: [{ id: 'a', x: 1.234 }], table: { table: 'id;x\na;1,234\n', decimal: ',' } });
     expect(itemCount(said)).toBe(1);
     expect(inputFromSaved(v.parse(savedInputSchema, savedInput(said)))).toEqual(said);
     expect(checkInput(text('table', 'a,b\n1,"2'))).toMatchObject({ sentence: expect.stringContaining('Line 2') });

@@ -3,11 +3,10 @@ import type { Inputs } from '../../sdk/types.ts';
 import { segmentBytesMax } from '../../kernel/limits.ts';
 import { linesOf } from '../../text/lines.ts';
 import type { TableOptions } from '../../text/table-options.ts';
-import { TableError } from '../../text/table-rows.ts';
-import { readTable, type Table } from '../../text/table.ts';
 import { referenceIn } from '../data/reference.ts';
 import { generatorProblem } from './generator.ts';
 import { jsonOf } from './json-of.ts';
+import { tableOf } from './table-reading.ts';
 
 export const inputKinds = ['lines', 'table', 'files', 'json', 'range', 'generator', 'file', 'object'] as const;
 export type InputKind = (typeof inputKinds)[number];
@@ -52,7 +51,7 @@ export type ReadyInputs =
   | { readonly file: File; readonly chunkBytes: number | null }
   | { readonly object: string; readonly chunkBytes: number | null }
   | { readonly generator: string }
-  | { readonly rows: readonly unknown[]; readonly table: Extract<Inputs, { table: unknown }> };
+  | { readonly rows: number; readonly sample: readonly unknown[]; readonly table: Extract<Inputs, { table: unknown }> };
 
 export function isBlank({ kind, text, file, tableFile, itemFiles }: InputDraft): boolean {
   if (kind === 'file') return file === null;
@@ -73,24 +72,6 @@ export interface Wrong {
 /** A file that is an item goes through donors' memory whole. */
 export const tooLarge = (files: readonly File[]): File[] => files.filter(({ size }) => size >= segmentBytesMax);
 
-let lastRead: { readonly source: unknown; readonly options: TableOptions; readonly table: Table | Wrong } | undefined;
-
-/** The table as it is read now. The page asks again each time it is drawn, so the last one is kept. */
-export function tableOf({ tableFile, text, tableOptions: options }: InputDraft): Table | Wrong {
-  const source = tableFile?.bytes ?? text.table;
-  if (lastRead?.source !== source || lastRead.options !== options) lastRead = { source, options, table: readOrWhyNot(source, options) };
-  return lastRead.table;
-}
-
-function readOrWhyNot(source: Uint8Array | string, options: TableOptions): Table | Wrong {
-  try {
-    return readTable(source, options);
-  } catch (error) {
-    if (error instanceof TableError) return { sentence: error.message };
-    throw error;
-  }
-}
-
 export function checkInput(draft: InputDraft): ReadyInputs | Wrong {
   const { kind, text, file, itemFiles } = draft;
   switch (kind) {
@@ -105,7 +86,7 @@ export function checkInput(draft: InputDraft): ReadyInputs | Wrong {
       const open = table.questions.find(({ answered }) => !answered);
       if (open !== undefined) return { sentence: `One thing is for you to say: ${open.sentence}` };
       const { tableFile, tableOptions } = draft;
-      return { rows: table.rows, table: { ...tableOptions, table: tableFile === null ? text.table : new Blob([tableFile.bytes]) } };
+      return { rows: table.dataRows, sample: table.sample, table: { ...tableOptions, table: tableFile === null ? text.table : new Blob([tableFile.bytes]) } };
     }
     case 'files': {
       if (itemFiles.length === 0) return { sentence: 'There are no files yet: choose them, or drop them or a folder here.' };
@@ -164,9 +145,13 @@ export function rangeOf(text: string): readonly [number, number] | null {
 
 /** What is known of the input at a glance: '1 000 items'. null while there is none, or it has to be read first. */
 export function itemCount(draft: InputDraft): number | null {
+  if (draft.kind === 'table') {
+    // Not by `checkInput`, which copies the file.
+    const table = tableOf(draft);
+    return 'sentence' in table || table.questions.some(({ answered }) => !answered) ? null : table.dataRows;
+  }
   const inputs = checkInput(draft);
   if ('file' in inputs && inputs.chunkBytes !== null) return Math.ceil(inputs.file.size / inputs.chunkBytes);
   if ('range' in inputs) return inputs.range[1] - inputs.range[0];
-  if ('rows' in inputs) return inputs.rows.length;
   return 'items' in inputs ? inputs.items.length : null;
 }

@@ -6,6 +6,7 @@ import { FilesField } from './files-field.tsx';
 import { inputKinds, itemCount, type InputDraft, type InputKind } from './input-draft.ts';
 import { chosenInput, filesMax } from './chosen-input.ts';
 import { TableField } from './table-field.tsx';
+import { useLastReading } from './table-reading.ts';
 import type { GivenFile } from './take-files.ts';
 
 const kinds: Record<InputKind, { label: string; hint: string; placeholder: string }> = {
@@ -56,6 +57,7 @@ export function InputField({
   const id = useId();
   const [over, setOver] = useState(false);
   const { kind } = draft;
+  useLastReading();
   const items = itemCount(draft);
   const [unread, setUnread] = useState('');
   const take = async (given: Promise<readonly GivenFile[]>) => {

@@ -1,11 +1,13 @@
 import { useId } from 'react';
 import type { TableOptions } from '../../text/table-options.ts';
-import type { AskedQuestion, Table } from '../../text/table.ts';
+import type { TableSummary } from '../../text/table-summary.ts';
+import type { AskedQuestion } from '../../text/table.ts';
 import { bytes, plural } from '../view/format.ts';
 import { chosenFiles } from './dropped-files.ts';
 import type { Control } from './files-field.tsx';
-import { isBlank, tableOf, type InputDraft } from './input-draft.ts';
+import { isBlank, type InputDraft } from './input-draft.ts';
 import { TablePreview } from './table-preview.tsx';
+import { stillReading, useTable } from './table-reading.ts';
 import type { GivenFile } from './take-files.ts';
 
 const accepted = '.csv,.tsv,.tab,.txt,text/csv,text/tab-separated-values,text/plain';
@@ -27,7 +29,8 @@ export function TableField({
   onGiven: (given: Promise<readonly GivenFile[]>) => void;
 }) {
   const { tableFile, text, tableOptions } = draft;
-  const table = isBlank(draft) ? null : tableOf(draft);
+  const read = useTable(draft);
+  const table = isBlank(draft) ? null : read;
   const open = table === null || 'sentence' in table ? undefined : table.questions.find(({ answered }) => !answered);
   const isWrong = control['aria-invalid'];
   // Whoever submits too early is led to what is wrong.
@@ -72,7 +75,7 @@ export function TableField({
           </span>
         </div>
       )}
-      {table === null ? null : 'sentence' in table ? (
+      {table === null ? null : table === stillReading ? (<p className="sm mute" role="status">{stillReading.sentence}</p>) : 'sentence' in table ? (
         <p className="sm wrong" role="alert">
           {table.sentence}{' '}
           {!isSet ? null : (
@@ -87,7 +90,7 @@ export function TableField({
             <Asked key={question.option} question={question} isWrong={isWrong && question === open} options={tableOptions} onSay={say} />
           ))}
           <Settings table={table} onSay={say} />
-          <TablePreview table={table} types={tableOptions.types} onSay={say} />
+          <TablePreview table={table} options={tableOptions} onSay={say} />
         </>
       )}
     </div>
@@ -131,10 +134,10 @@ const separatorWords = { ',': 'comma', ';': 'semicolon', '\t': 'tab', '|': 'bar 
 /** Names stand further down in no table that a person would read. */
 const headerRowMax = 12;
 
-function Settings({ table, onSay }: { table: Table; onSay: (option: TableOptions) => void }) {
-  const { taken, questions, cells } = table;
+function Settings({ table, onSay }: { table: TableSummary; onSay: (option: TableOptions) => void }) {
+  const { taken, questions, fileRows } = table;
   const isAsked = (option: AskedQuestion['option']) => questions.some((question) => question.option === option);
-  const headers = Array.from({ length: Math.min(cells.length, Math.max(headerRowMax, taken.header)) }, (_, i) => i + 1);
+  const headers = Array.from({ length: Math.min(fileRows, Math.max(headerRowMax, taken.header)) }, (_, i) => i + 1);
   return (
     <div className="table-settings sm">
       <label>
@@ -174,7 +177,7 @@ function Settings({ table, onSay }: { table: Table; onSay: (option: TableOptions
       )}
       {taken.encoding === 'utf-8' || isAsked('encoding') ? null : <span className="mute">Encoding: {taken.encoding.toUpperCase()}</span>}
       <span className="mute" aria-live="polite">
-        {plural(table.rows.length, 'row')}, {plural(table.columns.length, 'column')}
+        {plural(table.dataRows, 'row')}, {plural(table.columns.length, 'column')}
       </span>
     </div>
   );

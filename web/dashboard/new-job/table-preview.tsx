@@ -1,32 +1,24 @@
 import type { TableOptions } from '../../text/table-options.ts';
-import type { Table } from '../../text/table.ts';
+import type { TableSummary } from '../../text/table-summary.ts';
 import { count } from '../view/format.ts';
 
-const firstRows = 5;
-const lastRows = 2;
 const columnsMax = 40;
 
 /** The first and the last rows as the code gets them. A row that is no data is ticked off, the type of a column is chosen above it. */
 export function TablePreview({
   table,
-  types,
+  options,
   onSay,
 }: {
-  table: Table;
-  /** Those that were chosen here. */
-  types: TableOptions['types'];
+  table: TableSummary;
+  /** What was chosen here; a large table takes a moment to follow. */
+  options: TableOptions;
   onSay: (option: TableOptions) => void;
 }) {
-  const { taken, cells, lines } = table;
+  const { types, skip = table.taken.skip } = options;
   const columns = table.columns.slice(0, columnsMax);
-  const left = new Set(taken.skip);
-  const data = lines.map((row, i) => ({ row, values: table.rows[i]! as (typeof table.rows)[number] | null }));
-  const out = taken.skip.filter((row) => row > taken.header && row <= cells.length).map((row) => ({ row, values: null }));
-  const all = [...data, ...out].toSorted((a, b) => a.row - b.row);
-  const isShort = all.length <= firstRows + lastRows + 1;
-  const shown = isShort ? all : [...all.slice(0, firstRows), ...all.slice(-lastRows)];
-  const above = cells
-    .slice(0, Math.max(0, taken.header - 1))
+  const left = new Set(skip);
+  const above = table.above
     .map((row) => row.filter((cell) => cell !== '').join(' · '))
     .filter((text) => text !== '');
   return (
@@ -59,10 +51,10 @@ export function TablePreview({
           </tr>
         </thead>
         <tbody>
-          {shown.map(({ row, values }, i) => (
+          {table.preview.map(({ row, values, cells, afterGap }) => (
             <tr
               key={row}
-              className={`${values === null ? 'left-out' : ''} ${!isShort && i === firstRows ? 'after-gap' : ''}`.trim() || undefined}
+              className={`${values === null ? 'left-out' : ''} ${afterGap ? 'after-gap' : ''}`.trim() || undefined}
             >
               <th scope="row">
                 <label>
@@ -71,7 +63,7 @@ export function TablePreview({
                     checked={!left.has(row)}
                     onChange={() =>
                       onSay({
-                        skip: left.has(row) ? taken.skip.filter((each) => each !== row) : [...taken.skip, row].toSorted((a, b) => a - b),
+                        skip: left.has(row) ? skip.filter((each) => each !== row) : [...skip, row].toSorted((a, b) => a - b),
                       })
                     }
                   />{' '}
@@ -82,7 +74,7 @@ export function TablePreview({
               {columns.map(({ name, at, type }) => (
                 <td key={name} className={type === 'number' ? 'num' : undefined}>
                   {values === null ? (
-                    (cells[row - 1]![at] ?? '')
+                    (cells[at] ?? '')
                   ) : values[name] === null ? (
                     <span className="mute">–</span>
                   ) : (

@@ -1,4 +1,5 @@
 // Which items a try-out runs: the first, one in the middle and the last where all are at hand, else the first of the file.
+import { spread } from '../../kernel/lib/spread.ts';
 import { LineReader, linesIn, NotTextError } from '../../text/lines.ts';
 import type { ReadyInputs } from './input-draft.ts';
 
@@ -19,9 +20,6 @@ interface Beginning {
 }
 export type Head = (object: string) => Promise<Beginning>;
 
-/** First, middle and last of [0, n), each once. */
-export const spread = (n: number): number[] => [...new Set([0, Math.floor((n - 1) / 2), n - 1])].filter((i) => i >= 0);
-
 /** @throws Error with a sentence where the file cannot be read, is no text, or a generator gives nothing */
 export async function threeItems(
   inputs: ReadyInputs,
@@ -34,7 +32,7 @@ export async function threeItems(
     const indices = spread(end - first);
     return { indices, values: indices.map((i) => first + i), of: end - first };
   }
-  if ('rows' in inputs) return threeItems({ items: inputs.rows }, head, generate);
+  if ('rows' in inputs) return { indices: spread(inputs.rows), values: inputs.sample, of: inputs.rows };
   if ('items' in inputs) {
     const indices = spread(inputs.items.length);
     return { indices, values: indices.map((i) => inputs.items[i]), of: inputs.items.length };

@@ -2,6 +2,7 @@ import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
 import type { pythonPackages } from '../../sdk/python-packages.ts';
 import type { Lull } from '../../sdk/types.ts';
+import type { summarizeTable } from '../../text/table-summary.ts';
 import type { Durable } from '../data/durable.ts';
 import type { ObjectSource } from '../data/objects.ts';
 import type { DonorSource } from '../donate/donor-source.ts';
@@ -23,6 +24,8 @@ export interface Deps {
   readonly trials: TrialSource;
   /** What a Python script needs, and what is missing. */
   readonly packages: typeof pythonPackages;
+  /** In a Worker. */
+  readonly summarizeTable: (...asked: Parameters<typeof summarizeTable>) => Promise<ReturnType<typeof summarizeTable>>;
   readonly network: NetworkSource;
   readonly profile: ProfileSource;
   readonly name: NameSource;

@@ -1,4 +1,5 @@
 // The public API over a whole kernel of a test's group.
+import { packTable } from '../../../worker/table-pages.ts';
 import { textStart } from '../../kernel/lib/line-count.ts';
 import { pack } from '../../kernel/lib/packed.ts';
 import { filesIn, readFiles } from '../../kernel/lib/files.ts';
@@ -12,6 +13,7 @@ import type { Lull } from '../types.ts';
 /** Packs values here, as the Worker does for a page. */
 const codec = {
   countLines: () => Promise.resolve({ ...textStart, begun: 0, plain: true }),
+  packTable,
   packPage: async (values: readonly unknown[]) => {
     await readFiles(filesIn(values));
     return { ok: true as const, page: pack(values.map((value) => encodeValue(value))), items: values.length };

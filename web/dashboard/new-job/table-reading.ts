@@ -1,0 +1,55 @@
+// The form's table as it is read now. A small one is read on the spot; a large one in a Worker, so that the page keeps answering.
+import { useEffect } from 'react';
+import { useStore } from 'zustand';
+import { createStore } from 'zustand/vanilla';
+import type { TableOptions } from '../../text/table-options.ts';
+import { summarizeTable, type TableSummary } from '../../text/table-summary.ts';
+import { sentenceOf, useDeps } from '../shell/deps.ts';
+import type { InputDraft, Wrong } from './input-draft.ts';
+
+interface Reading {
+  readonly source: Uint8Array | string;
+  readonly options: TableOptions;
+  readonly table: TableSummary | Wrong;
+}
+
+/** About 15 ms of reading. */
+const smallBytesMax = 64 * 1024;
+export const stillReading: Wrong = { sentence: 'The table is still being read …' };
+
+/** The page asks again each time it is drawn, so the last of each size is kept. */
+let small: Reading | undefined;
+const large = createStore<Reading | undefined>(() => undefined);
+
+const sourceOf = ({ tableFile, text }: InputDraft) => tableFile?.bytes ?? text.table;
+
+/** `stillReading` until `useTable` has read a large one. */
+export function tableOf(draft: InputDraft): TableSummary | Wrong {
+  const [source, options] = [sourceOf(draft), draft.tableOptions];
+  const known = [small, large.getState()].find((reading) => reading?.source === source && reading.options === options);
+  if (known !== undefined) return known.table;
+  if (source.length > smallBytesMax) return stillReading;
+  small = { source, options, table: summarizeTable(source, options) };
+  return small.table;
+}
+
+/** Draws a component again when a large table has been read. */
+export const useLastReading = (): Reading | undefined => useStore(large);
+
+/** The table to show. While it is read again with other options the last reading stays, and with it the focus. */
+export function useTable(draft: InputDraft): TableSummary | Wrong {
+  const { summarizeTable: summarizeInWorker } = useDeps();
+  const last = useLastReading();
+  const [source, options, table] = [sourceOf(draft), draft.tableOptions, tableOf(draft)];
+  useEffect(() => {
+    if (table !== stillReading) return;
+    let isWanted = true;
+    void summarizeInWorker(source, options)
+      .catch((error: unknown) => ({ sentence: sentenceOf(error) }))
+      .then((read) => isWanted && large.setState({ source, options, table: read }, true));
+    return () => {
+      isWanted = false;
+    };
+  }, [summarizeInWorker, source, options, table]);
+  return table === stillReading && last?.source === source ? last.table : table;
+}
