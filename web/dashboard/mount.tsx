@@ -1,4 +1,4 @@
-import { StrictMode } from 'react';
+import { StrictMode, useDeferredValue } from 'react';
 import { createRoot } from 'react-dom/client';
 import { DonatePage } from './donate/donate-page.tsx';
 import { askBeforeClosingDuringHandOver } from './donate/hand-over.tsx';
@@ -41,7 +41,8 @@ export function mountDashboard(root: HTMLElement, deps: Deps): void {
 }
 
 function Dashboard() {
-  const path = usePath();
+  // Deferred, so that React draws the next page in short steps.
+  const path = useDeferredValue(usePath());
   const route = routeOf(path);
   // Where nothing ever ran all pages would wait for ever; after that they have something to show.
   const why = useSnapshot(({ phase, self }) => (phase.kind === 'failed' && self === null ? phase.sentence : undefined));

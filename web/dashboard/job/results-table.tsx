@@ -1,4 +1,3 @@
-import { useVirtualizer } from '@tanstack/react-virtual';
 import { Fragment, useEffect, useMemo, useReducer, useRef, useState, type CSSProperties } from 'react';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
 import type { Job } from '../../sdk/types.ts';
@@ -13,6 +12,7 @@ import type { DecidedRows } from './decided.ts';
 import { ImageValue } from './image-value.tsx';
 import { RowCache, type Row } from './row-cache.ts';
 import { plainShape, type TableShape } from './table-shape.ts';
+import { useRowsInSight } from './use-rows-in-sight.ts';
 
 /** Browsers end a page somewhere above 30 million pixels: more rows than this are looked at in stretches. */
 const stretchRows = 200_000;
@@ -44,7 +44,6 @@ export function ResultsTable({
   onSort: (sorting: Sorting) => void;
 }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const scroller = useRef<HTMLDivElement>(null);
   const cache = useMemo(() => new RowCache(job), [job]);
   const [, redraw] = useReducer((n: number) => n + 1, 0);
   const [stretch, setStretch] = useState(0);
@@ -66,19 +65,13 @@ export function ResultsTable({
   const total = order?.length ?? rows.count;
   const from = Math.min(stretch, Math.max(0, Math.ceil(total / stretchRows) - 1)) * stretchRows;
   const shown = Math.min(stretchRows, total - from);
-  const virtual = useVirtualizer({
-    count: shown,
-    getScrollElement: () => scroller.current,
-    estimateSize: () => (phone ? rowPhonePx : rowPx),
-    overscan: 8,
-  });
-  useEffect(() => virtual.measure(), [phone, virtual]);
+  const heightPx = phone ? rowPhonePx : rowPx;
+  const [inSight, scroller] = useRowsInSight(shown, heightPx);
   const itemAt = (row: number) => {
     if (order !== null) return order[row]!;
     return rows.itemAt(sorting.descending ? total - 1 - row : row);
   };
-  const inSight = virtual.getVirtualItems();
-  const indices = inSight.map(({ index }) => itemAt(from + index));
+  const indices = inSight.map((index) => itemAt(from + index));
   const wanted = indices.join();
   useEffect(() => {
     cache.want(indices);
@@ -156,10 +149,10 @@ export function ResultsTable({
           role="rowgroup"
           tabIndex={0}
           aria-label="Rows of results"
-          style={{ '--all': `${shown * (phone ? rowPhonePx : rowPx)}px` } as CSSProperties}
+          style={{ '--all': `${shown * heightPx}px` } as CSSProperties}
         >
-          <div className="rows-all" style={{ height: virtual.getTotalSize() }}>
-            {inSight.map(({ index, start }, i) => {
+          <div className="rows-all" style={{ height: shown * heightPx }}>
+            {inSight.map((index, i) => {
               const item = indices[i]!;
               const row = cache.get(item);
               return (
@@ -168,7 +161,7 @@ export function ResultsTable({
                   role="row"
                   aria-rowindex={from + index + 2}
                   className="rows-row"
-                  style={{ transform: `translateY(${start}px)` }}
+                  style={{ transform: `translateY(${index * heightPx}px)` }}
                 >
                   <span role="cell" className="row-index">
                     <button
