@@ -89,7 +89,7 @@ async function run(): Promise<void> {
   snapshots.setState({ clockAheadMs: aheadMs });
   if (!site.ok) return host.failed(site.fault);
   if (!identity.ok) return host.failed(identity.fault);
-  snapshots.setState({ siteVersion: site.value.siteVersion, identityKept: identity.value.kept });
+  snapshots.setState({ siteVersion: site.value.siteVersion, identityKept: identity.value.kept, firstVisit: identity.value.isNew === true });
   const showRelay = () => snapshots.setState({ relay: { offered: site.value.hasRelay, only: relay.isOn() } });
   showRelay();
   const starter = kernelParts.then(([{ kernelStarter }, { browserMachine }, { workerSandbox }]) =>

@@ -6,25 +6,25 @@ export type PackedPage =
   /** `index` counts from the first value given. */
   | { readonly ok: false; readonly index: number; readonly message: string };
 
-  /**
-   * Packs values into one page of at most `bytesMax` bytes: as many as fit, but at least one. A value larger than `itemBytesMax` is
-   * refused.
-   */
-  export async function packPage(values: readonly unknown[], bytesMax: number, itemBytesMax: number): Promise<PackedPage> {
-    const parts: Uint8Array[] = [];
-    let size = 4;
-    for (const [index, value] of values.entries()) {
-      let bytes: Uint8Array;
-      try {
-        bytes = await encodeWithFiles(value, itemBytesMax);
-      } catch (error) {
-        return { ok: false, index, message: `cannot be sent: ${error instanceof Error ? error.message : String(error)}` };
-      }
-      if (bytes.length > itemBytesMax)
-        return { ok: false, index, message: `has ${bytes.length} bytes; the largest may have ${itemBytesMax}` };
-      if (parts.length > 0 && size + 4 + bytes.length > bytesMax) break;
-      parts.push(bytes);
-      size += 4 + bytes.length;
+/**
+ * Packs values into one page of at most `bytesMax` bytes: as many as fit, but at least one. A value larger than `itemBytesMax` is
+ * refused.
+ */
+export async function packPage(values: readonly unknown[], bytesMax: number, itemBytesMax: number): Promise<PackedPage> {
+  const parts: Uint8Array[] = [];
+  let size = 4;
+  for (const [index, value] of values.entries()) {
+    let bytes: Uint8Array;
+    try {
+      bytes = await encodeWithFiles(value, itemBytesMax);
+    } catch (error) {
+      return { ok: false, index, message: `cannot be sent: ${error instanceof Error ? error.message : String(error)}` };
     }
-    return { ok: true, page: pack(parts), items: parts.length };
+    if (bytes.length > itemBytesMax)
+      return { ok: false, index, message: `has ${bytes.length} bytes; the largest may have ${itemBytesMax}` };
+    if (parts.length > 0 && size + 4 + bytes.length > bytesMax) break;
+    parts.push(bytes);
+    size += 4 + bytes.length;
   }
+  return { ok: true, page: pack(parts), items: parts.length };
+}

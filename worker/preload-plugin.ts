@@ -27,7 +27,8 @@ export function preload(libraries: readonly string[]): Plugin {
           injectTo: 'head' as const,
         });
         return [
-          ...chunks.map((href) => link({ rel: 'modulepreload', href })),
+          // Low, because the first page is drawn without them.
+          ...chunks.map((href) => link({ rel: 'modulepreload', fetchpriority: 'low', href })),
           ...documents.map((href) => link({ rel: 'preload', as: 'fetch', href })),
         ];
       },

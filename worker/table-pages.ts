@@ -9,11 +9,16 @@ export type PackedTable =
   | { readonly sentence: string };
 
 /** A sentence for what is no table, or may mean two things. */
-export async function packTable(source: Uint8Array | string, options: TableOptions, bytesMax: number, itemBytesMax: number): Promise<PackedTable> {
+export async function packTable(
+  source: Uint8Array | string,
+  options: TableOptions,
+  bytesMax: number,
+  itemBytesMax: number,
+): Promise<PackedTable> {
   try {
     const { columns, rows } = readCertainTable(source, options);
     const pages = [];
-    for (let at = 0; at < rows.length; ) {
+    for (let at = 0; at < rows.length;) {
       const packed = await packPage(rows.slice(at), bytesMax, itemBytesMax);
       if (!packed.ok) return { sentence: `Item ${at + packed.index} ${packed.message}.` };
       pages.push(packed);

@@ -35,4 +35,3 @@ export async function traced(profile: Profile): Promise<() => Promise<TraceEvent
 }
 
 const threadOf = ({ pid, tid }: TraceEvent) => `${pid}/${tid}`;
-

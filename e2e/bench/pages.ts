@@ -59,11 +59,13 @@ export async function pages(server: Server): Promise<void> {
 
 const say = (met: boolean, figure: string) => console.log(`${met ? 'met    ' : 'NOT met'}  ${figure}`);
 
-/** All scripts that the page's HTML names. */
+/** The scripts without which nothing is drawn. The kernel and PeerJS come after them. */
 async function firstScriptKilobytes(page: Page): Promise<number> {
-  const html = await (await page.request.get(page.url())).text();
+  const html = (await (await page.request.get(page.url())).text()).replaceAll(/<link[^>]*fetchpriority="low"[^>]*>/g, '');
   const loaded = await page.evaluate(() =>
-    (performance.getEntriesByType('resource') as PerformanceResourceTiming[]).map(({ name, encodedBodySize }) => [new URL(name).pathname, encodedBodySize] as const),
+    (performance.getEntriesByType('resource') as PerformanceResourceTiming[]).map(
+      ({ name, encodedBodySize }) => [new URL(name).pathname, encodedBodySize] as const,
+    ),
   );
   return [...new Map(loaded)].reduce((sum, [path, bytes]) => (path.endsWith('.js') && html.includes(path) ? sum + bytes : sum), 0) / 1_000;
 }

@@ -40,6 +40,8 @@ export interface Identity {
   readonly signer: Signer;
   /** False if the browser stores no data. The identity then ends with the page. */
   readonly kept: boolean;
+  /** True if this page load has made and stored it. */
+  readonly isNew?: boolean;
   /** The secret itself, only for the person to export. */
   exportSeed(): Promise<Outcome<Uint8Array>>;
   /** Changes to another identity. Takes effect when the tabs of the profile are reloaded. The old one stays among `others`. */
@@ -81,7 +83,7 @@ export async function openIdentity({ random, name = 'lull-identity' }: IdentityO
         },
       });
       const kept = await keep(database, fresh, seed, false);
-      return success(identityOf(kept, database, undefined));
+      return success({ ...identityOf(kept, database, undefined), isNew: kept === fresh });
     } catch (error) {
       database?.close();
       // Tried again, because with another identity this profile would submit jobs that it could not look after once the page is reloaded.

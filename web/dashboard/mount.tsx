@@ -1,7 +1,7 @@
 import { StrictMode, useDeferredValue } from 'react';
 import { createRoot } from 'react-dom/client';
-import { DonatePage } from './donate/donate-page.tsx';
 import { askBeforeClosingDuringHandOver } from './donate/hand-over.tsx';
+import { FirstPage } from './donate/first-page.tsx';
 import { DepsContext, useSnapshot, type Deps } from './shell/deps.ts';
 import { tellWhenDone } from './job/notify.ts';
 import { fetchPages, later } from './shell/later.tsx';
@@ -61,7 +61,7 @@ function Dashboard() {
 function Page({ route }: { route: Route }) {
   switch (route.page) {
     case 'donate':
-      return <DonatePage />;
+      return <FirstPage />;
     case 'jobs':
       return <JobsPage />;
     case 'new-job':

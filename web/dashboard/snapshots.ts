@@ -61,6 +61,7 @@ export interface Snapshot {
   readonly denied: DeniedState | null;
   /** False where the browser keeps no data: whoever opens the page is somebody new each time. */
   readonly identityKept: boolean;
+  readonly firstVisit: boolean;
   /** Why nothing outlives this page (no database could be opened); '' while all is well. */
   readonly storageProblem: string;
   /** Why the store that was open is no longer: the browser or the person cleared it, or a newer site took it. '' while it is. */
@@ -100,6 +101,7 @@ export function createSnapshotStore(): SnapshotStore {
     ownNames: {},
     denied: null,
     identityKept: true,
+    firstVisit: false,
     storageProblem: '',
     storageClosed: '',
     lastHour: [],

@@ -34,12 +34,14 @@ export interface InputCodec {
     values: readonly unknown[],
     bytesMax: number,
     itemBytesMax: number,
-  ): Promise<
-    | ({ readonly ok: true } & Page)
-    | { readonly ok: false; readonly index: number; readonly message: string }
-  >;
+  ): Promise<({ readonly ok: true } & Page) | { readonly ok: false; readonly index: number; readonly message: string }>;
   /** A sentence for what is no table, or may mean two things. */
-  packTable(source: Uint8Array | string, options: TableOptions, bytesMax: number, itemBytesMax: number): Promise<{ readonly columns: readonly string[]; readonly pages: readonly Page[] } | { readonly sentence: string }>;
+  packTable(
+    source: Uint8Array | string,
+    options: TableOptions,
+    bytesMax: number,
+    itemBytesMax: number,
+  ): Promise<{ readonly columns: readonly string[]; readonly pages: readonly Page[] } | { readonly sentence: string }>;
 }
 
 const lineFeed = 0x0a;
@@ -104,7 +106,9 @@ function checkedCount(items: number): number {
 }
 
 async function uploadTable(upload: Upload, inputs: Extract<Inputs, { table: unknown }>): Promise<UploadedInput> {
-  const { source, options } = await givenTable(inputs, (ref) => getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }));
+  const { source, options } = await givenTable(inputs, (ref) =>
+    getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }),
+  );
   const packed = await upload.codec.packTable(source, options, segmentBytes, itemBytesMax);
   if ('sentence' in packed) throw badInput(packed.sentence);
   const { columns, pages } = packed;

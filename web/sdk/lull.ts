@@ -25,7 +25,6 @@ import { JobHandle } from './job-handle.ts';
 import { mapSpec, runSpec } from './map-spec.ts';
 import { bytesOfObject, getObject, idIn, manifestOf, putObject, type StoredObject } from './objects.ts';
 import { checkPrograms } from './program-check.ts';
-import { withPythonPackages } from './python-packages.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
 import { checkedExpiry, checkSpec, savesItems } from './spec-checks.ts';
 import { heldBack } from './standing.ts';
@@ -252,7 +251,7 @@ export function createLull(host: KernelHost): Lull {
     given: JobSpec,
     programs: readonly GivenFile[] | undefined,
   ): Promise<{ manifest: JobManifest; acknowledgedCopies: number }> => {
-    const spec = given.runtime === 'python' ? await withPythonPackages(given) : given;
+    const spec = given.runtime === 'python' ? await (await import('./python-packages.ts')).withPythonPackages(given) : given;
     const now = host.clock.wall();
     const expires = checkedExpiry(spec, now);
     const name = spec.name.trim();

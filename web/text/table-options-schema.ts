@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import type { TableOptions } from './table-options.ts';
-import { separators } from './table-rows.ts';
+import { separators } from './separators.ts';
 
 const rowWords = 'A row of a table is a whole number, as a spreadsheet counts.';
 const row = v.pipe(v.number(rowWords), v.safeInteger(rowWords), v.minValue(0, rowWords));

@@ -2,10 +2,7 @@
 import Papa from 'papaparse';
 import { readingsOf, type Reading } from './code-pages.ts';
 import { encodingOf, linesOf, NotTextError, textIn } from './lines.ts';
-
-/** The likelier one is first where two fit equally well: a text may hold commas, and a decimal comma is one. */
-export const separators = ['\t', '|', ';', ','] as const;
-export type Separator = (typeof separators)[number];
+import { separators, type Separator } from './separators.ts';
 
 /** A table that cannot be read. The message names the place and the cause. */
 export class TableError extends Error {}

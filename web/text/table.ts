@@ -1,8 +1,9 @@
 // Reads a table as people save it, and says what it took it for, so that a person can correct it. What could mean two things is a question.
 import { isNoNumber, numberIn, type DecimalSign } from './numbers.ts';
+import type { Separator } from './separators.ts';
 import type { TableOptions } from './table-options.ts';
 import { headerOf, isEmptyRow, repeatsHeader, rowsOutside } from './table-parts.ts';
-import { cellsOf, TableError, tableText, type Separator } from './table-rows.ts';
+import { cellsOf, TableError, tableText } from './table-rows.ts';
 
 type ColumnType = 'number' | 'text';
 

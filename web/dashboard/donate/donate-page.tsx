@@ -18,7 +18,7 @@ import { HistoryCard } from './history-card.tsx';
 import { LastHour } from './hour-card.tsx';
 import { JobDialog } from './job-dialog.tsx';
 import { LimitsCard } from './limits-card.tsx';
-import { Opening } from './opening.tsx';
+import { startDonating } from './start.ts';
 import { donating, secondTabHeading } from './wording.ts';
 
 const pauseMs = 3_600_000;
@@ -31,11 +31,7 @@ export function DonatePage() {
   const now = useNow(1_000, resources !== null);
   const { lull, durable, donor } = useDeps();
   const { run, busy, problem } = useCommand();
-  const start = () => {
-    // What is kept for others should outlast a full disk. The browser may show the question to the person, who has just said yes.
-    void durable.ask();
-    run(() => lull.donate(true));
-  };
+  const start = () => run(() => startDonating({ lull, durable }));
   if (resources === null) {
     return (
       <>
@@ -54,13 +50,6 @@ export function DonatePage() {
   const working = running.some(({ phase }) => phase === 'running');
   // Elsewhere the way to the button has stopped what it would finish.
   const goesOnBeside = resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
-  if (resources.value.consent === null && !on && !secondTab)
-    return (
-      <>
-        <Opening resources={resources.value} busy={busy} onStart={start} />
-        {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
-      </>
-    );
   return (
     <>
       <div className="page-head">

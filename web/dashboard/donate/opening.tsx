@@ -1,17 +1,21 @@
 import { nameOf } from '../../kernel/lib/names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { guide } from '../guide/guide.tsx';
-import { useSnapshot } from '../shell/deps.ts';
+import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
+import { Notice } from '../shell/shell.tsx';
 import { membersMet } from '../snapshots.ts';
 import { bytes, plural, rate } from '../view/format.ts';
 import { AddressField } from './address.tsx';
 import { liveNow } from './live.ts';
+import { startDonating } from './start.ts';
 
 /** What somebody sees who has never said yes or no: what this is, that it is alive, and two ways in. */
-export function Opening({ resources, busy, onStart }: { resources: ResourceState; busy: boolean; onStart: () => void }) {
-  const { limits } = resources;
+export function Opening() {
+  const deps = useDeps();
+  const { run, busy, problem } = useCommand();
+  // Known once the kernel runs; nobody can say yes before.
+  const limits = useSnapshot(({ resources }) => resources?.value.limits);
   return (
     <>
       <div className="opening">
@@ -22,15 +26,16 @@ export function Opening({ resources, busy, onStart }: { resources: ResourceState
         </p>
         <Live />
       </div>
+      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
       <div className="ways">
         <section className="card stack way" aria-label="Give">
           <h2 className="way-title">Give</h2>
           <p>
-            While you are not using this machine, this tab computes for others on at most {plural(limits.cores, 'core')}. Touch anything and
-            it stops within a blink.
+            While you are not using this machine, this tab computes for others{limits && ` on at most ${plural(limits.cores, 'core')}`}.
+            Touch anything and it stops within a blink.
           </p>
           <div className="actions start">
-            <button className="btn" type="button" disabled={busy} onClick={onStart}>
+            <button className="btn" type="button" disabled={busy || limits === undefined} onClick={() => run(() => startDonating(deps))}>
               Start donating
             </button>
             <a className="sm" href="#machine">
@@ -73,7 +78,9 @@ export function Opening({ resources, busy, onStart }: { resources: ResourceState
           </div>
           <div>
             <dt>What is kept</dt>
-            <dd>Code and data of other people’s jobs, at most {bytes(limits.storageMiB * 2 ** 20)}, in this browser’s storage.</dd>
+            <dd>
+              Code and data of other people’s jobs{limits && `, at most ${bytes(limits.storageMiB * 2 ** 20)}`}, in this browser’s storage.
+            </dd>
           </div>
           <div>
             <dt>What others see</dt>

@@ -86,7 +86,11 @@ export function checkInput(draft: InputDraft): ReadyInputs | Wrong {
       const open = table.questions.find(({ answered }) => !answered);
       if (open !== undefined) return { sentence: `One thing is for you to say: ${open.sentence}` };
       const { tableFile, tableOptions } = draft;
-      return { rows: table.dataRows, sample: table.sample, table: { ...tableOptions, table: tableFile === null ? text.table : new Blob([tableFile.bytes]) } };
+      return {
+        rows: table.dataRows,
+        sample: table.sample,
+        table: { ...tableOptions, table: tableFile === null ? text.table : new Blob([tableFile.bytes]) },
+      };
     }
     case 'files': {
       if (itemFiles.length === 0) return { sentence: 'There are no files yet: choose them, or drop them or a folder here.' };

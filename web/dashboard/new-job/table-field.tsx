@@ -75,7 +75,11 @@ export function TableField({
           </span>
         </div>
       )}
-      {table === null ? null : table === stillReading ? (<p className="sm mute" role="status">{stillReading.sentence}</p>) : 'sentence' in table ? (
+      {table === null ? null : table === stillReading ? (
+        <p className="sm mute" role="status">
+          {stillReading.sentence}
+        </p>
+      ) : 'sentence' in table ? (
         <p className="sm wrong" role="alert">
           {table.sentence}{' '}
           {!isSet ? null : (

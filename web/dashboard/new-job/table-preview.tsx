@@ -18,9 +18,7 @@ export function TablePreview({
   const { types, skip = table.taken.skip } = options;
   const columns = table.columns.slice(0, columnsMax);
   const left = new Set(skip);
-  const above = table.above
-    .map((row) => row.filter((cell) => cell !== '').join(' · '))
-    .filter((text) => text !== '');
+  const above = table.above.map((row) => row.filter((cell) => cell !== '').join(' · ')).filter((text) => text !== '');
   return (
     <div className="table-preview" tabIndex={0} role="region" aria-label="The table as it is read">
       {above.length === 0 ? null : <p className="mute sm">Left out above the names: {above.join(' / ').slice(0, 200)}</p>}
@@ -52,10 +50,7 @@ export function TablePreview({
         </thead>
         <tbody>
           {table.preview.map(({ row, values, cells, afterGap }) => (
-            <tr
-              key={row}
-              className={`${values === null ? 'left-out' : ''} ${afterGap ? 'after-gap' : ''}`.trim() || undefined}
-            >
+            <tr key={row} className={`${values === null ? 'left-out' : ''} ${afterGap ? 'after-gap' : ''}`.trim() || undefined}>
               <th scope="row">
                 <label>
                   <input
