@@ -1,51 +1,48 @@
 // Apps in real tabs: several people keep one alive, and whoever calls sees one history, whatever happens to those who keep it.
+import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
-import { expect, test, type Peer } from './harness/cluster.ts';
+import { contendersProgram, notesProgram } from '../worker/engines/testing/line-programs.ts';
+import { called, load, membersOf, peerOf, primaryAmong, writeWhileKilling } from './harness/app-kills.ts';
+import { hostCommand, hostList } from './harness/app-hosts.ts';
+import { expect, test } from './harness/cluster.ts';
+import { cut, heal, mayBeCut } from './harness/cut.ts';
+import { donate, seesMembers } from './harness/profile.ts';
 
-const primaryOf = (page: Page, id: string) => page.evaluate((app) => globalThis.lull.app(app).info?.members[0] ?? '', id);
-const peerOf = (page: Page) => page.evaluate(() => globalThis.lull.self.peer as string);
+test.use({ browsers: 'shared' });
 
-/** Each call is appended to a list, and answered with its place there. */
-const hostList = (page: Page) =>
-  page.evaluate(async () => {
-    const app = await globalThis.lull.host(
-      (call: string, state: { calls?: string[] }) => {
-        state.calls ??= [];
-        return call === 'all' ? state.calls : state.calls.push(call);
-      },
-      { name: 'A list' },
-    );
-    return app.id;
-  });
+const soak = { tag: '@soak' };
+const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
+const infoOf = (page: Page, id: string) => page.evaluate((app) => globalThis.lull.app(app).info, id);
+const hashesOf = (page: Page, id: string) =>
+  page.evaluate(async (app) => (await globalThis.lull.app(app).copies()).map(({ hash }) => hash), id);
+const keptBy = (page: Page, id: string, count: number) => expect.poll(() => hashesOf(page, id), { timeout: 60_000 }).toHaveLength(count);
+const sandboxesIn = (page: Page) => page.locator('iframe[title="Lull sandbox"]');
 
-test('an app answers after the tab that answered is gone, and every call is there once', async ({ cluster }) => {
-  const { donors, submitter } = await cluster.donorsAndSubmitter(4);
+test('through an upgrade and the loss of the tab that answered, every call is there once', async ({ cluster }) => {
+  const { donors, submitter } = await cluster.donorsAndSubmitter(3);
   const { page } = submitter;
   const id = await hostList(page);
-  expect(await page.evaluate((app) => globalThis.lull.app(app).call('first'), id)).toBe(1);
-  const primary = await primaryOf(page, id);
-  const peers = await Promise.all(donors.map(async (donor): Promise<[string, Peer]> => [await peerOf(donor.page), donor]));
-  const calling = page.evaluate(async (app) => {
-    const took: number[] = [];
-    const places: unknown[] = [];
-    for (let i = 0; i < 200; i++) {
-      const began = performance.now();
-      places.push(await globalThis.lull.app(app).call(`call ${i}`));
-      took.push(performance.now() - began);
-      await new Promise((passed) => setTimeout(passed, 10));
-    }
-    return { places, took };
-  }, id);
-  await expect
-    .poll(() => page.evaluate(async (app) => (await globalThis.lull.app(app).call('all')) as string[], id).then(({ length }) => length))
-    .toBeGreaterThan(20);
-  await peers.find(([peer]) => peer === primary)![1].profile.close();
-  const { places, took } = await calling;
-  expect(places).toEqual(Array.from({ length: 200 }, (_, i) => i + 2));
-  const sorted = took.toSorted((a, b) => a - b);
-  console.log(`median ${sorted[100]!.toFixed(1)} ms, longest ${sorted.at(-1)!.toFixed(0)} ms`);
-  expect(sorted.at(-1)).toBeLessThan(10_000);
+  const calls = load(page, id, (n) => n);
+  await calls.more(10);
+  await page.evaluate(
+    (app) =>
+      globalThis.lull.app(app).upgrade(`
+        export const restore = ({ calls, rows }) => ({ rows: rows ?? calls.map((call) => ({ call })) });
+        export const onCall = (call, { rows }) =>
+          call === 'rows' ? rows.map((row) => row.call) : rows.push({ call, at: new Date(), ms: Date.now(), lot: Math.random() });`),
+    id,
+  );
+  await keptBy(page, id, 3);
+  await (await primaryAmong(donors, page, id)).profile.close();
+  await calls.more(10);
+  await calls.stop();
+  expect(calls.answers).toEqual(upTo(calls.answers.length));
+  expect(await called(page, id, 'rows')).toEqual(calls.answers);
+  const hashes = await hashesOf(page, id);
+  expect(hashes).toEqual([hashes[0], hashes[0]]);
 });
 
 test('many calls at once are all answered, and one that never ends is the only one that fails', async ({ cluster }) => {
@@ -65,11 +62,138 @@ test('many calls at once are all answered, and one that never ends is the only o
   expect(said).toEqual({ last: 3_000, mixed: [3_001, 3_002, expect.stringMatching(/long|time/i), 3_003] });
 });
 
-test('the example of the manual does what it says', async ({ cluster }) => {
-  const manual = readFileSync(new URL('../docs/sdk.md', import.meta.url), 'utf8');
-  const code = /^```javascript\n([\s\S]*?)^```$/m.exec(manual)![1]!;
-  const { submitter } = await cluster.donorsAndSubmitter(1);
-  const said = new Promise<string>((resolve) => submitter.page.on('console', (line) => line.type() === 'log' && resolve(line.text())));
-  await submitter.page.evaluate(`(async () => { ${code.replace(/console\.log\((.*)\);/, 'console.log(JSON.stringify($1));')} })()`);
-  expect(await said).toBe(/→ (.*)$/m.exec(code)![1]);
+test('a compiled app keeps its memory through new settings and its files through an upgrade, and answers only those invited', async ({
+  cluster,
+}) => {
+  const { donors, submitter } = await cluster.donorsAndSubmitter(1);
+  const { page } = submitter;
+  const id = await hostCommand(page, 'notes', { notes: await notesProgram() });
+  expect(await called(page, id, 'first')).toBe('1');
+  await page.evaluate((app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited' }), id);
+  expect(await called(page, id, 'session')).toBe('1');
+
+  const calls = load(page, id, (n) => `note ${n}`);
+  expect(await page.evaluate((app) => globalThis.lull.app(app).upgrade('notes --new'), id)).toEqual({ version: 2, from: 'files' });
+  await calls.more(5);
+  await calls.stop();
+  expect(calls.answers).toEqual(upTo(calls.answers.length).map((n) => String(n + 1)));
+
+  const guest = donors[0]!.page;
+  await expect(called(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);
+  const given = await page.evaluate((app) => globalThis.lull.app(app).grant('guest'), id);
+  const invited = () =>
+    guest.evaluate(([app, credential]) => globalThis.lull.app(app, { credential }).call('session'), [id, given] as const);
+  expect(Number(await invited())).toBeLessThanOrEqual(calls.answers.length);
+  await page.evaluate((app) => globalThis.lull.app(app).revoke('guest'), id);
+  await expect(invited()).rejects.toThrow(/revoked/);
+});
+
+/** The examples of the manual, as one script, and what it says that they print. */
+async function runExamples(page: Page, compiled: boolean): Promise<void> {
+  const manual = readFileSync(new URL('../docs/apps.md', import.meta.url), 'utf8');
+  const examples = [...manual.matchAll(/^```javascript\n([\s\S]*?)^```$/gm)].map(([, code]) => code!);
+  const code = examples.filter((one) => one.includes('programs:') === compiled).join('\n');
+  const script = `(async () => { const said = []; const console = { log: (value) => said.push(JSON.stringify(value)) };\n${code}\nreturn said.join(' '); })()`;
+  expect(code).toContain('→');
+  expect(await page.evaluate(script)).toBe([...code.matchAll(/→ (.*)$/gm)].map(([, printed]) => printed).join(' '));
+}
+
+test('the examples of the manual do what they say', async ({ cluster }) => {
+  await runExamples((await cluster.donorsAndSubmitter(1)).submitter.page, false);
+});
+
+test(
+  'two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points',
+  soak,
+  async ({ cluster }) => {
+    test.setTimeout(5 * 60_000);
+    const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
+    const id = await hostCommand(page, 'notes | contenders', { notes: await notesProgram(), contenders: contendersProgram() });
+    await keptBy(page, id, 3);
+    const states = new Set<unknown>();
+    for (const n of upTo(100)) {
+      expect(await called(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
+      const hashes = await hashesOf(page, id);
+      expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
+      states.add(hashes[0]);
+    }
+    expect(states.size).toBe(100);
+  },
+);
+
+test('a program of 64 MiB is moved while it is talked to, sleeps, wakes, and leaves a donor who comes back', soak, async ({ cluster }) => {
+  test.setTimeout(7 * 60_000);
+  const { donors, submitter } = await cluster.donorsAndSubmitter(2);
+  const { page } = submitter;
+  const id = await hostCommand(page, 'notes', { notes: await notesProgram(64) }, { replicas: 1 });
+  const calls = load(page, id, (n) => `note ${n}`);
+  await calls.more(20);
+  const [before] = await membersOf(page, id);
+  const { to } = await page.evaluate((app) => globalThis.lull.app(app).move(), id);
+  await calls.more(20);
+  await calls.stop();
+  const count = calls.answers.length;
+  expect(to).not.toBe(before);
+  await expect.poll(() => membersOf(page, id)).toEqual([to]);
+  expect(calls.answers).toEqual(upTo(count).map(String));
+  console.log(`blackout of the move: ${Math.round(Math.max(...calls.tookMs.slice(10)))} ms`);
+
+  const keeper = await primaryAmong(donors, page, id);
+  const awake = await sandboxesIn(keeper.page).count();
+  await expect.poll(() => infoOf(page, id), { timeout: 180_000 }).toMatchObject({ asleep: true, problem: '' });
+  expect(await sandboxesIn(keeper.page).count()).toBeLessThan(awake);
+  const began = Date.now();
+  expect(await called(page, id, 'session')).toBe(String(count));
+  console.log(`woken in ${Date.now() - began} ms`);
+
+  await donate(keeper.page, { idleAfterSeconds: 600, whenBusy: 'yield' });
+  await keeper.page.keyboard.press('a');
+  await expect(sandboxesIn(keeper.page)).toHaveCount(0, { timeout: 1_000 });
+  expect(await called(page, id, 'session')).toBe(String(count));
+  await expect.poll(() => infoOf(keeper.page, id), { timeout: 20_000 }).toMatchObject({ here: false, members: [before] });
+});
+
+test('of a group that is cut in two, one side answers and the other says why not', soak, async ({ cluster }) => {
+  test.setTimeout(4 * 60_000);
+  const donors = await Promise.all(
+    upTo(3).map(async () => {
+      const profile = await cluster.profile();
+      await mayBeCut(profile);
+      const page = await profile.tab(cluster.server.url);
+      await donate(page);
+      await seesMembers(page, 3);
+      return { profile, page };
+    }),
+  );
+  const id = await hostList(donors[0]!.page);
+  await called(donors[0]!.page, id, 'before');
+  await keptBy(donors[0]!.page, id, 3);
+  const alone = await primaryAmong(donors, donors[0]!.page, id);
+  const others = donors.filter((donor) => donor !== alone).map(({ page }) => page);
+  await cut([alone.page], others);
+  await Promise.all([
+    expect(called(alone.page, id, 'lost')).rejects.toThrow(/Not enough of the people who keep this app can be reached/),
+    expect(called(others[0]!, id, 'meanwhile')).resolves.toBe(2),
+  ]);
+  await heal([alone.page, ...others]);
+  await expect.poll(() => membersOf(others[0]!, id), { timeout: 120_000 }).toContain(await peerOf(alone));
+  expect(await called(alone.page, id, 'all')).toEqual(['before', 'meanwhile']);
+});
+
+test('SQLite’s own shell, with three people writing, loses nothing when its primary is killed ten times', soak, async ({ cluster }) => {
+  test.setTimeout(20 * 60_000);
+  const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
+  await promisify(execFile)(fileURLToPath(new URL('programs/build.sh', import.meta.url)), [folder], { maxBuffer: 2 ** 26 });
+  await writeWhileKilling(cluster, {
+    async host(page) {
+      const program = readFileSync(`${folder}/sqlite3.wasm`).toString('base64');
+      await page.evaluate(`void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`);
+      await runExamples(page, true);
+      return page.evaluate(() => globalThis.lull.apps()[0]!.id);
+    },
+    write: (text) => `INSERT INTO notes VALUES ('${text}');`,
+    read: 'SELECT text FROM notes ORDER BY rowid;',
+    rows: (answer) => String(answer).split('\n'),
+    kills: 10,
+  });
 });

@@ -136,6 +136,5 @@ test('the commands', { tag: '@soak' }, async () => {
 
 test('every example is of a kind that is run here, or compiled by web/sdk/remote/declarations.test.ts', () => {
   const kinds = new Set(examples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()));
-  // The example of an app is run by apps.spec.ts.
-  expect(kinds).toEqual(new Set(['html', 'javascript', 'js', 'js site', 'js file', 'sh', 'ts']));
+  expect(kinds).toEqual(new Set(['html', 'js', 'js site', 'js file', 'sh', 'ts']));
 });

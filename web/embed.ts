@@ -10,7 +10,7 @@ import { rewritten } from './adapters/rewriter-client.ts';
 import { clockAheadMs } from './adapters/right-time.ts';
 import { loadSite } from './adapters/site-config.ts';
 import { trustOwnScripts } from './adapters/trusted-types.ts';
-import { identityOfSeed, openIdentity, seedBytes, webDigest } from './adapters/web-crypto.ts';
+import { identityOfSeed, openIdentity, seedBytes, webDigest, signerOfSeed } from './adapters/web-crypto.ts';
 import { bareMachine, noSandbox } from './embed/bare-machine.ts';
 import { visitor, type Visitor } from './embed/door.ts';
 import { EmbedHost } from './embed/host.ts';
@@ -53,7 +53,7 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
         : openIdentity({ random, name: ownName });
   const [site, identity, aheadMs] = await Promise.all([loadSite(), opening, clockAheadMs()]);
   clock.correct(aheadMs);
-  const lull = createLull(Object.assign(kernel, { runsCode: false, rewrite: rewritten }));
+  const lull = createLull(Object.assign(kernel, { runsCode: false, rewrite: rewritten, signerOf: signerOfSeed }));
   const world = worldFor(imported === null || !identity.ok ? null : identity.value.signer.identity);
   new EmbedHost({
     lull,

@@ -14,7 +14,7 @@ import { rewritten } from './adapters/rewriter-client.ts';
 import { clockAheadMs } from './adapters/right-time.ts';
 import { loadSite } from './adapters/site-config.ts';
 import { trustOwnScripts } from './adapters/trusted-types.ts';
-import { openIdentity } from './adapters/web-crypto.ts';
+import { openIdentity, signerOfSeed } from './adapters/web-crypto.ts';
 import { objectSource } from './dashboard/data/objects.ts';
 import { donorSource } from './dashboard/donate/donor-source.ts';
 import { keepingSource } from './dashboard/job/keeping.ts';
@@ -56,7 +56,7 @@ async function run(): Promise<void> {
   const snapshots = createSnapshotStore();
   const fail = (sentence: string) => snapshots.setState({ phase: { kind: 'failed', sentence } });
   const codec = codecClient(clock);
-  const host = Object.assign(new PageKernel(clock, random, codec, fail), { rewrite: rewritten });
+  const host = Object.assign(new PageKernel(clock, random, codec, fail), { rewrite: rewritten, signerOf: signerOfSeed });
   const lull = createLull(host);
   // There from the first line of the page on; `lull.ready` says when it may be used.
   Object.defineProperty(globalThis, 'lull', { value: lull, configurable: true });

@@ -228,7 +228,7 @@ test('nothing names a place of one machine', () => {
 const recorded = {
   version: 1,
   hashes: {
-    apps: '6b4b63380a0b6b5a',
+    apps: 'c0f6f418bf48b976',
     abuse: 'a3b4f32f71d6bb1f',
     blocks: 'ba60cac1500ede45',
     directory: 'b6fb30d74ef16752',

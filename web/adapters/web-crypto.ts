@@ -8,7 +8,7 @@ import { backOffMs } from '../kernel/lib/back-off.ts';
 import { bytesOfHex, concatBytes, hexOf } from '../kernel/lib/bytes.ts';
 import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
 import { identityId, type IdentityId } from '../kernel/lib/ids.ts';
-import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
+import { failure, success, unwrap, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Digest, Random, Signer } from '../kernel/platform.ts';
 import { isRefusal } from './idb-storage.ts';
 import { whatRuns } from './requirements.ts';
@@ -101,6 +101,8 @@ export async function identityOfSeed(seed: Uint8Array<ArrayBuffer>): Promise<Out
     return noEd25519();
   }
 }
+
+export const signerOfSeed = async (seed: Uint8Array<ArrayBuffer>): Promise<Signer> => unwrap(await identityOfSeed(seed)).signer;
 
 /** Whose secret it is. Nothing is stored. Fault 'refused' if the browser has no Ed25519. */
 export async function identityIdOf(seed: Uint8Array): Promise<Outcome<IdentityId>> {

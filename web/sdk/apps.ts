@@ -1,76 +1,156 @@
 // Hosts apps and calls them.
-import { hexOf } from '../kernel/lib/bytes.ts';
-import { isHex64 } from '../kernel/lib/ids.ts';
+import { bytesOfHex, hexOf } from '../kernel/lib/bytes.ts';
+import { identityId, isHex64, isPeerId, type IdentityId, type PeerId } from '../kernel/lib/ids.ts';
 import { decodeValue, encodeWithFiles } from '../kernel/lib/value-codec.ts';
-import type { KernelHost } from './lull.ts';
-import { appMembersMax, callBytesMax, callMsMax, type AppManifest } from '../kernel/protocol/app.ts';
-import { appsContract, type AppView } from '../kernel/protocol/contracts/apps.ts';
-import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
-import type { App, AppCode, AppInfo, Apps, HostOptions } from './app-types.ts';
+import { callTimeoutMsMax } from '../kernel/limits.ts';
+import type { Signer } from '../kernel/platform.ts';
+import { callBytesMax, callerNameCharsMax, passStatement, type Pass } from '../kernel/protocol/app.ts';
+import { appsContract, type AppChange, type AppView } from '../kernel/protocol/contracts/apps.ts';
+import type { Bus } from '../kernel/service.ts';
+import { firstManifest, settingsOf, storedImage } from './app-manifest.ts';
+import { streamOf } from './app-stream.ts';
+import type { App, AppInfo, Apps } from './app-types.ts';
 import { badInput, LullError, valueOf } from './errors.ts';
-import { givenFiles, isRef } from './given-files.ts';
-import { expressionOf } from './module-of.ts';
-import { idIn, manifestOf, putObject } from './objects.ts';
-import { storedFiles } from './shared-files.ts';
-import { checkedExpiry, checkOptions } from './spec-checks.ts';
+import type { KernelHost } from './lull.ts';
 
-const callMsDefault = 10_000;
-const hostMsMax = 60_000;
-/** Longer than the service tries. */
-const answerMsMax = 90_000;
-/** A page that has just been loaded hears of the apps when it meets the others. */
-const meetMs = 4_000;
+/** The service gives up earlier, and says why. */
+const patiently = { timeoutMs: callTimeoutMsMax };
+/** Tells a credential from the ids beside it, which are no secrets. */
+const credentialPrefix = 'lullkey_';
 
 export function createApps(host: KernelHost): Apps {
-  let known = new Map<string, AppView>();
-  host.onKernel((bus) => void bus.watch(appsContract, 'apps', ({ apps }) => (known = new Map(apps.map((app) => [app.id, app])))));
+  let known = new Map<string, AppInfo>();
+  const listeners = new Set<(apps: AppInfo[]) => void>();
+  const apps = () => [...known.values()].filter(({ ended }) => !ended);
+  /** `host.bus()` asks again when the kernel is replaced, and a call would then be done twice. */
+  let kernel: Bus;
+  host.onKernel((bus) => {
+    kernel = bus;
+    bus.watch(appsContract, 'apps', (view) => {
+      known = new Map(view.apps.map((app) => [app.id, infoOf(app)]));
+      for (const listener of listeners) listener(apps());
+    });
+  });
 
-  const ask = () => host.bus();
-  const appOf = (id: string): App => ({
-    id,
-    get info() {
-      const view = known.get(id);
-      return view && infoOf(view);
-    },
-    async call(value) {
-      const call = await encodedCall(value);
-      await host.started;
-      if (!known.has(id)) await ask().ask(membershipContract, 'members', 'lookup', {}, { timeoutMs: meetMs });
-      const { body, buffers } = valueOf(
-        await ask().ask(appsContract, 'calls', 'create', { app: id, call: 0 }, { buffers: [call], timeoutMs: answerMsMax }),
-        'The app did not answer',
-      );
+  /** Reading the files in a call takes time, and the call behind it must not overtake it. */
+  let lastInLine: Promise<unknown> = host.started;
+  const inLine = <T>(prepare: () => Promise<T>): Promise<T> => {
+    const prepared = lastInLine.then(prepare);
+    lastInLine = prepared.catch(() => undefined);
+    return prepared;
+  };
+
+  const appOf = (id: string, credential?: string): App => {
+    const passFor = credential === undefined ? undefined : passes(host, id, credential);
+    const call: App['call'] = async (value) => {
+      const encoding = encodedCall(value);
+      encoding.catch(() => undefined);
+      const [data, pass] = await inLine(() => Promise.all([encoding, passFor?.(host.bus().self.identity)]));
+      const request = { app: id, call: 0, ...(pass && { pass }) };
+      const answered = await kernel.ask(appsContract, 'calls', 'create', request, { buffers: [data], ...patiently });
+      const { body, buffers } = valueOf(answered, 'The app did not answer');
       const answer = decodeValue(buffers[body.data]!);
       if (!body.ok) throw new LullError('refused', String(answer));
       return answer;
-    },
-    async end() {
-      valueOf(await ask().ask(appsContract, 'apps', 'delete', { app: id }), 'The app could not be ended');
-    },
-    async restart() {
-      valueOf(
-        await ask().ask(appsContract, 'apps', 'replace', { app: id }, { timeoutMs: hostMsMax }),
-        'The app could not be started again',
-      );
-    },
-  });
+    };
+    return {
+      id,
+      get info() {
+        return known.get(id);
+      },
+      call,
+      stream: (calls) => streamOf(call, calls),
+      ...ownersMethods(host, id),
+    };
+  };
 
   return {
     async host(code, options = {}) {
-      checkOptions(options);
-      const manifest = await manifestFor(host, code, options);
-      const created = await ask().ask(appsContract, 'apps', 'create', { manifest }, { timeoutMs: hostMsMax });
-      return appOf(valueOf(created, 'The app could not start').body.app);
+      const manifest = await firstManifest(host, code, options);
+      return appOf(
+        valueOf(await host.bus().ask(appsContract, 'apps', 'create', { manifest }, patiently), 'The app could not start').body.app,
+      );
     },
-    app(id) {
+    app(id, options) {
       if (!isHex64(id)) throw badInput("An app's id has 64 hex digits.");
-      return appOf(id);
+      return appOf(id, options?.credential);
     },
-    apps: () => [...known.values()].map(infoOf).filter(({ ended }) => !ended),
+    apps,
+    onApps(listener) {
+      listener(apps());
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
   };
 }
 
-const infoOf = ({ id, manifest, history, standing }: AppView): AppInfo => ({
+function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' | 'call' | 'stream'> {
+  const bus = () => host.started.then(() => host.bus());
+  const revise = async (change: AppChange, failed = 'The app could not be changed') =>
+    valueOf(await (await bus()).ask(appsContract, 'revisions', 'create', { app, change }, patiently), failed).body.manifest;
+  const allow: App['allow'] = async (name, identity) => {
+    if (!isHex64(identity)) throw badInput('An identity has 64 hex digits.');
+    await revise({ allow: { name: callerName(name), key: identityId(identity) } });
+  };
+  return {
+    async upgrade(code, options = {}) {
+      const failed = 'The app could not be upgraded';
+      const settings = settingsOf(options);
+      const { manifest } = valueOf(await (await bus()).ask(appsContract, 'apps', 'lookup', { app }, patiently), failed).body;
+      const { version = 1 } = await revise({ ...settings, ...(await storedImage(host, manifest, code, options)) }, failed);
+      return { version, from: manifest.runtime === 'wasi' ? 'files' : 'state' };
+    },
+    configure: async (settings = {}) => void (await revise(settingsOf(settings))),
+    async grant(name) {
+      const seed = host.random.bytes(32);
+      await allow(name, (await signerOf(host, seed)).identity);
+      return credentialPrefix + hexOf(seed);
+    },
+    allow,
+    revoke: async (name) => void (await revise({ revoke: callerName(name) })),
+    async move(to) {
+      if (to !== undefined && !isPeerId(to)) throw badInput('An app is moved to a tab, by its id: lull.self.peer there.');
+      const request = { app, to: (to ?? null) as PeerId | null };
+      return valueOf(await (await bus()).ask(appsContract, 'moves', 'create', request, patiently), 'The app could not be moved').body;
+    },
+    async copies() {
+      return valueOf(await (await bus()).ask(appsContract, 'copies', 'query', { app }, patiently), 'The copies could not be compared').body
+        .copies;
+    },
+    async end() {
+      valueOf(await (await bus()).ask(appsContract, 'apps', 'delete', { app }, patiently), 'The app could not be ended');
+    },
+    async restart() {
+      valueOf(await (await bus()).ask(appsContract, 'apps', 'replace', { app }, patiently), 'The app could not be started again');
+    },
+  };
+}
+
+/** The credential's pass for an identity, signed once. @throws LullError 'bad-input' */
+function passes(host: KernelHost, app: string, credential: string): (identity: IdentityId) => Promise<Pass> {
+  const secret = String(credential).trim().slice(credentialPrefix.length);
+  if (!isHex64(secret)) throw badInput(`That is no credential: one is "${credentialPrefix}" and 64 hex digits.`);
+  const made = new Map<IdentityId, Pass>();
+  return async (identity) => {
+    if (!made.has(identity)) {
+      const signer = await signerOf(host, bytesOfHex(secret));
+      made.set(identity, { key: signer.identity, signature: await signer.sign(passStatement(app, identity)) });
+    }
+    return made.get(identity)!;
+  };
+}
+
+function signerOf(host: KernelHost, seed: Uint8Array<ArrayBuffer>): Promise<Signer> {
+  if (host.signerOf === undefined) throw new LullError('refused', 'Credentials cannot be used here.');
+  return host.signerOf(seed);
+}
+
+function callerName(name: unknown): string {
+  if (typeof name === 'string' && name.trim() !== '' && name.length <= callerNameCharsMax) return name.trim();
+  throw badInput(`A caller's name is a text of 1 to ${callerNameCharsMax} characters.`);
+}
+
+const infoOf = ({ id, manifest, history, standing, here, problem }: AppView): AppInfo => ({
   id,
   name: manifest.name,
   owner: manifest.owner,
@@ -78,7 +158,29 @@ const infoOf = ({ id, manifest, history, standing }: AppView): AppInfo => ({
   asleep: standing?.asleep === true,
   members: standing === null ? history.members : [standing.primary, ...standing.members.filter((peer) => peer !== standing.primary)],
   replicas: manifest.replicas,
+  runtime: manifest.runtime === 'wasi' ? 'wasi' : 'js',
+  version: manifest.version ?? 1,
+  code: manifest.code,
+  codeHash: manifest.codeHash,
+  args: argsIn(manifest.args),
+  callMs: manifest.callMs,
+  memoryMiB: manifest.memoryMiB,
+  createdAt: manifest.createdAt,
+  expiresAt: manifest.expires,
+  access: manifest.access ?? 'anybody',
+  callers: (manifest.callers ?? []).map(({ name }) => name),
+  here,
+  problem,
 });
+
+/** A stranger has signed them: garbage there must not break the list of apps. */
+function argsIn(encoded: Uint8Array | undefined): unknown {
+  try {
+    return encoded && decodeValue(encoded);
+  } catch {
+    return undefined;
+  }
+}
 
 async function encodedCall(value: unknown): Promise<Uint8Array> {
   try {
@@ -86,49 +188,4 @@ async function encodedCall(value: unknown): Promise<Uint8Array> {
   } catch (error) {
     throw badInput(`That call cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
   }
-}
-
-async function manifestFor(host: KernelHost, code: Parameters<Apps['host']>[0], options: HostOptions): Promise<AppManifest> {
-  const { replicas = 3, callMs = callMsDefault, shared = {}, memoryMiB, expiresAt } = options;
-  const isWhole = (value: number, most: number) => Number.isSafeInteger(value) && value >= 1 && value <= most;
-  if (!isWhole(replicas, appMembersMax)) throw badInput(`replicas is a whole number from 1 to ${appMembersMax}.`);
-  if (!isWhole(callMs, callMsMax)) throw badInput(`callMs is a whole number of milliseconds up to ${callMsMax}.`);
-  const name = (options.name ?? (typeof code === 'function' ? code.name : '')).trim().slice(0, 200) || 'app';
-  const now = host.clock.wall();
-  const expires = checkedExpiry(expiresAt === undefined ? {} : { expiresAt }, now);
-  await host.started;
-  const bus = host.bus();
-  const object = isRef(code)
-    ? idIn(code)
-    : (await putObject(bus, sourceOf(code), now, { name: `${name}.mjs`, type: 'text/javascript', expiresAt: new Date(expires) })).object;
-  const { segments } = await manifestOf(bus, idIn(object));
-  const files = await storedFiles(bus, host.clock, givenFiles({ shared }), new Date(expires), new AbortController().signal);
-  return {
-    v: 1,
-    network: bus.self.network,
-    owner: bus.self.identity,
-    nonce: hexOf(host.random.bytes(16)),
-    name,
-    createdAt: now,
-    expires,
-    runtime: 'js',
-    code: idIn(object),
-    codeHash: segments[0]!.hash,
-    ...(files.files.length > 0 && { shared: [...files.files] }),
-    replicas,
-    callMs,
-    ...(memoryMiB !== undefined && { memoryMiB }),
-  };
-}
-
-/** @throws LullError 'bad-input' for what is no code */
-function sourceOf(code: unknown): string {
-  if (typeof code === 'string' && code.trim() !== '') return code;
-  const parts = typeof code === 'function' ? { onCall: code } : code;
-  if (typeof parts !== 'object' || parts === null || typeof (parts as AppCode).onCall !== 'function')
-    throw badInput('An app is a function (call, state) => answer, an object with onCall, or the text of a module.');
-  return Object.entries(parts)
-    .filter(([name, fn]) => ['onCall', 'save', 'restore'].includes(name) && typeof fn === 'function')
-    .map(([name, fn]) => `export const ${name} = ${expressionOf(fn as () => unknown)};`)
-    .join('\n');
 }

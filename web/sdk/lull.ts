@@ -13,7 +13,7 @@ import { resourcesContract, type ResourceState } from '../kernel/protocol/contra
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { JobManifest } from '../kernel/protocol/job-manifest.ts';
 import { makeUri } from '../kernel/protocol/uri.ts';
-import type { Cancel, Clock, Random } from '../kernel/platform.ts';
+import type { Cancel, Clock, Random, Signer } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
 import { createApps } from './apps.ts';
 import { catchUp } from './catch-up.ts';
@@ -46,6 +46,8 @@ export interface KernelHost {
   /** False if no code can be tried here, as in an embedded page. */
   readonly runsCode?: boolean;
   readonly rewrite?: Rewrite;
+  /** The key pair of a secret of 32 bytes, for the credentials of apps. */
+  readonly signerOf?: (seed: Uint8Array<ArrayBuffer>) => Promise<Signer>;
 }
 
 const appendTimeoutMs = 30_000;

@@ -4,9 +4,10 @@ import { appOf, type AppModule } from './js-app.ts';
 import type { Engine, Program } from './engine.ts';
 
 export const js: Engine = {
-  async open({ url, app }) {
-    const module = (await import(/* @vite-ignore */ url)) as { default?: unknown } & AppModule;
-    if (app) return appOf(module);
+  async open({ url, app, epochMs, seed }) {
+    const load = () => import(/* @vite-ignore */ url) as Promise<{ default?: unknown } & AppModule>;
+    if (app) return appOf(load, { at: epochMs, chance: seed });
+    const module = await load();
     if (typeof module.default !== 'function')
       throw new LoadError('The code has no default function: it must have `export default (item, task) => ...`.');
     return { run: module.default as Program['run'] };

@@ -10,6 +10,7 @@ import { fromRoot } from '../machine/files.ts';
 import { usedInWords } from '../machine/layers.ts';
 import { filesBelow } from '../machine/machine.ts';
 import type { Program as MachineProgram } from '../machine/scheduler.ts';
+import { CommandApp } from './command-app.ts';
 import { givenTo } from './command-item.ts';
 import { machineFor, type SharedData } from './command-machine.ts';
 import { errorOf, outputMax, resultOf, type CommandResult } from './command-result.ts';
@@ -38,7 +39,7 @@ const engine: Engine = {
     const used = programs.filter(([path]) => line.commands.some(({ program }) => program === path));
     const compiled = await Promise.all(used.map(async ([path, bytes]) => [path, await programOf(bytes)] as const));
     const shared = around.shared.flatMap(({ role, path, bytes }, file) => (role === 'data' ? [{ path, file, bytes }] : []));
-    return new CommandProgram(around, line, new Map(compiled), shared);
+    return new (around.app ? CommandApp : CommandProgram)(around, line, new Map(compiled), shared);
   },
 };
 export default engine;

@@ -67,7 +67,7 @@ interface Operations {
   resize: [Asked & { readonly size: number; readonly atLeast: boolean }, never];
   /** Whether everything is written to the end from now on. */
   append: [Asked & { readonly on: boolean }, never];
-  describe: [Asked, Stat & { readonly append: boolean }];
+  describe: [Asked, Stat & { readonly append: boolean; readonly terminal: boolean }];
   /** At most `most` entries from number `from` on. */
   list: [
     Asked & { readonly from: number; readonly most: number },

@@ -170,7 +170,9 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
     },
     describe({ fd }) {
       const file = open[fd];
-      return file === undefined ? errors.badFile : { ...statOf(file.entry), append: file.append };
+      return file === undefined
+        ? errors.badFile
+        : { ...statOf(file.entry), append: file.append, terminal: fd === 1 && outside.terminal === true };
     },
     list({ fd, from, most }) {
       const file = open[fd];

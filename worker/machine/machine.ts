@@ -82,6 +82,8 @@ export interface Machine {
 
 /** What comes from outside, at once. */
 export interface Outside {
+  /** Standard output looks like a terminal, so that programs print line by line instead of filling a buffer first. */
+  readonly terminal?: boolean;
   /** Milliseconds since 1970. */
   now(): number;
   /** Uniform in [0, 1). */

@@ -44,6 +44,8 @@ export interface RunLimits {
   readonly mayGoOn?: () => boolean;
   /** Stops as soon as `Machine.polls` is so much, in the middle of a turn if need be. */
   readonly polls?: number;
+  /** Asked when all threads wait, before the clock jumps ahead by so many nanoseconds. If not, the run ends as 'stuck'. */
+  readonly mayPassTime?: (ahead: bigint) => boolean;
 }
 
 export class Scheduler {
@@ -65,12 +67,12 @@ export class Scheduler {
     if (memories.size > 0) this.#goOnWith(memories);
   }
 
-  run({ mayGoOn = () => true, polls = Infinity }: RunLimits = {}): RunEnd {
+  run({ mayGoOn = () => true, polls = Infinity, mayPassTime }: RunLimits = {}): RunEnd {
     this.#mayGoOn = mayGoOn;
     this.#pollsMax = polls;
     const { machine } = this;
     while (machine.polls < polls) {
-      if (machine.ready.length === 0 && !this.#passTime()) return machine.threads.size === 0 ? 'done' : 'stuck';
+      if (machine.ready.length === 0 && !this.#passTime(mayPassTime)) return machine.threads.size === 0 ? 'done' : 'stuck';
       const thread = machine.threads.get(machine.ready.shift()!)!;
       const process = this.#processOf(thread);
       if (thread.left === 0) thread.left = turnPolls;
@@ -107,7 +109,7 @@ export class Scheduler {
   }
 
   /** Everybody waits: it is as late as the first of them wants it to be. False if nobody waits for a time. */
-  #passTime(): boolean {
+  #passTime(may: RunLimits['mayPassTime']): boolean {
     const { machine } = this;
     const first = machine.waiting
       .map((id) => machine.threads.get(id)!)
@@ -115,6 +117,7 @@ export class Scheduler {
       .toSorted((a, b) => (a.until! < b.until! ? -1 : a.until! > b.until! ? 1 : 0))[0];
     if (first === undefined) return false;
     const ahead = first.until! - BigInt(Math.floor(this.outside.now())) * 1_000_000n - machine.slept;
+    if (may?.(ahead) === false) return false;
     if (ahead > 0n) machine.slept += ahead;
     goOn(machine, first, 'late');
     return true;

@@ -5,10 +5,12 @@ import { fromRoot } from './files.ts';
 import type { Process, Thread } from './machine.ts';
 
 type Pointer = number;
-const fileTypes = { unknown: 0, folder: 3, file: 4 } as const;
+const fileTypes = { unknown: 0, terminal: 2, folder: 3, file: 4 } as const;
 const typeOf = ({ folder, pipe }: Stat) => (folder ? fileTypes.folder : pipe ? fileTypes.unknown : fileTypes.file);
 const rightToWrite = 64n;
 const allRights = 0x1fff_ffffn;
+/** `isatty` looks for a character device without the rights to seek and tell. */
+const terminalRights = allRights & ~0x24n;
 const opens = { create: 1, folder: 2, exclusive: 4, truncate: 8 } as const;
 const appending = 1;
 const statBytes = 64;
@@ -194,9 +196,9 @@ export function wasiFunctions(
       const answer = host({ op: 'describe', fd });
       if (isOver(answer)) return answer;
       guest.bytes(at, 24).fill(0);
-      guest.view.setUint8(at >>> 0, typeOf(answer));
+      guest.view.setUint8(at >>> 0, answer.terminal ? fileTypes.terminal : typeOf(answer));
       guest.view.setUint16((at + 2) >>> 0, answer.append ? appending : 0, true);
-      guest.putU64(at + 8, allRights);
+      guest.putU64(at + 8, answer.terminal ? terminalRights : allRights);
       guest.putU64(at + 16, allRights);
       return done;
     },

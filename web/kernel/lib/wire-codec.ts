@@ -1,7 +1,8 @@
 // The only place that encodes and decodes MessagePack for signed data and for the wire: maps with string keys, no extensions.
 import { Decoder, Encoder } from '@msgpack/msgpack';
 
-const encoder = new Encoder({ ignoreUndefined: true, maxDepth: 32 });
+const encoding = { ignoreUndefined: true, maxDepth: 32 };
+const encoder = new Encoder(encoding);
 const decoder = new Decoder({
   maxStrLength: 8 * 1024 * 1024,
   maxBinLength: 64 * 1024 * 1024,
@@ -14,6 +15,9 @@ const decoder = new Decoder({
 export function encodeWire(value: unknown): Uint8Array<ArrayBuffer> {
   return encoder.encode(value) as Uint8Array<ArrayBuffer>;
 }
+
+/** For megabytes: the common encoder would keep its grown buffer for as long as the page lives. */
+export const encodeLarge = (value: unknown): Uint8Array => new Encoder(encoding).encodeSharedRef(value);
 
 /** Like encodeWire but without a copy: the bytes are valid only until the next encode. */
 export function encodeWireShared(value: unknown): Uint8Array {

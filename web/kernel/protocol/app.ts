@@ -14,9 +14,17 @@ export const callBytesMax = 128 * 1024;
 export const callsTogetherMax = buffersPerMessageMax;
 export const answerBytesMax = 1024 * 1024;
 export const callMsMax = 60_000;
+export const appStateBytesMax = 128 * 1024 * 1024;
+export const appArgsBytesMax = 16 * 1024;
+export const appCallersMax = 200;
+export const callerNameCharsMax = 60;
+
+/** `key` is a person's identity, or the public key of a credential. */
+export const appCallerSchema = v.strictObject({ name: v.pipe(text(callerNameCharsMax), v.minLength(1)), key: identityIdSchema });
 
 export const appManifestSchema = v.strictObject({
-  v: v.literal(1),
+  /** Older tabs know only 1: JavaScript, and none of the fields from `args` on. Nothing newer is ever sent about such an app. */
+  v: v.picklist([1, 2]),
   network: text(128),
   owner: identityIdSchema,
   nonce: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
@@ -32,8 +40,27 @@ export const appManifestSchema = v.strictObject({
   /** How long one call may take. */
   callMs: v.pipe(positive, v.maxValue(callMsMax)),
   memoryMiB: v.optional(v.pipe(positive, v.maxValue(memoryMiBMax))),
+  /** The encoded value of `task.args`. */
+  args: v.optional(bytes(appArgsBytesMax)),
+  /** 'invited': only the owner and `callers` may call. Absent: anybody. */
+  access: v.optional(v.picklist(['anybody', 'invited'])),
+  callers: v.optional(listOf(appCallerSchema, appCallersMax)),
+  /** Counts the owner's changes. Absent: 0. */
+  revision: v.optional(positive),
+  /** Counts the versions of the code. Absent: 1. */
+  version: v.optional(positive),
 });
 export type AppManifest = v.InferOutput<typeof appManifestSchema>;
+
+/** A later manifest, signed by the owner. The app keeps the id of its first. */
+export const revisionSchema = v.strictObject({ manifest: bytes(appManifestBytesMax), signature: bytes(64) });
+export type Revision = v.InferOutput<typeof revisionSchema>;
+export const revisionStatement = (app: AppId, manifest: Uint8Array): Uint8Array => encodeWire(['lull app revision v1', app, manifest]);
+
+/** A credential's signature over one caller's identity. The secret stays with the caller, so whoever sees a pass cannot use it. */
+export const passSchema = v.strictObject({ key: identityIdSchema, signature: bytes(64) });
+export type Pass = v.InferOutput<typeof passSchema>;
+export const passStatement = (app: AppId, identity: string): Uint8Array => encodeWire(['lull app pass v1', app, identity]);
 
 /** Where its log begins. The owner begins another one where the members of the last are gone for good; the highest number counts. */
 export const historySchema = v.strictObject({
@@ -83,11 +110,13 @@ export const turnSchema = v.variant('kind', [
     /** Calls that have taken the primary's sandbox down, and how: nobody does them. */
     failed: listOf(v.strictObject({ call: natural, message: text(1_000) }), callsTogetherMax),
   }),
+  v.strictObject({ kind: v.literal('revised'), revision: revisionSchema, at: amount, chance: hashSchema }),
   /** `state` has all that the entries up to `index` have made. */
   v.strictObject({ kind: v.literal('saved'), index: natural, state: objectIdSchema }),
 ]);
 export type Turn = v.InferOutput<typeof turnSchema>;
 export type CallsTurn = Extract<Turn, { kind: 'calls' }>;
+export type RevisedTurn = Extract<Turn, { kind: 'revised' }>;
 
 const place = v.strictObject({ term: natural, index: natural });
 const members = listOf(peerIdSchema, appMembersMax + 1);
@@ -114,16 +143,18 @@ export interface AppAnswer {
   readonly data: Uint8Array;
 }
 
+/** The clock and the seed of the random numbers that a program sees. The primary chooses them for all. */
+export interface Moment {
+  readonly at: number;
+  readonly chance: string;
+}
+
 /** One item of an app's sandbox, as an encoded value. */
 export type AppItem =
-  | {
-      readonly kind: 'call';
-      readonly call: Uint8Array;
-      readonly caller: string;
-      readonly at: number;
-      /** What its random numbers begin with, and which of the calls with this beginning it is. */
-      readonly chance: string;
-      readonly place: number;
-    }
+  /** `place` tells the calls of one moment apart. */
+  | (Moment & { readonly kind: 'call'; readonly call: Uint8Array; readonly caller: string; readonly place: number })
   | { readonly kind: 'save' }
-  | { readonly kind: 'restore'; readonly state: Uint8Array };
+  | { readonly kind: 'restore'; readonly state: Uint8Array }
+  /** An upgrade: the old version's answer to 'retire' is the state that the new one inherits; null if nobody has called yet. */
+  | (Moment & { readonly kind: 'retire' })
+  | (Moment & { readonly kind: 'inherit'; readonly state: Uint8Array | null });

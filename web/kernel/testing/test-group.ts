@@ -47,6 +47,8 @@ export interface StartOptions {
   readonly without?: readonly string[];
   /** What items do there, where that differs: for a tab that lies. */
   readonly script?: GroupOptions['script'];
+  /** In place of the one that follows the script. */
+  readonly sandbox?: Platform['sandbox'];
   /** What its store is like in this life. */
   readonly storage?: (kept: Storage) => Storage;
 }
@@ -85,7 +87,7 @@ export class TestGroup {
       storage: options.storage?.(storage) ?? storage,
       transport: this.network.transport(),
       directory: this.directory.directory(),
-      sandbox: scriptedSandbox(this.clock, options.script ?? this.options.script),
+      sandbox: options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
       ...(options.operator !== undefined && { operator: options.operator }),
       machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
       report: (level, message, detail) => void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),

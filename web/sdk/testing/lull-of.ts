@@ -6,6 +6,7 @@ import { filesIn, readFiles } from '../../kernel/lib/files.ts';
 import { encodeValue } from '../../kernel/lib/value-codec.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
+import { testSigner } from '../../kernel/testing/test-crypto.ts';
 import type { TestGroup, TestPeer } from '../../kernel/testing/test-group.ts';
 import { createLull } from '../lull.ts';
 import type { Lull } from '../types.ts';
@@ -32,5 +33,6 @@ export function lullOf(group: TestGroup, peer: TestPeer, bus: Bus = peer.kernel.
     clock: group.clock,
     random: seededRandom(`page ${peer.name}`),
     codec,
+    signerOf: (seed) => Promise.resolve(testSigner(seed.join())),
   });
 }

@@ -1,10 +1,22 @@
 // Programs that several people keep alive, and those who call them.
 import * as v from 'valibot';
-import { appManifestSchema, callsSchema, callsTogetherMax, historySchema, logMessageSchema, signedAppSchema } from '../app.ts';
+import {
+  appCallerSchema,
+  appManifestSchema,
+  callsSchema,
+  callsTogetherMax,
+  historySchema,
+  logMessageSchema,
+  passSchema,
+  revisionSchema,
+  signedAppSchema,
+} from '../app.ts';
 import { contract, operation } from '../contract.ts';
 import { bufferIndex, empty, hashSchema, listOf, natural, objectIdSchema, peerIdSchema, text } from '../schemas.ts';
 
 export const appsMax = 256;
+export const whyCharsMax = 300;
+const why = text(whyCharsMax);
 
 /** How its members stand, as the primary says. Of two, that of the later history, term and entry counts. */
 export const standingSchema = v.strictObject({
@@ -16,13 +28,40 @@ export const standingSchema = v.strictObject({
   state: v.nullable(objectIdSchema),
   /** Nobody has called for a while: it has no sandbox until somebody does. */
   asleep: v.boolean(),
+  /** Why it cannot answer, or cannot be saved. */
+  problem: v.optional(why),
 });
 export type Standing = v.InferOutput<typeof standingSchema>;
 
-export const toldAppSchema = v.strictObject({ app: signedAppSchema, standing: v.nullable(standingSchema) });
+export const toldAppSchema = v.strictObject({
+  app: signedAppSchema,
+  standing: v.nullable(standingSchema),
+  revision: v.optional(revisionSchema),
+});
 export type ToldApp = v.InferOutput<typeof toldAppSchema>;
 
+/** What the owner changes. New `code` makes a new version. */
+export const appChangeSchema = v.strictObject({
+  ...v.partial(v.pick(appManifestSchema, ['name', 'code', 'codeHash', 'shared', 'replicas', 'callMs', 'memoryMiB', 'args', 'access']))
+    .entries,
+  allow: v.optional(appCallerSchema),
+  revoke: v.optional(appCallerSchema.entries.name),
+});
+export type AppChange = v.InferOutput<typeof appChangeSchema>;
+
+/**
+ * How a copy is doing. 'ready': it could take over at once. 'busy': its person needs the machine for now. 'leaving': they do not want
+ * the app any more. 'broken': the app does not run there.
+ */
+const conditionSchema = v.picklist(['ready', 'starting', 'busy', 'leaving', 'broken']);
+export type Condition = v.InferOutput<typeof conditionSchema>;
+
 const id = hashSchema;
+const named = v.strictObject({ app: id });
+/** Part of every reply that only the primary can give: whom to ask instead, and why. */
+const redirect = { primary: v.nullable(peerIdSchema), why };
+const doneOrNot = v.strictObject({ done: v.boolean(), ...redirect });
+const copy = v.strictObject({ peer: peerIdSchema, index: natural, hash: hashSchema });
 const answer = v.strictObject({ ok: v.boolean(), data: bufferIndex });
 
 export const appsContract = contract({
@@ -30,28 +69,47 @@ export const appsContract = contract({
   resources: {
     apps: {
       /** Signs it and finds people who keep it. Faults: 'unreachable' where nobody does. */
-      create: operation('local', v.strictObject({ manifest: appManifestSchema }), v.strictObject({ app: id })),
+      create: operation('local', v.strictObject({ manifest: appManifestSchema }), named),
       /** By its owner: the members forget it. */
-      delete: operation('local', v.strictObject({ app: id }), empty),
+      delete: operation('local', named, empty),
       /** By its owner, when most of its members are gone for good: goes on from the last state that was saved. */
-      replace: operation('local', v.strictObject({ app: id }), empty),
+      replace: operation('local', named, empty),
       /** Whether the asked tab would keep it now. */
-      query: operation('member', v.strictObject({ app: signedAppSchema }), v.strictObject({ keeps: v.boolean() })),
+      query: operation('member', v.omit(toldAppSchema, ['standing']), v.strictObject({ keeps: v.boolean() })),
       /** What the sender knows of it. */
       update: operation('member', toldAppSchema, empty),
+      /** What the asked tab knows of it. */
+      get: operation('member', named, toldAppSchema),
+      /** Its latest manifest. Asks around if this tab has not heard of it. Faults: 'not-found'. */
+      lookup: operation('local', named, v.strictObject({ manifest: appManifestSchema })),
+    },
+    revisions: {
+      /** By its owner. Resolves when the change is committed. Faults: 'refused' where the app cannot take it. */
+      create: operation('local', v.strictObject({ app: id, change: appChangeSchema }), v.strictObject({ manifest: appManifestSchema })),
+      submit: operation('member', v.strictObject({ app: id, revision: revisionSchema }), doneOrNot),
+    },
+    moves: {
+      /** By its owner: another tab becomes the primary. */
+      create: operation('local', v.strictObject({ app: id, to: v.nullable(peerIdSchema) }), v.strictObject({ to: peerIdSchema })),
+      /** Repeated until `to` leads. */
+      submit: operation('member', v.strictObject({ app: id, to: peerIdSchema }), doneOrNot),
+    },
+    copies: {
+      /** From a member to the primary. */
+      update: operation('member', v.strictObject({ app: id, condition: conditionSchema }), empty),
+      /** By its owner: the hash of the state of each copy that runs. */
+      query: operation('local', named, v.strictObject({ copies: listOf(copy, 8) })),
+      /** Waits until the copy has reached the entry `from`. */
+      get: operation('member', v.strictObject({ app: id, from: natural }), copy),
     },
     calls: {
       /** Calls it until it answers. Faults: 'not-found'; 'unreachable' with the reason, where nothing answers in time. */
-      create: operation('local', v.strictObject({ app: id, call: bufferIndex }), answer),
+      create: operation('local', v.strictObject({ app: id, call: bufferIndex, pass: v.optional(passSchema) }), answer),
       /** `answers` is null where the asked tab cannot answer: `primary` may. */
       submit: operation(
         'member',
-        v.strictObject({ app: id, calls: callsSchema }),
-        v.strictObject({
-          answers: v.nullable(listOf(answer, callsTogetherMax)),
-          primary: v.nullable(peerIdSchema),
-          why: text(300),
-        }),
+        v.strictObject({ app: id, calls: callsSchema, pass: v.optional(passSchema) }),
+        v.strictObject({ answers: v.nullable(listOf(answer, callsTogetherMax)), ...redirect }),
       ),
     },
     log: { update: operation('member', v.strictObject({ app: id, history: natural, message: logMessageSchema }), empty) },
@@ -68,6 +126,8 @@ export const appsContract = contract({
           here: v.boolean(),
           /** Calls that were answered here. */
           answered: natural,
+          /** Why it cannot answer, as far as this tab can tell; '' if it can. */
+          problem: why,
         }),
         appsMax,
       ),

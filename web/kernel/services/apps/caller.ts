@@ -1,34 +1,20 @@
-// Calls an app until it answers. A caller's calls stay in order, because it sends the next ones when the last are answered; all that wait go together. What is sent again has
-// the same number, so the app does it once.
-import type { PeerId } from '../../lib/ids.ts';
+// This tab's calls to one app. They stay in order, because the next ones are sent when the last are answered; all that wait go together. What is
+// sent again has the same number, so the app does it once.
 import { FaultError } from '../../lib/outcome.ts';
-import type { Platform } from '../../platform.ts';
-import { callBytesMax, callsStatement, callsTogetherMax, type AppAnswer, type AppId, type Calls } from '../../protocol/app.ts';
-import type { Self } from '../../service.ts';
+import { callTimeoutMs } from '../../limits.ts';
+import { callBytesMax, callsStatement, callsTogetherMax, type AppAnswer, type AppId, type Pass } from '../../protocol/app.ts';
+import { appsContract } from '../../protocol/contracts/apps.ts';
+import type { Primaries } from './primaries.ts';
+import type { AppsContext, Registry } from './registry.ts';
 
-const againMs = 150;
-/** Together they may wait so long for an answer before the caller hears why there is none. */
-const patienceMs = 30_000;
-const waitingMax = 10_000;
-
-export interface Told {
-  readonly answers: readonly AppAnswer[] | null;
-  readonly primary: PeerId | null;
-  readonly why: string;
-}
-
-export interface CallerNeeds {
-  readonly platform: Pick<Platform, 'clock' | 'signer'>;
-  readonly self: Self;
-  /** Whom to ask, the likeliest first. */
-  members(): readonly PeerId[];
-  submit(peer: PeerId, calls: Calls): Promise<Told>;
-}
+/** Of the calls that go together: the first, and what fits behind it. */
+export const batchBytesMax = 1.5 * callBytesMax;
 
 interface Wanted {
   readonly call: Uint8Array;
+  readonly pass: Pass | undefined;
   readonly resolve: (answer: AppAnswer) => void;
-  readonly reject: (why: FaultError) => void;
+  readonly reject: (why: unknown) => void;
 }
 
 export class Caller {
@@ -36,85 +22,63 @@ export class Caller {
   /** Grows also where a page begins again under the same name. */
   #number: number;
   #calling = false;
-  #moved: (() => void) | undefined;
 
   constructor(
     private readonly app: AppId,
-    private readonly needs: CallerNeeds,
+    private readonly context: AppsContext,
+    private readonly registry: Registry,
+    private readonly primaries: Primaries,
   ) {
-    this.#number = Math.floor(needs.platform.clock.wall());
+    this.#number = Math.floor(context.platform.clock.wall()) * 1_000;
   }
 
-  call(call: Uint8Array): Promise<AppAnswer> {
+  call(call: Uint8Array, pass: Pass | undefined): Promise<AppAnswer> {
     if (call.length > callBytesMax) throw new FaultError('too-large', `One call may have at most ${callBytesMax / 1024} KiB.`);
-    if (this.#waiting.length >= waitingMax) throw new FaultError('overloaded', `${waitingMax} calls already wait for an answer.`);
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ call, resolve, reject });
-      void this.#send();
+      this.#waiting.push({ call, pass, resolve, reject });
+      void this.#drain();
     });
   }
 
-  /** Another member leads: what is under way is asked for there. */
-  moved(): void {
-    this.#moved?.();
-  }
-
-  async #send(): Promise<void> {
+  async #drain(): Promise<void> {
     if (this.#calling) return;
     this.#calling = true;
+    await this.registry.find(this.app);
     while (this.#waiting.length > 0) {
-      const together = this.#take();
-      const answers = await this.#untilAnswered(together.map(({ call }) => call));
-      together.forEach(({ resolve, reject }, place) => {
-        if (typeof answers === 'string') reject(new FaultError('unreachable', answers));
-        else resolve(answers[place]!);
-      });
+      const batch = this.#take();
+      try {
+        for (const [place, answer] of (await this.#send(batch)).entries()) batch[place]!.resolve(answer);
+      } catch (error) {
+        // Calls behind one whose fate is unknown may depend on it, so they are not sent.
+        const behind = error instanceof FaultError && error.code === 'refused' ? [] : this.#waiting.splice(0);
+        for (const { reject } of [...batch, ...behind]) reject(error);
+      }
     }
     this.#calling = false;
   }
 
   #take(): Wanted[] {
+    const key = this.#waiting[0]!.pass?.key;
     let bytes = 0;
     const count = this.#waiting.findIndex(
-      ({ call }, place) => place >= callsTogetherMax || (place > 0 && (bytes += call.length) > callBytesMax / 2),
+      ({ call, pass }, place) => place >= callsTogetherMax || (bytes += call.length) > batchBytesMax || pass?.key !== key,
     );
     return this.#waiting.splice(0, count < 0 ? this.#waiting.length : count);
   }
 
-  /** The answers, or why there are none. */
-  async #untilAnswered(calls: readonly Uint8Array[]): Promise<readonly AppAnswer[] | string> {
-    const { platform, self, submit, members } = this.needs;
-    const { clock, signer } = platform;
-    const unsigned = { caller: self.peer, identity: self.identity, number: ++this.#number, calls: [...calls] };
-    const signed: Calls = { ...unsigned, signature: await signer.sign(callsStatement(this.app, unsigned)) };
-    const until = clock.now() + patienceMs;
-    let why = 'Nobody who keeps this app can be reached.';
-    let hint: PeerId | null = null;
-    for (let tries = 0; clock.now() < until; tries++) {
-      const known = members();
-      const wasTold = hint !== null;
-      const peer: PeerId | undefined = hint ?? known[tries % Math.max(1, known.length)];
-      hint = null;
-      if (peer !== undefined) {
-        const moved = new Promise<undefined>((resolve) => (this.#moved = () => resolve(undefined)));
-        const told: Told | undefined = await Promise.race([submit(peer, signed), moved]);
-        if (told?.answers?.length === calls.length) return told.answers;
-        if (told === undefined) {
-          tries = -1;
-          continue;
-        }
-        if (told.why !== '') ({ why } = told);
-        if (told.primary !== null && told.primary !== peer) {
-          hint = told.primary;
-          // Two that send callers to each other will soon know better.
-          if (!wasTold) continue;
-        }
-      }
-      await new Promise<void>((resolve) => {
-        this.#moved = resolve;
-        clock.after(againMs, resolve);
-      });
-    }
-    return why;
+  async #send(batch: readonly Wanted[]): Promise<AppAnswer[]> {
+    const { app, context } = this;
+    const { self, platform } = context;
+    const { manifest } = this.registry.living(app);
+    const unsigned = { caller: self.peer, identity: self.identity, number: ++this.#number, calls: batch.map(({ call }) => call) };
+    const calls = { ...unsigned, signature: await platform.signer.sign(callsStatement(app, unsigned)) };
+    const { pass } = batch[0]!;
+    const request = { app, calls, ...(pass && manifest.v > 1 && { pass }) };
+    const { body, buffers } = await this.primaries.ask(
+      app,
+      (peer) => context.ask(appsContract, 'calls', 'submit', request, { peer, timeoutMs: manifest.callMs + callTimeoutMs }),
+      ({ answers }) => answers?.length === batch.length,
+    );
+    return body.answers!.map(({ ok, data }) => ({ ok, data: buffers[data] ?? new Uint8Array(0) }));
   }
 }

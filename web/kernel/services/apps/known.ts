@@ -3,46 +3,75 @@ import { hexOf } from '../../lib/bytes.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { parse } from '../../lib/parse.ts';
-import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
+import { decodeWire } from '../../lib/wire-codec.ts';
 import type { Platform } from '../../platform.ts';
 import {
   appManifestSchema,
   appStatement,
   historyStatement,
+  revisionStatement,
   type AppId,
   type AppManifest,
   type History,
+  type Revision,
   type SignedApp,
 } from '../../protocol/app.ts';
-import type { Standing } from '../../protocol/contracts/apps.ts';
+import type { Standing, ToldApp } from '../../protocol/contracts/apps.ts';
 
 export interface KnownApp {
   readonly id: AppId;
+  /** The latest one: that of `revision`, if there is one. */
   readonly manifest: AppManifest;
   readonly signed: SignedApp;
-  standing: Standing | null;
+  readonly revision: Revision | undefined;
+  readonly standing: Standing | null;
 }
 
-/** Checks what somebody says an owner has signed. @throws FaultError */
-export async function opened({ digest, signer }: Pick<Platform, 'digest' | 'signer'>, signed: SignedApp): Promise<KnownApp> {
-  const parsed = parse(appManifestSchema, decodeWire(signed.manifest));
+/** @throws FaultError */
+export function manifestIn({ manifest }: SignedApp | Revision): AppManifest {
+  const parsed = parse(appManifestSchema, decodeWire(manifest));
   if (!parsed.success) throw new FaultError('malformed', `That is no app: ${parsed.message}`);
-  const manifest = parsed.output;
+  return parsed.output;
+}
+
+export const revisionOf = ({ revision = 0 }: AppManifest): number => revision;
+export const hasEnded = ({ signed }: KnownApp): boolean => signed.history.members.length === 0;
+export const toldOf = ({ signed, standing, revision }: KnownApp): ToldApp => ({ app: signed, standing, ...(revision && { revision }) });
+
+/** Checks what somebody says an owner has signed. @throws FaultError */
+export async function opened(
+  platform: Pick<Platform, 'digest' | 'signer'>,
+  { app: signed, standing, revision }: ToldApp,
+): Promise<KnownApp> {
+  const { digest, signer } = platform;
+  const manifest = manifestIn(signed);
   const id = hexOf(await digest.sha256(signed.manifest));
   const isOwners =
     (await signer.verify(manifest.owner, appStatement(id), signed.signature)) &&
     (await signer.verify(manifest.owner, historyStatement(id, signed.history), signed.historySignature));
   if (!isOwners) throw new FaultError('refused', 'Its owner has not signed that.');
-  return { id, manifest, signed, standing: null };
+  const app = { id, manifest, signed, standing, revision: undefined };
+  return revision === undefined ? app : revised(platform, app, revision);
 }
 
-/** Signs as the owner. `before`: the app where it has begun already. */
+const fixed = ['owner', 'network', 'runtime', 'createdAt', 'expires'] as const;
+
+/** The app with this revision. @throws FaultError unless its owner has signed that */
+export async function revised({ signer }: Pick<Platform, 'signer'>, app: KnownApp, revision: Revision): Promise<KnownApp> {
+  const manifest = manifestIn(revision);
+  if (!(await signer.verify(app.manifest.owner, revisionStatement(app.id, revision.manifest), revision.signature)))
+    throw new FaultError('refused', 'Its owner has not signed that.');
+  const changed = fixed.find((field) => manifest[field] !== app.manifest[field]);
+  if (changed !== undefined) throw new FaultError('refused', `An app cannot change its "${changed}".`);
+  return { ...app, manifest, revision };
+}
+
+/** Signs the app's first manifest and a history, as the owner. */
 export async function signedApp(
   { digest, signer }: Pick<Platform, 'digest' | 'signer'>,
-  manifest: AppManifest,
+  encoded: Uint8Array,
   history: History,
 ): Promise<SignedApp> {
-  const encoded = encodeWire(manifest);
   const id = hexOf(await digest.sha256(encoded));
   return {
     manifest: encoded,

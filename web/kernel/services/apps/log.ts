@@ -80,15 +80,22 @@ export class ReplicatedLog<T, S> {
   #heardAt = -Infinity;
   #votes = new Set<PeerId>();
   #followers = new Map<PeerId, Follower>();
-  readonly #invited = new Set<PeerId>();
+  #invited: PeerId | undefined;
+  /** Who is to lead as soon as it has the whole log. */
+  #heir: PeerId | undefined;
+  #joining: boolean;
+  #onTrial = false;
   /** Entries after the base that name other members. */
   #changes: { readonly index: number; readonly members: readonly PeerId[] }[] = [];
   #timer: Cancel | undefined;
 
+  /** `joining`: it comes later. It may have been a member before and forgotten that, so it has no vote until it has caught up. */
   constructor(
     private readonly needs: LogNeeds<T, S>,
     base: Base<S>,
+    joining = false,
   ) {
+    this.#joining = joining;
     this.#base = base;
     this.#term = base.term;
     this.#committed = base.index;
@@ -111,6 +118,26 @@ export class ReplicatedLog<T, S> {
   /** Whether this member leads and knows all that was committed before it did. */
   get isSettled(): boolean {
     return this.#role === 'primary' && this.#termAt(this.#committed) === this.#term;
+  }
+
+  get joining(): boolean {
+    return this.#joining;
+  }
+
+  /** Whether the last change of members is committed, so that the next may follow. */
+  get mayChange(): boolean {
+    return this.isSettled && this.members === this.#membersAt(this.#committed);
+  }
+
+  /** Whether `peer` gets the log from here, as a member or invited. */
+  sendsTo(peer: PeerId): boolean {
+    return this.#followers.has(peer);
+  }
+
+  /** For how long the primary has not heard from `peer`. */
+  silenceOf(peer: PeerId): number {
+    const now = this.needs.clock.now();
+    return now - (this.#followers.get(peer)?.heardAt ?? now);
   }
 
   get committed(): number {
@@ -150,10 +177,11 @@ export class ReplicatedLog<T, S> {
     return this.#role === 'primary' ? this.#add({ term: this.#term, body }) : undefined;
   }
 
-  /** Sends the log to somebody who may become a member. */
-  invite(peer: PeerId): void {
-    if (this.#role !== 'primary' || this.#followers.has(peer)) return;
-    this.#invited.add(peer);
+  /** Sends the log to somebody who may become a member, instead of whoever was invited before. */
+  invite(peer: PeerId | undefined): void {
+    if (this.#role !== 'primary') return;
+    this.#invited = peer;
+    if (peer === undefined || this.#followers.has(peer)) return;
     this.#follow(peer);
     this.#send(peer);
   }
@@ -170,17 +198,19 @@ export class ReplicatedLog<T, S> {
   change(members: readonly PeerId[]): boolean {
     const before = this.members;
     const differ = members.filter((peer) => !before.includes(peer)).length + before.filter((peer) => !members.includes(peer)).length;
-    const isSettled = this.isSettled && before === this.#membersAt(this.#committed);
-    if (differ !== 1 || members.length === 0 || !isSettled) return false;
-    for (const peer of members) this.#invited.delete(peer);
+    if (differ !== 1 || members.length === 0 || !this.mayChange) return false;
+    this.#invited = undefined;
     this.#add({ term: this.#term, body: null, members });
     this.needs.changed();
     return true;
   }
 
-  /** Has `peer` stand for primary at once. */
+  /** Has `peer` stand for primary as soon as it has the whole log, unless more is appended before. */
   handOver(peer: PeerId): void {
-    if (this.#role === 'primary' && this.hasCaughtUp(peer)) this.needs.send(peer, { t: 'lead', term: this.#term });
+    if (this.#role !== 'primary') return;
+    const hasAll = this.#followers.get(peer)?.match === this.last;
+    this.#heir = hasAll ? undefined : peer;
+    if (hasAll) this.needs.send(peer, { t: 'lead', term: this.#term });
   }
 
   /** Cuts off what is up to `index`, for which `state` stands. */
@@ -206,7 +236,7 @@ export class ReplicatedLog<T, S> {
       case 'appended':
         return this.#heard(from, message);
       case 'lead':
-        if (message.term === this.#term && this.members.includes(this.needs.self)) this.#stand(true);
+        if (message.term === this.#term && this.#mayStand()) this.#stand(true);
     }
   }
 
@@ -214,7 +244,7 @@ export class ReplicatedLog<T, S> {
     const { clock, send } = this.needs;
     const hasPrimary = this.#role === 'primary' || clock.now() - this.#heardAt < silenceMs;
     // Whoever does not hear the primary must not end it for those who do.
-    if (hasPrimary && !handed) return send(from, { t: 'vote', term: this.#term, trial, yes: false });
+    if (this.#joining || (hasPrimary && !handed)) return send(from, { t: 'vote', term: this.#term, trial, yes: false });
     const own = this.#lastPlace();
     const hasAll = last.term > own.term || (last.term === own.term && last.index >= own.index);
     if (trial) {
@@ -246,7 +276,6 @@ export class ReplicatedLog<T, S> {
     for (const peer of this.#others()) send(peer, { t: 'ask', term, last: this.#lastPlace(), trial, handed });
     this.#elect();
   }
-  #onTrial = false;
 
   #count(from: PeerId, { term, trial, yes }: Extract<LogMessage<T, S>, { t: 'vote' }>): void {
     if (this.#role !== 'candidate' || trial !== this.#onTrial || !yes || term !== this.#term + (trial ? 1 : 0)) return;
@@ -265,7 +294,7 @@ export class ReplicatedLog<T, S> {
     this.#role = 'primary';
     this.#primary = this.needs.self;
     this.#followers = new Map();
-    this.#invited.clear();
+    this.#invited = undefined;
     for (const peer of this.#others()) this.#follow(peer);
     this.#add({ term: this.#term, body: null });
     this.#beat();
@@ -274,11 +303,10 @@ export class ReplicatedLog<T, S> {
 
   #beat(): void {
     const { clock } = this.needs;
-    const now = clock.now();
-    for (const peer of this.#followers.keys()) if (!this.#invited.has(peer) && !this.members.includes(peer)) this.#followers.delete(peer);
+    if (this.#invited !== undefined && this.silenceOf(this.#invited) >= 2 * silenceMs) this.#invited = undefined;
+    for (const peer of this.#followers.keys()) if (peer !== this.#invited && !this.members.includes(peer)) this.#followers.delete(peer);
     // A primary that no majority answers does not know what the others decide.
-    if (!this.#isMajority((peer) => peer === this.needs.self || now - (this.#followers.get(peer)?.heardAt ?? now) < 2 * silenceMs))
-      return this.#yieldTo(this.#term);
+    if (!this.#isMajority((peer) => this.silenceOf(peer) < 2 * silenceMs)) return this.#yieldTo(this.#term);
     for (const peer of this.#followers.keys()) this.#send(peer);
     this.#timer?.();
     this.#timer = clock.after(beatMs, () => this.#beat());
@@ -289,6 +317,7 @@ export class ReplicatedLog<T, S> {
   }
 
   #add(entry: Entry<T>): number {
+    this.#heir = undefined;
     this.#put(entry, this.last + 1);
     for (const peer of this.#others()) if (!this.#followers.has(peer)) this.#follow(peer);
     for (const [peer, { waiting }] of this.#followers) if (!waiting) this.#send(peer);
@@ -332,6 +361,11 @@ export class ReplicatedLog<T, S> {
         upTo: Math.min(this.last, (message as { after: Place }).after.index - 1),
       });
     if (message.t === 'append') this.#advance(Math.min(message.committed, upTo));
+    if (this.#joining && message.t === 'append' && upTo >= message.committed) {
+      this.#joining = false;
+      this.#votedFor = from;
+      this.needs.changed();
+    }
     return send(from, { t: 'appended', term: this.#term, yes: true, upTo });
   }
 
@@ -369,6 +403,7 @@ export class ReplicatedLog<T, S> {
     follower.next = yes ? follower.match + 1 : Math.max(follower.match + 1, upTo + 1);
     if (yes) this.#commit();
     if (follower.next <= this.last) this.#send(from);
+    if (from === this.#heir) this.handOver(from);
   }
 
   #commit(): void {
@@ -400,9 +435,13 @@ export class ReplicatedLog<T, S> {
 
   /** Stands for primary unless it hears of one. */
   #rest(): void {
-    const { clock, random, self } = this.needs;
+    const { clock, random } = this.needs;
     this.#timer?.();
-    this.#timer = clock.after(silenceMs * (1 + random.fraction()), () => (this.members.includes(self) ? this.#stand(false) : this.#rest()));
+    this.#timer = clock.after(silenceMs * (1 + random.fraction()), () => (this.#mayStand() ? this.#stand(false) : this.#rest()));
+  }
+
+  #mayStand(): boolean {
+    return !this.#joining && this.members.includes(this.needs.self);
   }
 
   #isMajority(has: (peer: PeerId) => boolean): boolean {

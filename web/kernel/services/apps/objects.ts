@@ -3,24 +3,29 @@ import { concatBytes } from '../../lib/bytes.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { parse } from '../../lib/parse.ts';
-import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
-import { segmentBytes, slowLineMsMax, stateBytesMax } from '../../limits.ts';
-import type { SandboxHost } from '../../platform.ts';
-import { answerBytesMax, callsTogetherMax, type AppManifest } from '../../protocol/app.ts';
+import { decodeWire, encodeLarge } from '../../lib/wire-codec.ts';
+import { bufferBytesMax, buffersPerMessageMax, segmentBytes, slowLineMsMax, stateBytesMax } from '../../limits.ts';
+import { answerBytesMax, callsTogetherMax, revisionSchema, type AppId, type AppManifest } from '../../protocol/app.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { FileRange } from '../../protocol/sandbox.ts';
 import { bytes, listOf, peerIdSchema, positive } from '../../protocol/schemas.ts';
 import type { Bus } from '../../service.ts';
 import * as v from 'valibot';
-import type { Saved } from './replica.ts';
+import type { Saved } from './instance.ts';
 
-export const savedType = 'application/x-lull-app-state';
+/** It names the app, so that one app cannot have the state of another dropped. */
+const savedType = (app: AppId) => `application/x-lull-app-state.${app}`;
+const codeBytesMax = 16 * 1024 * 1024;
 
 const savedSchema = v.strictObject({
-  state: v.nullable(bytes(stateBytesMax)),
+  state: v.nullable(bytes(bufferBytesMax)),
+  /** The wire's codec takes no longer runs of bytes than a buffer, so a larger state goes on here. */
+  rest: v.optional(bytes(bufferBytesMax)),
   answered: listOf(
     v.strictTuple([peerIdSchema, positive, listOf(v.strictObject({ ok: v.boolean(), data: bytes(answerBytesMax) }), callsTogetherMax)]),
     10_000,
   ),
+  revision: v.optional(revisionSchema),
 });
 
 export class AppObjects {
@@ -34,49 +39,57 @@ export class AppObjects {
   }
 
   /** The app's code. @throws FaultError, also where it is not what its owner has signed */
-  async code({ code, codeHash }: AppManifest, bytesMax: number): Promise<Uint8Array<ArrayBuffer>> {
+  async code({ code, codeHash }: AppManifest): Promise<Uint8Array<ArrayBuffer>> {
     const { manifest } = await this.#manifest(code);
     if (manifest.segments[0]?.hash !== codeHash) throw new FaultError('refused', 'The code is not the one that the app names.');
-    return this.read(code, bytesMax);
+    return this.read(code, codeBytesMax);
   }
 
   /** @throws FaultError */
   async saved(id: ObjectId): Promise<Saved> {
     const parsed = parse(savedSchema, decodeWire(await this.read(id, stateBytesMax)));
     if (!parsed.success) throw new FaultError('malformed', 'The saved state of the app cannot be read.');
-    return parsed.output;
+    const { state, rest, ...saved } = parsed.output;
+    return { ...saved, state: state && rest ? concatBytes([state, rest]) : state };
   }
 
-  /** @throws FaultError */
-  async save(saved: Saved, expires: number): Promise<ObjectId> {
-    const whole = encodeWire(saved);
-    const buffers = Array.from({ length: Math.ceil(whole.length / segmentBytes) }, (_, i) =>
-      whole.slice(i * segmentBytes, (i + 1) * segmentBytes),
+  /** @throws FaultError, also where others keep fewer than `copiesMin` copies: the log is cut on the strength of this */
+  async save(app: AppId, saved: Saved, expires: number, copiesMin: number): Promise<ObjectId> {
+    const { state } = saved;
+    const isLarge = state !== null && state.length > bufferBytesMax;
+    const whole = encodeLarge(
+      isLarge ? { ...saved, state: state.subarray(0, bufferBytesMax), rest: state.subarray(bufferBytesMax) } : saved,
     );
-    const body = { name: '', type: savedType, expires, segments: buffers.map((_, i) => i) };
-    return unwrap(await this.bus.ask(blocksContract, 'objects', 'insert', body, { buffers, timeoutMs: slowLineMsMax })).body.id;
+    if (whole.length > stateBytesMax) throw new FaultError('too-large', 'With the last answer to each caller it is too large.');
+    const size = Math.max(segmentBytes, Math.ceil(whole.length / buffersPerMessageMax));
+    const buffers = Array.from({ length: Math.ceil(whole.length / size) }, (_, i) => whole.slice(i * size, (i + 1) * size));
+    const body = { name: '', type: savedType(app), expires, segments: buffers.map((_, i) => i) };
+    const { id, copies } = unwrap(
+      await this.bus.ask(blocksContract, 'objects', 'insert', body, { buffers, timeoutMs: slowLineMsMax }),
+    ).body;
+    if (copies < copiesMin) throw new FaultError('storage', 'Nobody else has room for it.');
+    return id;
   }
 
-  drop(id: ObjectId): void {
-    void this.bus.ask(blocksContract, 'objects', 'drop', { ids: [id], type: savedType });
+  drop(app: AppId, state: ObjectId): void {
+    void this.bus.ask(blocksContract, 'objects', 'drop', { ids: [state], type: savedType(app) });
   }
 
-  /** What the sandbox may read: the files that the app shares with all its calls. */
-  reader(manifest: AppManifest): NonNullable<SandboxHost['read']> {
-    const files = new Map<number, Promise<Uint8Array>>();
-    return async ({ file, from, end }) => {
-      const shared = manifest.shared?.[file];
-      if (shared === undefined) return { ok: false, fault: { code: 'not-found', message: 'The app has no such file.' } };
-      const whole = files.get(file) ?? this.read(shared.object, shared.bytes);
-      files.set(file, whole);
-      try {
-        return { ok: true, value: [(await whole).subarray(from, end)] };
-      } catch (error) {
-        files.delete(file);
-        if (!(error instanceof FaultError)) throw error;
-        return { ok: false, fault: { code: error.code, message: error.message } };
+  /** A piece of one of the app's files. Only the segments that it touches are fetched, each checked by its hash. @throws FaultError */
+  async range({ shared = [] }: AppManifest, { file, from, end }: FileRange): Promise<Uint8Array[]> {
+    const { object, path } = shared[file]!;
+    try {
+      const parts: Uint8Array[] = [];
+      let at = 0;
+      for (const [index, { size }] of (await this.#manifest(object)).manifest.segments.entries()) {
+        if (at < end && at + size > from) parts.push((await this.#segment(object, index)).subarray(Math.max(0, from - at), end - at));
+        at += size;
       }
-    };
+      if (at < end) throw new FaultError('malformed', 'It is shorter than the app says.');
+      return parts;
+    } catch (error) {
+      throw error instanceof FaultError ? new FaultError(error.code, `${path} cannot be read. ${error.message}`) : error;
+    }
   }
 
   async #manifest(id: ObjectId) {

@@ -1,115 +1,120 @@
-// This tab's copy of one app: it does what the log says, in the log's order, in a sandbox of its own.
+// This tab's copy of one app: it applies the log to an instance, in the log's order.
 //
-//   primary   does new calls first, then appends them; answers once a majority has them. So a call that takes the sandbox down is never in the log.
+//   primary   does new calls and revisions first, then appends them, and answers once a majority has them. So what takes the sandbox down is never in the log.
 //   others    do what is committed
 //
-// What the primary has done and not committed is undone with its sandbox when another takes over.
-import { hexOf } from '../../lib/bytes.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
-import type { ObjectId, PeerId } from '../../lib/ids.ts';
-import { encodeValue } from '../../lib/value-codec.ts';
-import type { Platform } from '../../platform.ts';
-import {
-  answerBytesMax,
-  type AppAnswer,
-  type AppId,
-  type AppItem,
-  type Calls,
-  type CallsTurn,
-  type History,
-  type Turn,
-} from '../../protocol/app.ts';
+// What the primary has done and not committed is undone with its instance when another takes over.
+import { equalBytes, hexOf } from '../../lib/bytes.ts';
+import type { IdentityId, ObjectId, PeerId } from '../../lib/ids.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import type { Calls, CallsTurn, Moment, Revision, Turn } from '../../protocol/app.ts';
+import { whyNotAllowed } from './access.ts';
+import { Instance, type Answers, type InstanceNeeds } from './instance.ts';
+import { manifestIn, revisionOf, type KnownApp } from './known.ts';
 import { ReplicatedLog, type Entry, type LogMessage } from './log.ts';
-import { StageLost, type Stage } from './stage.ts';
+import { SavePlan } from './save-plan.ts';
+import { messageOf, StageLost } from './stage.ts';
 
-/** How many callers are remembered: one that is forgotten and sends again what it has sent would be answered twice. */
-const callersMax = 1_000;
+export const sleepAfterMs = 60_000;
 const queuedMax = 1_024;
-/** Calls since the last saved state, after which the next one is saved. */
-const saveAfterCalls = 2_000;
-const diesMax = 3;
-const againMs = 1_000;
+const turnsTogetherMax = 64;
+/** After so many failures in a row a copy counts as broken, and tries only now and then. */
+const failuresMax = 3;
+const againMs = 500;
+const brokenAgainMs = 10_000;
+/** Calls are held back for at most so long while another member takes over. */
+const handOverMsMax = 1_000;
 
 export type AppMessage = LogMessage<Turn, ObjectId | null>;
-type Answers = readonly AppAnswer[];
 
-/** All that the entries so far have made. */
-export interface Saved {
-  readonly state: Uint8Array | null;
-  /** What each caller was last answered. */
-  readonly answered: readonly (readonly [caller: PeerId, number: number, answers: Answers])[];
-}
-
-export interface ReplicaNeeds {
-  readonly platform: Pick<Platform, 'clock' | 'random'>;
+export interface ReplicaNeeds extends InstanceNeeds {
   readonly self: PeerId;
+  /** The latest that this tab has heard of the app. */
+  app(): KnownApp;
   send(to: PeerId, message: AppMessage): void;
-  /** A sandbox with the app's code in it. @throws StageLost */
-  open(): Promise<Stage>;
-  load(state: ObjectId): Promise<Saved>;
-  keep(saved: Saved): Promise<ObjectId>;
   changed(): void;
 }
 
-interface Queued {
+/** Undefined where this member cannot answer: another may, or the same later. */
+type Reply<T> = T | FaultError | undefined;
+
+interface QueuedCalls {
   readonly calls: Calls;
+  readonly credential: IdentityId | undefined;
   readonly failed: CallsTurn['failed'];
+  readonly reply: (answers: Reply<Answers>) => void;
 }
 
-const keyOf = ({ caller, number }: Pick<Calls, 'caller' | 'number'>) => `${caller}/${number}`;
+interface QueuedRevision {
+  readonly revision: Revision;
+  readonly reply: (done: Reply<true>) => void;
+}
 
 export class Replica {
   readonly log: ReplicatedLog<Turn, ObjectId | null>;
-  readonly #queue: Queued[] = [];
-  readonly #waiting = new Map<string, ((answers: Answers | undefined) => void)[]>();
-  /** Done by this primary, and not committed yet. */
-  readonly #ahead = new Map<number, string>();
-  readonly #answered = new Map<PeerId, { readonly number: number; readonly answers: Answers }>();
-  #stage: Stage | undefined;
-  /** The last entry whose calls the sandbox has done. */
+  readonly saves: SavePlan;
+  answeredHere = 0;
+  readonly #calls: QueuedCalls[] = [];
+  readonly #revisions: QueuedRevision[] = [];
+  #inspections: { readonly from: number; readonly look: (instance: Instance | undefined) => Promise<void> }[] = [];
+  /** Everybody who waits for this primary. */
+  readonly #waiting = new Set<(nothing: undefined) => void>();
+  /** Replies that leave once the entry `index` is committed, in order. */
+  readonly #held: { readonly index: number; readonly release: () => void }[] = [];
+  #instance: Instance | undefined;
+  /** The last entry that the instance has done. On the primary it may not be committed yet. */
   #applied = 0;
+  /** The instance has made up for its start when it has done this entry. */
+  #warmAt = Infinity;
+  #awake: boolean;
   #working = false;
   #allowed = false;
-  #stopped = false;
-  #dies = 0;
-  #wantsSave = false;
-  #saving = false;
+  #failures = { count: 0, why: '', againAt: 0 };
+  #heir: { readonly peer: PeerId; readonly until: number } | undefined;
   #at = 0;
   #usedAt: number;
-  answeredHere = 0;
 
   constructor(
-    readonly app: AppId,
-    readonly history: History,
     private readonly needs: ReplicaNeeds,
+    joining: boolean,
   ) {
-    const { platform, self } = needs;
-    this.#usedAt = platform.clock.now();
+    const { clock, random } = needs.platform;
+    const { signed, standing } = needs.app();
+    this.#usedAt = clock.now();
+    this.#awake = standing?.asleep !== true;
+    this.saves = new SavePlan(clock);
     this.log = new ReplicatedLog(
       {
-        ...platform,
-        self,
+        clock,
+        random,
+        self: needs.self,
         send: needs.send,
         committed: (entry, index) => this.#committed(entry, index),
-        restored: () => void this.#work(),
+        restored: () => this.saves.cut([]),
         changed: () => {
           if (!this.log.leads) this.#yield();
           needs.changed();
           void this.#work();
         },
       },
-      { index: 0, term: 0, members: history.members, state: history.state },
+      { index: 0, term: 0, members: signed.history.members, state: signed.history.state },
+      joining,
     );
   }
 
   /** Whether it has no sandbox because nobody calls. */
   get asleep(): boolean {
-    return this.#stage === undefined && !this.#isBehind();
+    return !this.#awake;
   }
 
-  /** Whether it could run the app now. */
-  get able(): boolean {
-    return this.#allowed && this.#dies < diesMax;
+  /** Whether it could take over without making callers wait longer than they would anyway. */
+  get isReady(): boolean {
+    return !this.log.joining && (this.asleep || this.#applied >= Math.max(this.#warmAt, this.log.committed - turnsTogetherMax));
+  }
+
+  /** Why the app does not run here; undefined if it does. */
+  get broken(): string | undefined {
+    return this.#failures.count >= failuresMax ? this.#failures.why : undefined;
   }
 
   /** While the person does not let work run here, the copy only keeps the log. The sandbox is dead when this returns. */
@@ -121,244 +126,269 @@ export class Replica {
   }
 
   stop(): void {
-    this.#stopped = true;
     this.log.stop();
-    this.#drop();
-    this.#yield();
+    this.allow(false);
   }
 
-  /** Undefined where this member cannot answer: another may, or the same later. */
-  submit(calls: Calls): Promise<Answers | undefined> {
-    if (!this.log.leads || !this.able || this.#queue.length >= queuedMax) return Promise.resolve(undefined);
-    this.#usedAt = this.needs.platform.clock.now();
-    const key = keyOf(calls);
-    return new Promise((resolve) => {
-      const waiting = this.#waiting.get(key);
-      this.#waiting.set(key, [...(waiting ?? []), resolve]);
-      if (waiting === undefined) this.#queue.push({ calls, failed: [] });
-      void this.#work();
-    });
-  }
-
-  /** Saves the state, so that nothing but that is needed to go on, and lets the sandbox go. */
-  sleepAfter(ms: number): void {
-    if (this.#stage === undefined || this.#queue.length > 0 || this.needs.platform.clock.now() - this.#usedAt < ms) return;
-    if (!this.#hasCallsAfter(this.log.base.index)) return this.#drop();
-    this.#wantsSave = this.log.leads;
-    void this.#work();
-  }
-
-  #hasCallsAfter(index: number): boolean {
-    return this.log.after(index).some(({ body }) => body?.kind === 'calls');
-  }
-
-  #isBehind(): boolean {
-    return this.#queue.length > 0 || this.#hasCallsAfter(this.log.base.index);
-  }
-
-  #committed({ body }: Entry<Turn>, index: number): void {
-    if (this.#ahead.delete(index) || (body?.kind !== 'calls' && this.#applied === index - 1)) this.#applied = index;
-    if (body?.kind === 'calls' && this.#applied === index) this.#answer(body.calls);
-    if (body?.kind === 'calls') this.#usedAt = this.needs.platform.clock.now();
-    if (body?.kind === 'saved') {
-      // Whoever is slower than that goes on from the saved state.
-      if (this.#stage !== undefined && this.#applied < body.index) this.#drop();
-      this.log.cut(body.index, body.state);
-      this.needs.changed();
+  /** Called regularly, for what depends on time: sleeping, saving, trying again. */
+  tick(): void {
+    const isIdle = !this.#working && this.#waiting.size === 0 && this.#now() - this.#usedAt >= sleepAfterMs;
+    if (isIdle && (this.saves.isClean || this.saves.problem !== '' || this.broken !== undefined || !this.log.leads)) {
+      this.#awake = false;
+      this.#drop();
     }
     void this.#work();
   }
 
-  #answer(calls: Calls): void {
-    const last = this.#answered.get(calls.caller);
-    if (last?.number === calls.number) this.#settle(keyOf(calls), last.answers);
+  submit(calls: Calls, credential: IdentityId | undefined): Promise<Reply<Answers>> {
+    return this.#enqueue((reply) => this.#calls.push({ calls, credential, failed: [], reply }));
   }
 
-  #settle(key: string, answers: Answers | undefined): void {
-    const waiting = this.#waiting.get(key) ?? [];
-    this.#waiting.delete(key);
-    if (answers !== undefined && waiting.length > 0) this.answeredHere += answers.length;
-    for (const resolve of waiting) resolve(answers);
+  /** A revision whose signature has been checked. */
+  revise(revision: Revision): Promise<Reply<true>> {
+    return this.#enqueue((reply) => this.#revisions.push({ revision, reply }));
   }
 
-  /** Another leads, or nobody. */
+  /** Looks at the instance between two entries, once it has done the entry `from`. Undefined where none runs here. */
+  inspect<T>(from: number, look: (instance: Instance, index: number) => Promise<T>): Promise<T | undefined> {
+    if (!this.#allowed || this.broken !== undefined || this.#inspections.length >= queuedMax) return Promise.resolve(undefined);
+    return new Promise((resolve) => {
+      this.#inspections.push({
+        from,
+        look: async (instance) => resolve(instance && (await look(instance, this.#applied).catch(() => undefined))),
+      });
+      this.#wake();
+    });
+  }
+
+  /** Finishes the calls that run, holds back the rest, and lets `peer` lead. Their callers then send them there. */
+  handOver(peer: PeerId): void {
+    if (this.#instance === undefined) return this.log.handOver(peer);
+    this.#heir = { peer, until: this.#now() + handOverMsMax };
+    return void this.#work();
+  }
+
+  #enqueue<T>(add: (reply: (value: Reply<T>) => void) => void): Promise<Reply<T>> {
+    if (!this.log.leads || !this.#allowed || this.#waiting.size >= queuedMax) return Promise.resolve(undefined);
+    return new Promise((resolve) => {
+      const reply = (value: Reply<T>) => {
+        this.#waiting.delete(reply);
+        resolve(value);
+      };
+      this.#waiting.add(reply);
+      if (this.broken === undefined) add(reply);
+      else reply(undefined);
+      this.#wake();
+    });
+  }
+
+  #now(): number {
+    return this.needs.platform.clock.now();
+  }
+
+  #wake(): void {
+    this.#awake = true;
+    this.#usedAt = this.#now();
+    void this.#work();
+  }
+
+  #committed({ body }: Entry<Turn>, index: number): void {
+    this.saves.committed(body);
+    while (this.#held.length > 0 && this.#held[0]!.index <= index) this.#held.shift()!.release();
+    if (body?.kind === 'saved') {
+      this.log.cut(body.index, body.state);
+      this.saves.cut(this.log.after(this.log.base.index).map((entry) => entry.body));
+      this.needs.changed();
+    }
+    if (changesState(body)) this.#wake();
+    else void this.#work();
+  }
+
+  /** Nobody hears of a state before a majority could reproduce it. */
+  #whenCommitted(release: () => void): void {
+    if (this.#applied <= this.log.committed) release();
+    else this.#held.push({ index: this.#applied, release });
+  }
+
+  /** This member cannot answer any more. */
   #yield(): void {
-    this.#queue.length = 0;
-    this.#wantsSave = false;
-    if (this.#ahead.size > 0) this.#drop();
-    for (const key of [...this.#waiting.keys()]) this.#settle(key, undefined);
+    this.#calls.length = this.#revisions.length = this.#held.length = 0;
+    this.#heir = undefined;
+    if (this.#applied > this.log.committed) this.#drop();
+    for (const reply of [...this.#waiting]) reply(undefined);
   }
 
   #drop(): void {
-    const stage = this.#stage;
-    this.#stage = undefined;
-    stage?.kill();
-    this.#ahead.clear();
+    this.#instance?.kill();
+    this.#instance = undefined;
+    this.#applied = 0;
+    this.#warmAt = Infinity;
+    for (const { look } of this.#inspections.splice(0)) void look(undefined);
   }
 
   /** One thing at a time, until nothing is left to do. */
   async #work(): Promise<void> {
     if (this.#working) return;
     this.#working = true;
-    try {
-      while (!this.#stopped && this.able && (await this.#step()));
-    } catch (error) {
-      this.#drop();
-      if (error instanceof StageLost && !error.isStopped) this.#dies++;
-      // What is lacking may be there in a moment: a saved state that is still on its way, or room for a sandbox.
-      this.needs.platform.clock.after(againMs, () => void this.#work());
-    } finally {
-      this.#working = false;
-    }
+    // Not from inside the log's own callbacks.
+    await Promise.resolve();
+    for (let step = this.#next(); step !== undefined; step = this.#next()) await step.catch((error: unknown) => this.#failed(error));
+    this.#working = false;
   }
 
-  async #step(): Promise<boolean> {
+  #failed(error: unknown): void {
+    // It was stopped from here.
+    if (this.#instance === undefined) return;
+    this.#drop();
+    const count = this.#failures.count + 1;
+    this.#failures = { count, why: messageOf(error), againAt: this.#now() + (count < failuresMax ? againMs : brokenAgainMs) };
+    if (count >= failuresMax) this.#yield();
+  }
+
+  #next(): Promise<void> | undefined {
     const { log } = this;
-    if (this.#stage === undefined) return this.#isBehind() ? this.#begin() : false;
-    if (this.#applied < log.base.index) {
-      this.#drop();
-      return true;
-    }
-    if (this.#applied < log.committed) return this.#follow();
-    if (!log.isSettled || this.#isOwed()) return false;
-    if (this.#queue.length > 0) return this.#lead();
-    if (this.#wantsSave) return this.#save();
-    return false;
+    if (!this.#allowed || !this.#awake || log.joining || this.#now() < this.#failures.againAt) return undefined;
+    // Whoever is slower than a save goes on from the saved state.
+    if (this.#instance !== undefined && this.#applied < log.base.index) this.#drop();
+    const instance = this.#instance;
+    if (instance === undefined) return this.#start();
+    if (this.#applied >= this.#warmAt) this.#failures.count = 0;
+    const inspection = this.#inspections.findIndex(({ from }) => Math.max(from, this.#warmAt) <= this.#applied);
+    if (inspection >= 0) return this.#inspections.splice(inspection, 1)[0]!.look(instance);
+    if (this.#applied < log.committed) return this.#follow(instance);
+    // Entries that an earlier instance made are done here once they are committed.
+    if (!log.isSettled || log.uncommitted.slice(this.#applied - log.committed).some(({ body }) => changesState(body))) return undefined;
+    if (this.#heir !== undefined && this.#now() < this.#heir.until) return void log.handOver(this.#heir.peer);
+    // After a restart the saved state may be older than the owner's last change, such as a revoked credential.
+    const { manifest, revision } = this.needs.app();
+    if (revision !== undefined && revisionOf(manifest) > revisionOf(instance.app.manifest)) return this.#adopt(instance, revision);
+    if (this.#revisions.length > 0) return this.#leadRevision(instance, this.#revisions.shift()!);
+    if (this.saves.isDue) return this.#save(instance);
+    return this.#calls.length > 0 ? this.#leadCalls(instance) : undefined;
   }
 
-  /** Whether some calls are in the log that this sandbox has not done: it may do them once they are committed. */
-  #isOwed(): boolean {
-    const { committed, uncommitted } = this.log;
-    return uncommitted.some(({ body }, place) => body?.kind === 'calls' && !this.#ahead.has(committed + 1 + place));
+  async #start(): Promise<void> {
+    const { index, state } = this.log.base;
+    const instance = (this.#instance = new Instance(this.needs.app(), this.needs));
+    await instance.start(state);
+    if (this.#instance === instance) [this.#applied, this.#warmAt] = [index, this.log.committed];
   }
 
-  async #begin(): Promise<boolean> {
-    const { base } = this.log;
-    const saved = base.state === null ? undefined : await this.needs.load(base.state);
-    const stage = await this.needs.open();
-    if (!this.able || this.#stopped) {
-      stage.kill();
-      return false;
-    }
-    this.#stage = stage;
-    this.#ahead.clear();
-    this.#applied = base.index;
-    this.#answered.clear();
-    for (const [caller, number, answers] of saved?.answered ?? []) this.#answered.set(caller, { number, answers });
-    if (saved?.state) {
-      const [restored] = await stage.run([{ kind: 'restore', state: saved.state }]);
-      if (restored?.ok !== true) throw new StageLost(0, 'The saved state does not fit the code.');
-    }
-    return true;
+  async #follow(instance: Instance): Promise<void> {
+    const from = this.#applied;
+    const turns = this.log
+      .after(from)
+      .slice(0, turnsTogetherMax)
+      .map(({ body }) => body);
+    // A revision goes alone.
+    const revision = turns.findIndex((turn) => turn?.kind === 'revised');
+    if (revision >= 0) turns.length = Math.max(1, revision);
+    if (turns[0]?.kind === 'revised') await instance.revise(turns[0]);
+    else await instance.call(turns.filter((turn) => turn?.kind === 'calls'));
+    this.#at = turns.findLast(changesState)?.at ?? this.#at;
+    if (this.#instance === instance) this.#applied = from + turns.length;
   }
 
-  async #follow(): Promise<boolean> {
-    const stage = this.#stage!;
-    const entries = this.log.after(this.#applied);
-    const turns = entries.flatMap(({ body }) => (body?.kind === 'calls' ? [body] : []));
-    const upTo = this.#applied + entries.length;
-    await this.#do(stage, turns);
-    if (this.#stage === stage) this.#applied = upTo;
-    for (const { calls } of turns) this.#answer(calls);
-    this.#dies = 0;
-    return true;
-  }
-
-  async #lead(): Promise<boolean> {
-    const stage = this.#stage!;
-    const { term } = this.log;
+  #moment(): Moment {
     const { clock, random } = this.needs.platform;
-    const taken = this.#queue.splice(0).filter(({ calls }) => {
-      const last = this.#answered.get(calls.caller);
-      if (last === undefined || calls.number > last.number) return true;
-      // It is sent again: what is committed is answered, the rest will be. Whoever has sent more since has had its answer.
-      if (![...this.#ahead.values()].includes(keyOf(calls)))
-        this.#settle(keyOf(calls), calls.number === last.number ? last.answers : undefined);
-      return false;
-    });
-    if (taken.length === 0) return true;
     this.#at = Math.max(this.#at, clock.wall());
-    const turns = taken.map(({ calls, failed }) => ({
-      kind: 'calls' as const,
-      calls,
-      at: this.#at,
-      chance: hexOf(random.bytes(32)),
-      failed,
-    }));
-    try {
-      await this.#do(stage, turns);
-    } catch (error) {
-      if (!(error instanceof StageLost) || this.#stage !== stage) throw error;
+    return { at: this.#at, chance: hexOf(random.bytes(32)) };
+  }
+
+  /** Appends what the instance has done in `term`. False, and it is undone, where that is over. */
+  #append(instance: Instance, term: number, turn: Turn): boolean {
+    if (this.#instance !== instance || !this.log.leads || this.log.term !== term) {
       this.#drop();
-      if (this.log.leads) this.#queue.unshift(...withoutCulprit(taken, error));
-      return true;
+      return false;
     }
-    // What was done for nothing is undone with the sandbox.
-    if (this.#stage !== stage) return true;
-    if (!this.log.leads || this.log.term !== term) this.#drop();
-    else
-      for (const turn of turns) {
-        this.#ahead.set(this.log.last + 1, keyOf(turn.calls));
-        this.log.append(turn);
+    this.#applied = this.log.append(turn)!;
+    return true;
+  }
+
+  /** The waiting calls that have to be done, at most one batch of each caller. Replies to those that do not. */
+  #take({ answered, app }: Instance): QueuedCalls[] {
+    const taken = new Map<PeerId, QueuedCalls>();
+    for (const queued of this.#calls.splice(0)) {
+      const { calls, credential, reply } = queued;
+      const last = answered.get(calls.caller);
+      const refusal = whyNotAllowed(app.manifest, calls.identity, credential);
+      if (taken.has(calls.caller) || taken.size >= turnsTogetherMax) this.#calls.push(queued);
+      else if (last !== undefined && calls.number <= last.number)
+        this.#whenCommitted(() => reply(calls.number === last.number ? last.answers : undefined));
+      else if (refusal !== undefined) reply(new FaultError('refused', refusal));
+      else if (this.saves.isFull) reply(undefined);
+      else taken.set(calls.caller, queued);
+    }
+    return [...taken.values()];
+  }
+
+  async #leadCalls(instance: Instance): Promise<void> {
+    const { term } = this.log;
+    const taken = this.#take(instance);
+    const turns = taken.map(({ calls, failed }): CallsTurn => ({ kind: 'calls', calls, ...this.#moment(), failed }));
+    try {
+      for (const [place, answers] of (await instance.call(turns)).entries()) {
+        if (!this.#append(instance, term, turns[place]!)) return;
+        this.#whenCommitted(() => {
+          this.answeredHere += answers.length;
+          taken[place]!.reply(answers);
+        });
       }
-    return true;
-  }
-
-  /** Does the calls and notes what each caller was answered. */
-  async #do(stage: Stage, turns: readonly CallsTurn[]): Promise<void> {
-    const items = turns.flatMap(({ calls, at, chance, failed }) =>
-      calls.calls.flatMap((call, place): AppItem[] =>
-        failed.some((one) => one.call === place) ? [] : [{ kind: 'call', call, caller: calls.identity, at, chance, place }],
-      ),
-    );
-    const answers = items.length === 0 ? [] : await stage.run(items);
-    let next = 0;
-    for (const { calls, failed, at } of turns) {
-      const own = calls.calls.map((_, place): AppAnswer => {
-        const lost = failed.find((one) => one.call === place);
-        const answer = lost === undefined ? answers[next++]! : { ok: false, data: encodeValue(lost.message) };
-        return answer.data.length <= answerBytesMax ? answer : { ok: false, data: encodeValue('The answer has more than 1 MiB.') };
-      });
-      this.#answered.delete(calls.caller);
-      this.#answered.set(calls.caller, { number: calls.number, answers: own });
-      this.#at = at;
+    } catch (error) {
+      if (!(error instanceof StageLost) || this.#instance !== instance) throw error;
+      this.#drop();
+      if (this.log.leads) this.#calls.unshift(...withoutCulprit(taken, error));
     }
-    forgetOldest(this.#answered, callersMax);
-    if (this.log.committed - this.log.base.index > saveAfterCalls) this.#wantsSave = this.log.leads;
   }
 
-  async #save(): Promise<boolean> {
-    // Only what is committed is saved: what is ahead has to wait.
-    if (this.#ahead.size > 0 || this.#saving) return false;
-    const index = this.#applied;
-    const answered = [...this.#answered].map(([caller, { number, answers }]) => [caller, number, answers] as const);
-    const [state] = await this.#stage!.run([{ kind: 'save' }]);
-    this.#wantsSave = false;
-    if (state?.ok !== true) return true;
-    this.#saving = true;
-    // New calls need not wait for it.
-    void this.needs
-      .keep({ state: state.data, answered })
-      .then(
-        (object) => this.log.append({ kind: 'saved', index, state: object }),
-        () => undefined,
-      )
-      .finally(() => (this.#saving = false));
-    return true;
+  async #leadRevision(instance: Instance, { revision, reply }: QueuedRevision): Promise<void> {
+    const { manifest, revision: current } = instance.app;
+    const isRepeat = current !== undefined && equalBytes(current.manifest, revision.manifest);
+    if (!isRepeat && revisionOf(manifestIn(revision)) !== revisionOf(manifest) + 1)
+      return reply(new FaultError('refused', 'The app has just been changed from another tab. Try again.'));
+    try {
+      if (!isRepeat) await this.#adopt(instance, revision);
+      if (this.#instance === instance) this.#whenCommitted(() => reply(true));
+    } catch (error) {
+      this.#drop();
+      reply(new FaultError('refused', `${messageOf(error).slice(0, 200)} The app goes on as it was.`));
+    }
+  }
+
+  async #adopt(instance: Instance, revision: Revision): Promise<void> {
+    const { term } = this.log;
+    const turn = { kind: 'revised', revision, ...this.#moment() } as const;
+    await instance.revise(turn);
+    this.#append(instance, term, turn);
+  }
+
+  async #save(instance: Instance): Promise<void> {
+    const { log } = this;
+    const [index, term, end] = [this.#applied, log.term, this.saves.begin()];
+    const { id, manifest } = instance.app;
+    const saved = instance.save();
+    // Calls wait while the state is taken, but not while it is stored.
+    void saved
+      .then(async (state) => {
+        const object = await this.needs.objects.save(id, state, manifest.expires, Math.min(1, log.members.length - 1));
+        if (log.term === term) log.append({ kind: 'saved', index, state: object });
+        return end();
+      })
+      .catch((error: unknown) => end(this.#allowed ? messageOf(error) : undefined));
+    await saved.catch((error: unknown) => error instanceof StageLost && this.#drop());
   }
 }
 
+const changesState = (turn: Turn | null): turn is Exclude<Turn, { kind: 'saved' }> => turn !== null && turn.kind !== 'saved';
+
 /** The same again, but for the call that has taken the sandbox down. */
-function withoutCulprit(taken: readonly Queued[], { done, message }: StageLost): Queued[] {
+function withoutCulprit(taken: readonly QueuedCalls[], { done, message }: StageLost): QueuedCalls[] {
   let left = done;
-  let isFound = false;
   return taken.map((queued) => {
     const { calls, failed } = queued;
     const open = calls.calls.map((_, place) => place).filter((place) => !failed.some((one) => one.call === place));
     const culprit = open[left];
     left -= open.length;
-    if (isFound || culprit === undefined) return queued;
-    isFound = true;
-    return { calls, failed: [...failed, { call: culprit, message }] };
+    return culprit === undefined ? queued : { ...queued, failed: [...failed, { call: culprit, message: message.slice(0, 1_000) }] };
   });
 }

@@ -1,88 +1,102 @@
 // The sandbox of one member, which lives on between the calls: what a call leaves behind is there for the next.
 import { concatBytes } from '../../lib/bytes.ts';
+import { failure, success } from '../../lib/outcome.ts';
 import { encodeValue } from '../../lib/value-codec.ts';
-import type { Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
-import type { AppAnswer, AppItem } from '../../protocol/app.ts';
-import type { SandboxEvent, SandboxJob } from '../../protocol/sandbox.ts';
+import type { Sandbox, SandboxInstance } from '../../platform.ts';
+import { answerBytesMax, type AppItem } from '../../protocol/app.ts';
+import type { FileRange, SandboxEvent, SandboxJob } from '../../protocol/sandbox.ts';
 
 /** The sandbox is gone, and its state with it. `done`: how many items had been answered before. */
 export class StageLost extends Error {
   constructor(
     readonly done: number,
     message: string,
-    /** It was stopped from outside. */
-    readonly isStopped = false,
   ) {
     super(message);
   }
 }
 
+export interface ItemResult {
+  /** An encoded value; empty where there is an `error`. */
+  readonly data: Uint8Array;
+  readonly error: string | undefined;
+}
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
 export class Stage {
-  #instance: SandboxInstance | undefined;
+  #sandbox: SandboxInstance | undefined;
   #next = 0;
-  #listen: (event: SandboxEvent) => void = () => undefined;
-  #lost: ((why: StageLost) => void) | undefined;
-  #isKilled = false;
+  #items: readonly AppItem[] = [];
+  #results: ItemResult[] = [];
+  #waiting: { resolve(): void; reject(why: StageLost): void } | undefined;
+  #lost: StageLost | undefined;
 
   /** @throws StageLost where the code cannot be loaded, or no sandbox can be had */
-  static async open(sandbox: Sandbox, job: SandboxJob, read: NonNullable<SandboxHost['read']>): Promise<Stage> {
-    const stage = new Stage();
-    const loading = new Promise<void>((resolve, reject) => {
-      stage.#lost = reject;
-      stage.#listen = (event) => {
-        if (event.type === 'ready') resolve();
-        if (event.type === 'failed') reject(new StageLost(0, `The code cannot be loaded. ${event.error.name}: ${event.error.message}`));
-        if (event.type === 'dead') reject(new StageLost(0, event.message));
-      };
+  open(sandbox: Sandbox, job: SandboxJob, read: (range: FileRange) => Promise<readonly Uint8Array[]>): Promise<void> {
+    // The program must not see a read fail: on another member it may work, and their states would differ.
+    const readOrDie = (range: FileRange) =>
+      read(range).then(success, (error: unknown) => {
+        this.kill(messageOf(error));
+        return failure('not-found', messageOf(error));
+      });
+    return this.#until(async () => {
+      const opened = await sandbox.open(job, { event: (event) => this.#hear(event), read: readOrDie });
+      if (opened.ok) this.#sandbox = opened.value;
+      else this.kill(opened.fault.message);
+      if (this.#lost !== undefined) this.#sandbox?.kill();
     });
-    loading.catch(() => undefined);
-    const opened = await sandbox.open(job, { event: (event) => stage.#listen(event), read });
-    if (!opened.ok) throw new StageLost(0, opened.fault.message);
-    stage.#instance = opened.value;
-    if (stage.#isKilled) opened.value.kill();
-    try {
-      await loading;
-    } catch (error) {
-      stage.kill();
-      throw error;
-    }
-    return stage;
   }
 
   /** One item after the other. @throws StageLost */
-  run(items: readonly AppItem[]): Promise<AppAnswer[]> {
-    const answers: AppAnswer[] = [];
+  async run(items: readonly AppItem[]): Promise<ItemResult[]> {
+    if (items.length === 0) return [];
+    const first = this.#next;
+    this.#next += items.length;
+    this.#items = items;
+    const encoded = items.map((item) => encodeValue(item));
+    let end = 0;
+    const ends = Uint32Array.from(encoded, ({ length }) => (end += length));
+    const inputs = { kind: 'packed', encoding: 'value', bytes: concatBytes(encoded), ends } as const;
+    await this.#until(() => this.#sandbox!.run({ first, end: this.#next, offset: 0, inputs, careful: true }));
+    this.#items = [];
+    return this.#results.splice(0);
+  }
+
+  /** @throws Error with what the program has thrown; StageLost */
+  async ask(item: AppItem): Promise<Uint8Array> {
+    const { data, error } = (await this.run([item]))[0]!;
+    if (error !== undefined) throw new Error(error);
+    return data;
+  }
+
+  /** Works at any time, also while the code loads. */
+  kill(why = 'The sandbox was stopped.'): void {
+    this.#lost ??= new StageLost(this.#results.length, why);
+    this.#sandbox?.kill();
+    this.#waiting?.reject(this.#lost);
+  }
+
+  #until(start: () => unknown): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#lost = reject;
-      this.#listen = (event) => {
-        if (event.type === 'finished') resolve(answers);
-        if (event.type === 'dead') {
-          // Before it is killed, which would be taken for the cause.
-          reject(new StageLost(answers.length, event.message));
-          this.kill();
-        }
-        if (event.type !== 'results') return;
-        const { bytes, ends, errors, first } = event.results;
-        for (const [place, end] of ends.entries()) {
-          const error = errors.find(({ index }) => index === first + place);
-          const data = error === undefined ? bytes.slice(ends[place - 1] ?? 0, end) : encodeValue(`${error.name}: ${error.message}`);
-          answers.push({ ok: error === undefined, data });
-        }
-      };
-      if (this.#isKilled) return reject(new StageLost(0, 'The sandbox was stopped.', true));
-      const encoded = items.map((item) => encodeValue(item));
-      let end = 0;
-      const ends = Uint32Array.from(encoded, ({ length }) => (end += length));
-      const first = this.#next;
-      this.#next += items.length;
-      const inputs = { kind: 'packed', encoding: 'value', bytes: concatBytes(encoded), ends } as const;
-      return this.#instance!.run({ first, end: this.#next, offset: 0, inputs, careful: true });
+      this.#waiting = { resolve, reject };
+      if (this.#lost === undefined) start();
+      else reject(this.#lost);
     });
   }
 
-  kill(): void {
-    this.#isKilled = true;
-    this.#instance?.kill();
-    this.#lost?.(new StageLost(0, 'The sandbox was stopped.', true));
+  #hear(event: SandboxEvent): void {
+    if (event.type === 'ready' || event.type === 'finished') this.#waiting?.resolve();
+    if (event.type === 'failed') this.kill(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`);
+    if (event.type === 'dead') this.kill(event.message);
+    if (event.type !== 'results') return;
+    const { bytes, ends, errors, first } = event.results;
+    for (const [place, end] of ends.entries()) {
+      const from = ends[place - 1] ?? 0;
+      const thrown = errors.find(({ index }) => index === first + place);
+      const isTooLarge = this.#items[this.#results.length]?.kind === 'call' && end - from > answerBytesMax;
+      const error = isTooLarge ? 'The answer has more than 1 MiB.' : thrown && `${thrown.name}: ${thrown.message}`;
+      this.#results.push({ data: bytes.slice(from, error === undefined ? end : from), error });
+    }
   }
 }

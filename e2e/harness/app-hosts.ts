@@ -1,0 +1,20 @@
+// Apps for tests and measurements. Each function answers the app's id.
+import type { Page } from 'playwright';
+import type { AppSettings } from '../../web/sdk/app-types.ts';
+
+const list = `export const onCall = (call, state) => (call === 'all' ? state.calls : (state.calls ??= []).push(call));`;
+
+/** Each call but 'all' is appended to a list, and answered with its place there. */
+export const hostList = (page: Page): Promise<string> =>
+  page.evaluate(async (code) => (await globalThis.lull.host(code, { name: 'A list' })).id, list);
+
+export const hostCommand = (
+  page: Page,
+  line: string,
+  programs: Readonly<Record<string, Uint8Array>>,
+  settings: AppSettings = {},
+): Promise<string> =>
+  page.evaluate(async ([command, options]) => (await globalThis.lull.host(command, options)).id, [
+    line,
+    { ...settings, programs },
+  ] as const);

@@ -1,0 +1,170 @@
+// What the owner of an app does from their own tab: start it, change it, move it, compare its copies, restart it and end it. All of it throws FaultError.
+import type { PeerId } from '../../lib/ids.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import { encodeWire } from '../../lib/wire-codec.ts';
+import {
+  appCallersMax,
+  appManifestBytesMax,
+  revisionStatement,
+  type AppId,
+  type AppManifest,
+  type History,
+  type Revision,
+} from '../../protocol/app.ts';
+import { appsContract, type AppChange } from '../../protocol/contracts/apps.ts';
+import { wouldKeepMs } from './keeper.ts';
+import { hasEnded, membersOf, opened, revised, revisionOf, signedApp, type KnownApp } from './known.ts';
+import { firstMembers } from './members.ts';
+import type { Primaries } from './primaries.ts';
+import type { AppsContext, Registry } from './registry.ts';
+
+/** How long the owner looks for people who keep a new app. */
+const findMembersMs = 15_000;
+const findEveryMs = 500;
+/** For what may have to fetch a program or a state first. */
+const slowMs = 120_000;
+
+export class Owner {
+  /** Each change builds on the one before. */
+  #changing: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly context: AppsContext,
+    private readonly registry: Registry,
+    private readonly primaries: Primaries,
+    private readonly whyDenied: (app: KnownApp) => string | undefined,
+  ) {}
+
+  async host(manifest: AppManifest): Promise<KnownApp> {
+    const draft = (v: AppManifest['v']) => this.#signed(encoded({ ...manifest, v }), { number: 1, members: [], state: null });
+    const latest = await draft(2);
+    const isPlain = manifest.runtime === 'js' && manifest.args === undefined && manifest.access === undefined;
+    // Tabs of an older version can keep and call a plain app, if it is written as they know it.
+    const answers = isPlain ? await Promise.all(this.registry.people.map(({ peer }) => this.#ask(latest, peer))) : [];
+    return this.#begin(answers.some((answer) => !answer.ok && answer.fault.code === 'malformed') ? await draft(1) : latest);
+  }
+
+  async restart(id: AppId): Promise<void> {
+    const { signed, standing, revision } = await this.#own(id);
+    const history = { number: signed.history.number + 1, members: [], state: standing?.state ?? signed.history.state };
+    await this.#begin(await this.#signed(signed.manifest, history, revision));
+  }
+
+  async end(id: AppId): Promise<void> {
+    const app = await this.#own(id);
+    const { manifest, history } = app.signed;
+    if (!hasEnded(app)) this.#spread(await this.#signed(manifest, { number: history.number + 1, members: [], state: null }));
+  }
+
+  change(id: AppId, change: AppChange): Promise<AppManifest> {
+    const done = this.#changing.then(async () => {
+      const { context } = this;
+      const app = await this.#own(id);
+      const manifest = encoded(changed(app.manifest, change));
+      const revision = { manifest, signature: await context.platform.signer.sign(revisionStatement(id, manifest)) };
+      const send = (peer: PeerId) => context.ask(appsContract, 'revisions', 'submit', { app: id, revision }, { peer, timeoutMs: slowMs });
+      await this.primaries.ask(id, send, (reply) => reply.done);
+      return this.#spread(await revised(context.platform, { ...app, standing: null }, revision)).manifest;
+    });
+    this.#changing = done.catch(() => undefined);
+    return done;
+  }
+
+  /** Without `wanted`: to somebody who does not keep it yet, or else to another member. */
+  async move(id: AppId, wanted: PeerId | null): Promise<PeerId> {
+    const app = await this.#own(id);
+    const members = membersOf(app);
+    const { people } = this.registry;
+    const keepers = people.filter(({ peer }) => members.includes(peer));
+    const strangers = people.filter(({ identity }) => !keepers.some((one) => one.identity === identity));
+    const to = wanted ?? (await this.#willing(app, firstMembers([...strangers, ...keepers], new Set(members.slice(0, 1))), 1))[0];
+    if (to === undefined) throw new FaultError('unreachable', 'Nobody else is free to keep it now.');
+    const send = (peer: PeerId) => this.context.ask(appsContract, 'moves', 'submit', { app: id, to }, { peer });
+    await this.primaries.ask(id, send, (reply) => reply.done, slowMs);
+    return to;
+  }
+
+  /** The primary is asked first, and the others wait until they are as far. */
+  async copies(id: AppId): Promise<{ peer: PeerId; index: number; hash: string }[]> {
+    const ask = async (peer: PeerId, from: number) => {
+      const answer = await this.context.ask(appsContract, 'copies', 'get', { app: id, from }, { peer, timeoutMs: slowMs / 4 });
+      return answer.ok ? [{ ...answer.value.body, peer }] : [];
+    };
+    const [primary, ...others] = membersOf(await this.#own(id)).filter((peer) => this.registry.isAlive(peer));
+    const first = primary === undefined ? [] : await ask(primary, 0);
+    return [first, ...(await Promise.all(others.map((peer) => ask(peer, first[0]?.index ?? 0))))].flat();
+  }
+
+  async #own(id: AppId): Promise<KnownApp> {
+    await this.registry.find(id);
+    const app = this.registry.get(id) ?? this.registry.living(id);
+    if (app.manifest.owner !== this.context.self.identity) throw new FaultError('refused', 'Only the owner of an app may do that.');
+    return app;
+  }
+
+  /** Names the first members of the draft's history. */
+  async #begin(draft: KnownApp): Promise<KnownApp> {
+    const { clock } = this.context.platform;
+    const { signed, manifest, revision } = draft;
+    const denied = this.whyDenied(draft);
+    if (denied !== undefined) throw new FaultError('refused', denied);
+    for (const until = clock.now() + findMembersMs; clock.now() < until;) {
+      const members = await this.#willing(draft, firstMembers(this.registry.people, new Set()), manifest.replicas);
+      if (members.length > 0) return this.#spread(await this.#signed(signed.manifest, { ...signed.history, members }, revision));
+      await new Promise<void>((resolve) => void clock.after(findEveryMs, resolve));
+    }
+    throw new FaultError(
+      'unreachable',
+      'Nobody here can keep the app now. It needs at least one person who donates, in an up-to-date tab.',
+    );
+  }
+
+  async #willing(app: KnownApp, peers: readonly PeerId[], most: number): Promise<PeerId[]> {
+    const willing: PeerId[] = [];
+    for (const peer of peers) {
+      if (willing.length >= most) break;
+      const answer = await this.#ask(app, peer);
+      if (answer.ok && answer.value.body.keeps) willing.push(peer);
+    }
+    return willing;
+  }
+
+  #ask({ signed: app, revision }: KnownApp, peer: PeerId) {
+    return this.context.ask(appsContract, 'apps', 'query', { app, ...(revision && { revision }) }, { peer, timeoutMs: wouldKeepMs });
+  }
+
+  async #signed(manifest: Uint8Array, history: History, revision?: Revision): Promise<KnownApp> {
+    const { platform } = this.context;
+    return opened(platform, { app: await signedApp(platform, manifest, history), standing: null, revision });
+  }
+
+  #spread(told: KnownApp): KnownApp {
+    const app = this.registry.learn(told);
+    this.registry.tell(app);
+    return app;
+  }
+}
+
+function encoded(manifest: AppManifest): Uint8Array {
+  const bytes = encodeWire(manifest);
+  if (bytes.length > appManifestBytesMax)
+    throw new FaultError('too-large', 'The app has too many files or callers, or their names are too long.');
+  return bytes;
+}
+
+function changed(manifest: AppManifest, { allow, revoke, ...settings }: AppChange): AppManifest {
+  const { callers: before = [], version = 1 } = manifest;
+  if (revoke !== undefined && !before.some(({ name }) => name === revoke))
+    throw new FaultError('not-found', `The app has no caller named "${revoke}".`);
+  const callers = [...before.filter(({ name }) => name !== revoke && name !== allow?.name), ...(allow ? [allow] : [])];
+  if (callers.length > appCallersMax)
+    throw new FaultError('too-large', `An app has at most ${appCallersMax} callers. Several people can share a credential.`);
+  return {
+    ...manifest,
+    ...Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)),
+    v: 2,
+    callers,
+    revision: revisionOf(manifest) + 1,
+    ...(settings.code !== undefined && { version: version + 1 }),
+  };
+}

@@ -1,0 +1,163 @@
+// Which apps there are and who leads each, as the tabs of a group tell each other. Owners and members also write it down, so that an app
+// can be restarted after all tabs were closed.
+import type { PeerId } from '../../lib/ids.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import { parse } from '../../lib/parse.ts';
+import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
+import type { AppId } from '../../protocol/app.ts';
+import { appsContract, appsMax, toldAppSchema, type ToldApp } from '../../protocol/contracts/apps.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import type { Call, ServiceContext } from '../../service.ts';
+import { hasEnded, isLater, membersOf, opened, revisionOf, toldOf, type KnownApp } from './known.ts';
+
+export type AppsContext = ServiceContext<typeof appsContract>;
+
+/** A page that has just been loaded needs a moment to meet the others. */
+const findMs = 6_000;
+const askMs = 1_000;
+const findEveryMs = 250;
+
+export const noMajority = 'Not enough of the people who keep this app can be reached, so nobody may answer for it.';
+
+export class Registry {
+  people: readonly Member[] = [];
+  readonly #apps = new Map<AppId, KnownApp>();
+  /** Those that this person owns or has kept. */
+  readonly #written = new Set<AppId>();
+
+  constructor(
+    private readonly context: AppsContext,
+    private readonly changed: (app: KnownApp, before: KnownApp | undefined) => void,
+  ) {}
+
+  get all(): KnownApp[] {
+    return [...this.#apps.values()];
+  }
+
+  get(id: AppId): KnownApp | undefined {
+    return this.#apps.get(id);
+  }
+
+  /** @throws FaultError 'not-found' */
+  living(id: AppId): KnownApp {
+    const app = this.#apps.get(id);
+    if (app === undefined) throw new FaultError('not-found', 'Nobody here knows that app. It may have expired.');
+    if (hasEnded(app)) throw new FaultError('not-found', 'Its owner has ended that app.');
+    return app;
+  }
+
+  /** Asks around for a while if this tab has not heard of it. */
+  async find(id: AppId): Promise<void> {
+    const { clock } = this.context.platform;
+    for (const until = clock.now() + findMs; !this.#apps.has(id) && clock.now() < until;) {
+      for (const { peer } of this.people) void this.pull(id, peer);
+      await new Promise<void>((resolve) => void clock.after(findEveryMs, resolve));
+    }
+  }
+
+  isAlive(peer: PeerId): boolean {
+    return this.people.some((one) => one.peer === peer && one.status === 'alive');
+  }
+
+  problemOf(app: KnownApp): string {
+    const members = membersOf(app);
+    const reached = members.filter((peer) => this.isAlive(peer));
+    return hasEnded(app) || reached.length * 2 > members.length ? (app.standing?.problem ?? '') : noMajority;
+  }
+
+  /** Tells those who have just come, or come back. Answers whether anybody has come or gone. */
+  meet(people: readonly Member[]): boolean {
+    const before = this.people;
+    const fresh = people.filter(({ peer, status }) => status === 'alive' && !this.isAlive(peer)).map(({ peer }) => peer);
+    this.people = people;
+    for (const id of this.#written) this.tell(this.#apps.get(id)!, fresh);
+    return fresh.length > 0 || before.some(({ peer, status }) => status === 'alive' && !this.isAlive(peer));
+  }
+
+  tell(app: KnownApp, peers: readonly PeerId[] = this.people.map(({ peer }) => peer)): void {
+    const { context } = this;
+    for (const peer of peers) if (peer !== context.self.peer) void context.ask(appsContract, 'apps', 'update', toldOf(app), { peer });
+  }
+
+  /** Who leads is not signed. So a stranger's word is checked with the members known so far, as long as any of them is there. */
+  async hear(told: ToldApp, { from, identity }: Pick<Call, 'from' | 'identity'>): Promise<void> {
+    const app = await opened(this.context.platform, told);
+    const known = this.learn(this.#apps.has(app.id) ? { ...app, standing: null } : app);
+    const witnesses = membersOf(known).filter((peer) => peer !== this.context.self.peer && this.isAlive(peer));
+    const isOrphan = witnesses.length === 0 && !membersOf(known).includes(this.context.self.peer);
+    if (isOrphan || membersOf(known).includes(from) || identity === app.manifest.owner) this.learn(app);
+    else if (app.standing !== null && (known.standing === null || !isLater(known.standing, app.standing)))
+      await Promise.all(witnesses.map((peer) => this.pull(app.id, peer)));
+  }
+
+  /** Learns what `peer` knows of it. */
+  async pull(id: AppId, peer: PeerId): Promise<void> {
+    const told = await this.context.ask(appsContract, 'apps', 'get', { app: id }, { peer, timeoutMs: askMs });
+    const app = told.ok ? await opened(this.context.platform, told.value.body).catch(() => undefined) : undefined;
+    if (app?.id === id) this.learn(app);
+  }
+
+  /** Keeps the later of what is known and what is told. */
+  learn(told: KnownApp): KnownApp {
+    const { self, platform } = this.context;
+    const before = this.#apps.get(told.id);
+    const app = before === undefined ? told : merged(before, told);
+    if (app === before || app.manifest.network !== self.network) return app;
+    if (before === undefined && this.#apps.size >= appsMax) this.#forget(this.#leastNeeded());
+    this.#apps.set(app.id, app);
+    if (app.manifest.owner === self.identity) this.#written.add(app.id);
+    if (this.#written.has(app.id)) void platform.storage.write([{ table: 'meta', key: this.#key(app.id), value: encodeWire(toldOf(app)) }]);
+    this.changed(app, before);
+    return app;
+  }
+
+  /** Writes down what is learned of it from now on. */
+  remember(id: AppId): void {
+    this.#written.add(id);
+  }
+
+  async load(): Promise<void> {
+    const { platform } = this.context;
+    const written = await platform.storage.entries('meta', this.#key(''));
+    for (const [, value] of written.ok ? written.value : []) {
+      const told = parse(toldAppSchema, value instanceof Uint8Array ? decodeWire(value) : undefined);
+      const app = told.success ? await opened(platform, told.output).catch(() => undefined) : undefined;
+      if (app?.manifest.network !== this.context.self.network) continue;
+      this.tell(this.learn(app));
+      this.remember(app.id);
+    }
+  }
+
+  /** Whether there were any. */
+  forgetExpired(): boolean {
+    const expired = this.all.filter(({ manifest }) => manifest.expires < this.context.platform.clock.wall());
+    for (const app of expired) this.#forget(app);
+    return expired.length > 0;
+  }
+
+  /** A flood of new apps must not push out those that run here. */
+  #leastNeeded(): KnownApp {
+    const { all } = this;
+    const { peer } = this.context.self;
+    return (
+      all.find((app) => hasEnded(app) || !this.#written.has(app.id)) ?? all.find((app) => !membersOf(app).includes(peer)) ?? all.at(-1)!
+    );
+  }
+
+  #forget({ id }: KnownApp): void {
+    this.#apps.delete(id);
+    if (this.#written.delete(id)) void this.context.platform.storage.write([{ table: 'meta', key: this.#key(id), delete: true }]);
+  }
+
+  #key(id: AppId): string {
+    return `app/${this.context.self.network}/${id}`;
+  }
+}
+
+/** `before` itself where nothing is new. */
+function merged(before: KnownApp, told: KnownApp): KnownApp {
+  const ahead = told.signed.history.number - before.signed.history.number;
+  const placed = ahead > 0 || (ahead === 0 && told.standing !== null && isLater(told.standing, before.standing)) ? told : before;
+  const { manifest, revision } = revisionOf(told.manifest) > revisionOf(before.manifest) ? told : before;
+  return manifest === placed.manifest ? placed : { ...placed, manifest, revision };
+}

@@ -1,0 +1,72 @@
+// A sandbox on a virtual clock in which every app is a list. A call is appended and answered with its place, except for these:
+//
+//   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
+//
+// The code 'unloadable' does not load, 'choosy' takes no state from another version, and 'unsaveable' cannot be saved.
+import { success, unwrap } from '../lib/outcome.ts';
+import { decodeValue, encodeValue } from '../lib/value-codec.ts';
+import type { Clock, Sandbox, SandboxHost } from '../platform.ts';
+import type { AppItem } from '../protocol/app.ts';
+import type { SandboxEvent, SandboxJob, SandboxSpan } from '../protocol/sandbox.ts';
+
+const loadMs = 200;
+
+export interface ListSandbox extends Sandbox {
+  alive(): number;
+}
+
+export function listSandbox(clock: Clock): ListSandbox {
+  const alive = new Set<SandboxHost>();
+  return {
+    alive: () => alive.size,
+    warm: () => undefined,
+    open(job, host) {
+      const code = String.fromCharCode(...(job.code as Uint8Array));
+      const program = listProgram(code, job, host);
+      const tell = (event: SandboxEvent) => void (alive.has(host) && host.event(event));
+      const run = async ({ first, inputs }: SandboxSpan) => {
+        if (inputs.kind !== 'packed') return;
+        for (const [place, end] of inputs.ends.entries()) {
+          const index = first + place;
+          const item = decodeValue(inputs.bytes.slice(inputs.ends[place - 1] ?? 0, end)) as AppItem;
+          if (item.kind === 'call' && decodeValue(item.call) === 'hang')
+            return void clock.after(job.itemMs, () => tell({ type: 'dead', cause: 'item-time', index, message: 'It took too long.' }));
+          const { bytes, errors } = await program(item).then(
+            (value) => ({ bytes: encodeValue(value), errors: [] }),
+            ({ name, message }: Error) => ({ bytes: new Uint8Array(0), errors: [{ index, name, message, stack: '' }] }),
+          );
+          tell({
+            type: 'results',
+            results: { first: index, bytes, ends: Uint32Array.of(bytes.length), tookMs: Float32Array.of(1), errors },
+          });
+        }
+        tell({ type: 'finished' });
+      };
+      alive.add(host);
+      const error = { index: 0, name: 'SyntaxError', message: 'Unexpected end.', stack: '' };
+      clock.after(loadMs, () => tell(code === 'unloadable' ? { type: 'failed', error } : { type: 'ready' }));
+      return Promise.resolve(
+        success({
+          run: (span: SandboxSpan) => void clock.after(1, () => void run(span)),
+          save: () => Promise.resolve(undefined),
+          setLayers: () => undefined,
+          kill: () => void alive.delete(host),
+        }),
+      );
+    },
+  };
+}
+
+function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: AppItem) => Promise<unknown> {
+  let list: unknown[] = [];
+  return async (item) => {
+    if (item.kind === 'inherit' && code === 'choosy') throw new Error('That is not my kind of list.');
+    if (item.kind === 'save' && code === 'unsaveable') throw new Error('It holds a function.');
+    if (item.kind === 'save' || item.kind === 'retire') return list;
+    if (item.kind !== 'call') return void (list = item.state === null ? [] : (decodeValue(item.state) as unknown[]));
+    const call = decodeValue(item.call) as string | number | { readonly read: number };
+    if (typeof call === 'object') return unwrap(await host.read!({ file: 0, from: call.read, end: call.read + 1 }))[0]![0];
+    if (call === 'code') return [code, decodeValue(job.args)];
+    return call === 'all' ? list : list.push(call);
+  };
+}

@@ -1,0 +1,116 @@
+// Checks what the owner of an app gives, stores its code and files, and makes the fields of its manifest. Throws LullError.
+import { hexOf } from '../kernel/lib/bytes.ts';
+import { parseCommandLine } from '../kernel/lib/command-line.ts';
+import { encodeValue } from '../kernel/lib/value-codec.ts';
+import { memoryMiBMax } from '../kernel/limits.ts';
+import { appArgsBytesMax, appMembersMax, callMsMax, type AppManifest } from '../kernel/protocol/app.ts';
+import { sourceOf } from './app-source.ts';
+import type { AppSettings, AppSource, HostOptions, UpgradeOptions } from './app-types.ts';
+import { badInput } from './errors.ts';
+import { givenFiles, isRef } from './given-files.ts';
+import type { KernelHost } from './lull.ts';
+import { bytesOfObject, idIn, manifestOf, putObject } from './objects.ts';
+import { checkPrograms } from './program-check.ts';
+import { storedFiles } from './shared-files.ts';
+import { checkedExpiry, checkOptions } from './spec-checks.ts';
+import { withStoppablePrograms, type Rewrite } from './stoppable-programs.ts';
+import type { ObjectRef } from './types.ts';
+
+const defaults = { replicas: 3, callMs: 10_000 };
+
+export async function firstManifest(host: KernelHost, code: AppSource, options: HostOptions): Promise<AppManifest> {
+  const settings = settingsOf(options);
+  const runtime = options.programs === undefined ? 'js' : 'wasi';
+  const name = settings.name ?? ((typeof code === 'function' ? code.name : Object.keys(options.programs ?? {})[0]) || 'app').slice(0, 200);
+  const createdAt = host.clock.wall();
+  const expires = checkedExpiry(options, createdAt);
+  await host.started;
+  const image = await storedImage(host, { name, runtime, expires }, code, options);
+  const { network, identity: owner } = host.bus().self;
+  return {
+    v: 2,
+    network,
+    owner,
+    nonce: hexOf(host.random.bytes(16)),
+    createdAt,
+    expires,
+    runtime,
+    ...defaults,
+    ...settings,
+    name,
+    ...image,
+  };
+}
+
+/** Only those that are given. */
+export function settingsOf(given: AppSettings): Partial<Pick<AppManifest, keyof AppSettings>> {
+  checkOptions(given);
+  const { name = '', replicas, callMs, memoryMiB, args, access } = given;
+  if (typeof name !== 'string') throw badInput('name is a text.');
+  if (access !== undefined && access !== 'anybody' && access !== 'invited') throw badInput("access is 'anybody' or 'invited'.");
+  return {
+    ...(name.trim() !== '' && { name: name.trim().slice(0, 200) }),
+    ...(replicas !== undefined && { replicas: whole('replicas', replicas, appMembersMax) }),
+    ...(callMs !== undefined && { callMs: whole('callMs', callMs, callMsMax) }),
+    ...(memoryMiB !== undefined && { memoryMiB: whole('memoryMiB', memoryMiB, memoryMiBMax) }),
+    ...(args !== undefined && { args: encodedArgs(args) }),
+    ...(access !== undefined && { access }),
+  };
+}
+
+function whole(name: string, value: number, most: number): number {
+  if (Number.isSafeInteger(value) && value >= 1 && value <= most) return value;
+  throw badInput(`${name} is a whole number from 1 to ${most}.`);
+}
+
+function encodedArgs(args: unknown): Uint8Array {
+  try {
+    const encoded = encodeValue(args);
+    if (encoded.length <= appArgsBytesMax) return encoded;
+  } catch (error) {
+    throw badInput(`args cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
+  }
+  throw badInput(`args may have at most ${appArgsBytesMax / 1024} KiB. Give larger data as a shared file.`);
+}
+
+/** Stores a version's code, programs and files. Those of `app` stay where the options name none. */
+export async function storedImage(
+  host: KernelHost,
+  app: Pick<AppManifest, 'name' | 'runtime' | 'expires' | 'shared'>,
+  code: AppSource,
+  { programs, shared, onStatus: say = () => undefined }: UpgradeOptions,
+): Promise<Pick<AppManifest, 'code' | 'codeHash' | 'shared'>> {
+  const isCompiled = app.runtime === 'wasi';
+  const kept = (app.shared ?? []).filter(({ role }) => (role === 'data' ? shared : programs) === undefined);
+  const given = givenFiles({ programs: programs ?? {}, shared: shared ?? {} });
+  const keptPrograms = kept.filter(({ role }) => role !== 'data').map(({ path, object }) => [path, { object } as ObjectRef] as const);
+  if (isCompiled) await checkCommand(code, programs ?? Object.fromEntries(keptPrograms));
+  else if (programs !== undefined) throw badInput('A JavaScript app cannot become a compiled one. Host that as a new app.');
+  const source = isRef(code) ? code : sourceOf(code);
+
+  const { signal } = new AbortController();
+  const read = (ref: ObjectRef) => bytesOfObject(host.bus(), idIn(ref));
+  // A job can do without the stoppable form. An app cannot: only that form can wait for the next call.
+  const rewrite: Rewrite = async (...asked) => {
+    const made = await host.rewrite?.(...asked);
+    if (made?.ok) return made;
+    throw badInput(`The program ${made?.problem ?? 'cannot be prepared here.'} So it cannot run as an app.`);
+  };
+  const prepared = await withStoppablePrograms(given, { checkpoints: true }, { rewrite, read, say, signal });
+
+  const bus = host.bus();
+  const expiresAt = new Date(app.expires);
+  const [extension, type] = isCompiled ? ['txt', 'text/plain'] : ['mjs', 'text/javascript'];
+  const name = `${app.name.slice(0, 190)}.${extension}`;
+  const object = idIn(isRef(source) ? source : (await putObject(bus, source, host.clock.wall(), { name, type, expiresAt })).object);
+  const { segments } = await manifestOf(bus, object);
+  const { files } = await storedFiles(bus, host.clock, prepared, expiresAt, signal);
+  return { code: object, codeHash: segments[0]!.hash, shared: [...kept, ...files] };
+}
+
+async function checkCommand(code: AppSource, programs: NonNullable<UpgradeOptions['programs']>): Promise<void> {
+  if (typeof code !== 'string') throw badInput('A compiled app is a command line, such as "sqlite3 notes.db".');
+  await checkPrograms({ runtime: 'wasi', code, programs });
+  const { takesItem, from, to } = parseCommandLine(code);
+  if (takesItem || from || to) throw badInput('An app reads its calls and prints its answers, so its command line has no {}, < or >.');
+}

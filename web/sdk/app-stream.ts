@@ -1,0 +1,43 @@
+// Many calls to an app, one behind the other, without waiting for each answer.
+
+/** Calls that are made and whose answers have not been read. */
+const aheadMax = 256;
+
+/** The answers in order, each as soon as it is there. Throws at the first call that fails; some calls behind it may have been made. */
+export async function* streamOf(
+  call: (value: unknown) => Promise<unknown>,
+  calls: Iterable<unknown> | AsyncIterable<unknown>,
+): AsyncGenerator<unknown> {
+  const answers: Promise<unknown>[] = [];
+  const stream = { isRead: true, isFed: true };
+  // The feeder waits only while the list is full and the reader only while it is empty, so one signal serves both.
+  let signal: (() => void) | undefined;
+  const changed = () => new Promise<void>((resolve) => (signal = resolve));
+  const feeding = (async () => {
+    try {
+      for await (const value of calls) {
+        if (!stream.isRead) break;
+        answers.push(call(value));
+        answers.at(-1)!.catch(() => undefined);
+        signal?.();
+        if (answers.length >= aheadMax) await changed();
+      }
+    } finally {
+      stream.isFed = false;
+      signal?.();
+    }
+  })();
+  feeding.catch(() => undefined);
+  try {
+    while (stream.isFed || answers.length > 0) {
+      const answer = answers.shift();
+      signal?.();
+      if (answer === undefined) await changed();
+      else yield await answer;
+    }
+    await feeding;
+  } finally {
+    stream.isRead = false;
+    signal?.();
+  }
+}

@@ -1,0 +1,202 @@
+// Apps through the public API, over whole kernels on a virtual clock.
+import { expect, onTestFinished, test } from 'vitest';
+import { appsContract } from '../kernel/protocol/contracts/apps.ts';
+import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
+import { unwrap } from '../kernel/lib/outcome.ts';
+import { listSandbox } from '../kernel/testing/list-app.ts';
+import { TestGroup, type StartOptions } from '../kernel/testing/test-group.ts';
+import type { App, HostOptions } from './app-types.ts';
+import { lullOf } from './testing/lull-of.ts';
+
+const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
+
+async function hosted(donorCount: number, options: HostOptions = {}, code = 'first') {
+  const group = new TestGroup({ seed: 'apps', script: () => 'hang' });
+  const { clock } = group;
+  const start = async (name: string, more: StartOptions = {}) => {
+    const sandbox = listSandbox(clock);
+    const tab = await group.start(name, { sandbox, ...more });
+    onTestFinished(() => expect(tab.bugs).toEqual([]));
+    if (name.startsWith('donor')) await group.donate(tab);
+    return { ...tab, sandbox, peer: tab.kernel.self.peer, bus: tab.kernel.bus, lull: lullOf(group, tab) };
+  };
+  const owner = await start('owner');
+  const donors: (typeof owner)[] = [];
+  for (const n of upTo(donorCount)) donors.push(await start(`donor ${n}`));
+  await group.joined([owner, ...donors], donorCount);
+  const done = <T>(work: Promise<T>) => clock.finish(work);
+  const app = await done(owner.lull.host(code, options));
+  const primary = () => donors.find(({ peer }) => peer === app.info!.members[0])!;
+
+  /** Appends without a break while `act` goes on, and checks that nothing is lost, doubled or reordered. Answers the longest wait. */
+  const underLoad = async (act: () => Promise<unknown>) => {
+    const load = { on: true, count: (await done(app.call(1))) as number, longestMs: 0 };
+    const calling = (async () => {
+      while (load.on) {
+        const at = clock.now();
+        expect(await app.call(++load.count)).toBe(load.count);
+        load.longestMs = Math.max(load.longestMs, clock.now() - at);
+        await new Promise<void>((resolve) => void clock.after(30, resolve));
+      }
+    })();
+    await clock.advance(600);
+    await act();
+    await clock.advance(100);
+    load.on = false;
+    await done(calling);
+    expect(await done(app.call('all'))).toEqual(upTo(load.count));
+    return load.longestMs;
+  };
+  return { group, clock, start, owner, donors, done, app, primary, underLoad };
+}
+
+const hashesOf = async (app: App) => (await app.copies()).map(({ hash }) => hash);
+
+test('an upgrade and new settings reach all copies under load, and those that come later', async () => {
+  const { app, done, underLoad } = await hosted(4);
+  await underLoad(async () => {
+    expect(await done(app.upgrade('second'))).toEqual({ version: 2, from: 'state' });
+    await done(app.configure({ args: 7, name: 'Renamed' }));
+  });
+  expect(app.info).toMatchObject({ version: 2, args: 7, name: 'Renamed' });
+  const hashes = await done(hashesOf(app));
+  expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
+  await done(app.move());
+  expect(await done(app.call('code'))).toEqual(['second', 7]);
+});
+
+test('a version that does not start is refused, and the old one goes on', async () => {
+  const { app, done, underLoad, donors } = await hosted(2);
+  await underLoad(async () => {
+    await expect(done(app.upgrade('unloadable'))).rejects.toThrow(/SyntaxError.*goes on as it was/);
+    await expect(done(app.upgrade('choosy'))).rejects.toThrow(/not my kind of list/);
+  });
+  await expect(done(donors[0]!.lull.app(app.id).upgrade('mine'))).rejects.toThrow(/Only the owner/);
+  expect(await done(app.call('code'))).toContain('first');
+  expect(donors.map(({ sandbox }) => sandbox.alive())).toEqual([1, 1]);
+});
+
+test('only those invited may call, until it is taken back', async () => {
+  const { app, done, start } = await hosted(1, { access: 'invited' });
+  const credential = await done(app.grant('guest'));
+  const guest = await start('guest');
+  const [plain, invited] = [guest.lull.app(app.id), guest.lull.app(app.id, { credential })];
+  const [refused, answered] = await done(Promise.allSettled([plain.call('a'), invited.call('b')]));
+  expect(refused).toMatchObject({ reason: { code: 'refused', message: expect.stringMatching(/Ask the owner for a credential/) } });
+  expect(answered).toMatchObject({ value: 1 });
+  await done(app.revoke('guest'));
+  await expect(done(invited.call('c'))).rejects.toThrow(/revoked/);
+  await done(app.allow('by name', guest.kernel.self.identity));
+  expect(await done(plain.call('all'))).toEqual(['b']);
+  expect(app.info!.callers).toEqual(['by name']);
+});
+
+test('a pass that names an invited key without its signature is refused', async () => {
+  const { app, done, owner, donors } = await hosted(1, { access: 'invited' });
+  const key = owner.kernel.self.identity;
+  await done(app.allow('somebody', key));
+  const request = { app: app.id, call: 0, pass: { key, signature: new Uint8Array(64) } };
+  const answer = await done(donors[0]!.bus.ask(appsContract, 'calls', 'create', request, { buffers: [Uint8Array.of(0)] }));
+  expect(answer).toMatchObject({ fault: { message: 'That pass was made for somebody else.' } });
+});
+
+test('an app that nobody calls sleeps without a sandbox, and wakes even after its primary has gone', async () => {
+  const { app, done, clock, donors, group, primary } = await hosted(3);
+  await done(app.call('before'));
+  await clock.advance(62_000);
+  expect(app.info!.asleep).toBe(true);
+  expect(donors.map(({ sandbox }) => sandbox.alive())).toEqual([0, 0, 0]);
+  await group.crash(primary());
+  expect(await done(app.call('all'))).toEqual(['before']);
+  await clock.until(() => !app.info!.asleep, 1_000);
+});
+
+test('after all tabs were closed the owner restarts it from the saved state, with its latest settings', async () => {
+  const { app, done, clock, donors, group, owner, start } = await hosted(1);
+  await done(app.call('saved'));
+  await clock.advance(32_000);
+  await done(app.configure({ access: 'invited' }));
+  for (const tab of [owner, ...donors]) await group.crash(tab);
+  const [back, donor] = [await start('owner'), await start('donor 1')];
+  const again = back.lull.app(app.id);
+  await expect(done(again.call('all'))).rejects.toThrow(/Not enough of the people/);
+  await done(again.restart());
+  await expect(done(donor.lull.app(app.id).call('all'))).rejects.toThrow(/invited/);
+  expect(await done(again.call('all'))).toEqual(['saved']);
+});
+
+test('of a group that is cut in two, one side answers and the other says why not', async () => {
+  const { app, done, group, owner, donors, primary, clock } = await hosted(3);
+  await done(app.call('before'));
+  const alone = primary();
+  const there = alone.lull.app(app.id);
+  group.network.partition(
+    [alone.peer],
+    [owner, ...donors].filter((tab) => tab !== alone).map(({ peer }) => peer),
+  );
+  const [cutOff, answered] = await done(Promise.allSettled([there.call('lost'), app.call('meanwhile')]));
+  expect(answered).toMatchObject({ value: 2 });
+  expect(cutOff).toMatchObject({ reason: { code: 'unreachable', message: expect.stringMatching(/Not enough of the people/) } });
+  group.network.heal();
+  await clock.until(() => there.info!.problem === '' && app.info!.members.length === 3, 60_000);
+  expect(await done(there.call('all'))).toEqual(['before', 'meanwhile']);
+});
+
+test.each([1, 3])('a donor who presses Stop is left at once, of %i replicas', async (replicas) => {
+  const { clock, primary, underLoad, done } = await hosted(Math.max(2, replicas), { replicas });
+  const waitedMs = await underLoad(async () => {
+    const { bus, sandbox, lull } = primary();
+    expect(lull.apps()).toMatchObject([{ here: true }]);
+    await done(bus.ask(resourcesContract, 'consent', 'replace', { donating: false }));
+    expect(sandbox.alive()).toBe(0);
+    await clock.until(() => !lull.apps()[0]!.here, 6_000);
+  });
+  expect(waitedMs).toBeLessThan(replicas === 1 ? 1_500 : 300);
+});
+
+test('an only copy is moved in the midst of calls, with a stop shorter than its start', async () => {
+  const { app, done, clock, primary, underLoad } = await hosted(2, { replicas: 1 });
+  const before = primary();
+  expect(await underLoad(() => done(app.move()))).toBeLessThan(150);
+  await clock.until(() => before.sandbox.alive() === 0, 5_000);
+  expect(app.info!.members).toEqual([expect.not.stringMatching(before.peer)]);
+});
+
+test('a stranger can neither pose as the primary nor write to the log', async () => {
+  const { app, done, start, owner, primary, clock } = await hosted(1);
+  const stranger = await start('stranger');
+  await done(stranger.lull.app(app.id).call('first'));
+  const { peer } = primary();
+  const told = unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
+  const [term, members] = [99, [stranger.peer]];
+  const standing = { ...told.standing!, term, primary: stranger.peer, members };
+  for (const to of [owner.peer, peer])
+    unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing }, { peer: to })));
+  const message = { t: 'base', term, base: { term, index: 99, members, state: null } } as const;
+  stranger.bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message }, peer);
+  await clock.advance(500);
+  expect(app.info!.members).toEqual([peer]);
+  expect(await done(app.call('all'))).toEqual(['first']);
+});
+
+test('callers hear why code does not load, and the owner why a state is not saved', async () => {
+  const { app, done, owner, clock } = await hosted(1, {}, 'unloadable');
+  await expect(done(app.call(1))).rejects.toThrow(/cannot be loaded. SyntaxError/);
+  await done(app.end());
+  await expect(done(app.call(1))).rejects.toThrow(/has ended/);
+  const other = await done(owner.lull.host('unsaveable'));
+  await done(other.call(1));
+  await clock.advance(32_000);
+  expect(other.info!.problem).toMatch(/cannot be saved.*holds a function/);
+  expect(await done(other.call(2))).toBe(2);
+});
+
+test('a stream yields its answers in order, up to the first call that fails', async () => {
+  const { app, done } = await hosted(1, { callMs: 500 });
+  const answers: unknown[] = [];
+  const reading = async () => {
+    for await (const answer of app.stream([...upTo(600), 'hang', 601])) answers.push(answer);
+  };
+  await expect(done(reading())).rejects.toThrow(/too long/);
+  expect(answers).toEqual(upTo(600));
+});

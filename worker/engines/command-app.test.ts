@@ -1,0 +1,69 @@
+import { beforeAll, expect, test } from 'vitest';
+import { equalBytes } from '../../web/kernel/lib/bytes.ts';
+import { parseCommandLine } from '../../web/kernel/lib/command-line.ts';
+import { factsIn, stoppableSection } from '../../web/kernel/lib/stoppable.ts';
+import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { rewrite } from '../../web/rewriter/rewrite.ts';
+import type { Program } from '../machine/scheduler.ts';
+import { CommandApp } from './command-app.ts';
+import { contendersProgram, notesProgram } from './testing/line-programs.ts';
+
+const programs = new Map<string, Program>();
+beforeAll(async () => {
+  for (const [name, bytes] of Object.entries({ notes: await notesProgram(), contenders: contendersProgram() })) {
+    const module = new WebAssembly.Module(rewrite(bytes));
+    programs.set(name, { module, facts: factsIn(WebAssembly.Module.customSections(module, stoppableSection)) });
+  }
+}, 60_000);
+
+const moment = (n: number) => ({ at: 1_000 * n, chance: String(n).padEnd(64, 'a') });
+
+function opened(line: string) {
+  const around = { read: () => Promise.reject(new Error('It has no files.')), shared: [], memoryMiB: 64 };
+  const app = new CommandApp(around, parseCommandLine(line), programs, []);
+  return {
+    app,
+    call: (text: unknown, n = 0) => app.run({ kind: 'call', call: encodeValue(text), caller: '', place: 0, ...moment(n) }),
+    save: async () => encodeValue(await app.run({ kind: 'save' })),
+  };
+}
+
+test('an answer is what is printed until the program reads again, by the clock of the call', async () => {
+  const { call } = opened('notes');
+  expect([await call('a'), await call('b\nc')]).toEqual(['1', '2\n3']);
+  expect(await call('chance', 5)).toMatch(/^5000 \d+$/);
+  await expect(call(7)).rejects.toThrow(/a line of text/);
+});
+
+test('a program that fails says why, and begins again with its files', async () => {
+  const { call } = opened('notes');
+  await call('a');
+  await expect(call('crash')).rejects.toMatchObject({ name: 'Exit code 3', message: 'As you wish.' });
+  expect([await call('session'), await call('b')]).toEqual(['0', '2']);
+});
+
+test('a new version gets the files of the old one', async () => {
+  const [old, next] = [opened('notes'), opened('notes --new')];
+  await old.call('a');
+  await next.app.run({ kind: 'inherit', state: encodeValue(await old.app.run({ kind: 'retire', ...moment(1) })), ...moment(1) });
+  expect([await next.call('session'), await next.call('b')]).toEqual(['0', '2']);
+});
+
+test('two processes and threads that contend for a lock are in the same state after each call, also in a copy that was restored', async () => {
+  const line = 'notes | contenders';
+  const primary = opened(line);
+  let replica = opened(line);
+  const answers = new Set<unknown>();
+  for (let n = 1; n <= 16; n++) {
+    const text = n % 2 === 0 ? 'chance' : `note ${n}`;
+    const answer = await primary.call(text, n);
+    expect(await replica.call(text, n)).toBe(answer);
+    answers.add(answer);
+    const state = await replica.save();
+    expect(equalBytes(state, await primary.save()), `after call ${n}`).toBe(true);
+    if (n % 7 > 0) continue;
+    replica = opened(line);
+    await replica.app.run({ kind: 'restore', state });
+  }
+  expect(answers.size).toBeGreaterThan(12);
+});

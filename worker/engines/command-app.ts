@@ -1,0 +1,185 @@
+// A command line as an app. It runs as on a terminal: a call is typed into the first program, and the answer is all that is printed until it
+// waits for input again. Between calls the machine stands still, so its state follows from the calls alone.
+import { concatBytes } from '../../web/kernel/lib/bytes.ts';
+import type { CommandLine } from '../../web/kernel/lib/command-line.ts';
+import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
+import type { AppItem, Moment } from '../../web/kernel/protocol/app.ts';
+import { itemRandom } from '../item-random.ts';
+import { contentOf, entryAt, writeAt, writePipe, type Folder, type Pipe } from '../machine/files.ts';
+import {
+  addEntry,
+  addFolder,
+  goOn,
+  newFile,
+  newPipe,
+  opened,
+  pipeKey,
+  wake,
+  type Machine,
+  type Outside,
+  type Process,
+} from '../machine/machine.ts';
+import { Scheduler, type Program as MachineProgram } from '../machine/scheduler.ts';
+import { restored, Snapshots } from '../machine/snapshot.ts';
+import { givenTo } from './command-item.ts';
+import { machineFor, type SharedData } from './command-machine.ts';
+import { errorOf, outputMax, ProgramError } from './command-result.ts';
+import type { Program, Surroundings } from './engine.ts';
+import { ErrorText } from './error-text.ts';
+import { SharedBytes } from './shared-bytes.ts';
+
+/** By path; null is a folder. */
+type Files = readonly (readonly [path: string, content: Uint8Array | null])[];
+
+/** The pipe that calls are typed into has a name, so that it is part of every snapshot. */
+const inputPath = '/dev/calls';
+const millisecond = 1_000_000n;
+/** If nothing is printed, threads that sleep get so much of the machine's time to answer. */
+const quietNs = 1_000n * millisecond;
+/** How long a program may compute after the end of its input, to write its files before an upgrade. */
+const retirePollsMax = 50_000_000;
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+
+export class CommandApp implements Program {
+  readonly #bytes: SharedBytes;
+  readonly #outside: Outside;
+  #scheduler: Scheduler | undefined;
+  /** Milliseconds, without those that the machine has slept. */
+  #clock = 0;
+  #random: () => number = () => 0;
+
+  constructor(
+    private readonly around: Pick<Surroundings, 'read' | 'shared' | 'memoryMiB'>,
+    private readonly line: CommandLine,
+    private readonly programs: ReadonlyMap<string, MachineProgram>,
+    private readonly shared: readonly SharedData[],
+  ) {
+    this.#bytes = new SharedBytes(around.read, around.shared);
+    this.#outside = {
+      terminal: true,
+      now: () => this.#clock++,
+      random: () => this.#random(),
+      told: (_, said) => writeAt(this.#machine.room, this.#machine.output, said, this.#machine.output.size),
+      shared: (file, from, end) => this.#bytes.get(file, from, end),
+    };
+  }
+
+  async run(given: unknown): Promise<unknown> {
+    const item = given as AppItem;
+    if ('at' in item) this.#enter(item, 'place' in item ? item.place : 0);
+    switch (item.kind) {
+      case 'call':
+        return this.#call(decodeValue(item.call));
+      case 'save':
+        return this.#scheduler && concatBytes(new Snapshots().take(this.#machine, this.#scheduler.memories(), this.#clock).parts);
+      case 'restore':
+        return this.#restore(decodeValue(item.state) as Uint8Array | undefined);
+      case 'retire':
+        return this.#retire();
+      case 'inherit':
+        return this.#boot(item.state === null ? [] : (decodeValue(item.state) as Files));
+    }
+  }
+
+  get #machine(): Machine {
+    return this.#scheduler!.machine;
+  }
+
+  /** Undefined unless the programs run and can be typed to. */
+  get #input(): Pipe | undefined {
+    if (this.#scheduler === undefined || this.#machine.processes.some(hasFailed)) return undefined;
+    const input = entryAt(this.#machine.root, inputPath);
+    return typeof input === 'object' && input.kind === 'pipe' && input.readers > 0 ? input : undefined;
+  }
+
+  #enter({ at, chance }: Moment, place: number): void {
+    this.#random = itemRandom(chance, place);
+    this.#clock = Math.max(this.#clock, Math.floor(at) - this.#sleptMs());
+  }
+
+  #sleptMs(): number {
+    return Number((this.#scheduler?.machine.slept ?? 0n) / millisecond);
+  }
+
+  async #call(text: unknown): Promise<string> {
+    if (typeof text !== 'string') throw new ProgramError('TypeError', 'A compiled app is called with a line of text.');
+    // A program that has ended begins again, with its files.
+    if (this.#input === undefined) await this.#boot(this.#files());
+    const [machine, input] = [this.#machine, this.#input];
+    if (input !== undefined) {
+      const now = BigInt(this.#clock) * millisecond + machine.slept;
+      for (const thread of machine.threads.values()) if (thread.until !== undefined && thread.until <= now) goOn(machine, thread, 'late');
+      // A greeting at its start is no answer.
+      machine.output.size = 0;
+      writePipe(machine.room, input, encoder.encode(text.endsWith('\n') ? text : `${text}\n`));
+      wake(machine, pipeKey(input));
+      await this.#untilIdle(input);
+    }
+    return decoder.decode(contentOf(machine.output)).replace(/\r?\n$/, '');
+  }
+
+  async #boot(files: Files): Promise<void> {
+    const options = { outputMax, filesMax: this.around.memoryMiB * 2 ** 20, sideBySide: true };
+    const machine = machineFor(this.line, await givenTo(this.line, ''), this.shared, options);
+    for (const [path, content] of files) {
+      // What the new version brings goes first.
+      if (typeof entryAt(machine.root, path) === 'object') continue;
+      if (content === null) addFolder(machine, path);
+      else addEntry(machine, path, newFile(machine, content.slice()));
+    }
+    const input = { ...newPipe(machine, Infinity), writers: 1 };
+    addEntry(machine, inputPath, input);
+    machine.processes[0]!.open[0] = opened(input, '/dev/stdin');
+    this.#clock += this.#sleptMs();
+    this.#scheduler = new Scheduler(machine, this.programs, this.#outside);
+    await this.#untilIdle(input);
+  }
+
+  #restore(snapshot: Uint8Array | undefined): void {
+    if (!snapshot) return;
+    const { machine, memories, beside } = restored([snapshot]);
+    const room = { ...machine.room, max: this.around.memoryMiB * 2 ** 20 };
+    this.#clock = beside as number;
+    this.#scheduler = new Scheduler({ ...machine, room }, this.programs, this.#outside, memories);
+  }
+
+  /** Ends the input, as Ctrl-D does. Whatever the programs make of that, their files are what is left. */
+  async #retire(): Promise<Files> {
+    const input = this.#input;
+    if (input !== undefined) {
+      input.writers = 0;
+      wake(this.#machine, pipeKey(input));
+      const polls = this.#machine.polls + retirePollsMax;
+      while (this.#scheduler!.run({ polls }) === 'outside') await this.#bytes.bring();
+    }
+    return this.#files();
+  }
+
+  #files(): Files {
+    return this.#scheduler === undefined ? [] : filesIn(this.#machine.root, '');
+  }
+
+  /** @throws ProgramError where a program fails */
+  async #untilIdle(input: Pipe): Promise<void> {
+    const machine = this.#machine;
+    const quietAt = machine.slept + quietNs;
+    const waitsForInput = () => machine.waiting.some((id) => machine.threads.get(id)!.waitsFor === pipeKey(input));
+    const mayPassTime = (aheadNs: bigint) => !waitsForInput() || (machine.output.size === 0 && machine.slept + aheadNs <= quietAt);
+    while (this.#scheduler!.run({ mayPassTime }) === 'outside') await this.#bytes.bring();
+    const failed = machine.processes.find(hasFailed);
+    if (failed !== undefined) throw errorOf(machine, failed, new ErrorText(() => undefined), this.around.memoryMiB);
+    if (machine.threads.size === 0 || waitsForInput()) return;
+    // So that the next call begins anew.
+    input.readers = 0;
+    throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
+  }
+}
+
+const hasFailed = ({ ended }: Process) => ended !== undefined && ended.exitCode !== 0;
+
+const filesIn = (folder: Folder, before: string): Files =>
+  [...folder.entries].flatMap(([name, entry]): Files => {
+    const path = `${before}/${name}`;
+    if (entry.kind === 'folder') return [[path, null], ...filesIn(entry, path)];
+    return entry.kind === 'file' ? [[path, contentOf(entry)]] : [];
+  });
