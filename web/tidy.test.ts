@@ -228,7 +228,7 @@ test('nothing names a place of one machine', () => {
 const recorded = {
   version: 1,
   hashes: {
-    apps: 'c0f6f418bf48b976',
+    apps: '3cda0dba9f3a559b',
     abuse: 'a3b4f32f71d6bb1f',
     blocks: 'ba60cac1500ede45',
     directory: 'b6fb30d74ef16752',

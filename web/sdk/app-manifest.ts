@@ -43,7 +43,7 @@ export async function firstManifest(host: KernelHost, code: AppSource, options: 
 }
 
 /** Only those that are given. */
-export function settingsOf(given: AppSettings): Partial<Pick<AppManifest, keyof AppSettings>> {
+export function settingsOf(given: AppSettings = {}): Partial<Pick<AppManifest, keyof AppSettings>> {
   checkOptions(given);
   const { name = '', replicas, callMs, memoryMiB, args, access } = given;
   if (typeof name !== 'string') throw badInput('name is a text.');

@@ -100,15 +100,24 @@ test('a pass that names an invited key without its signature is refused', async 
   expect(answer).toMatchObject({ fault: { message: 'That pass was made for somebody else.' } });
 });
 
-test('an app that nobody calls sleeps without a sandbox, and wakes even after its primary has gone', async () => {
-  const { app, done, clock, donors, group, primary } = await hosted(3);
+test('an app that nobody calls sleeps without a sandbox, and wakes with its state and its usage even after its primary has gone', async () => {
+  const { app, done, clock, donors, group, primary, owner } = await hosted(3);
   await done(app.call('before'));
   await clock.advance(62_000);
   expect(app.info!.asleep).toBe(true);
   expect(donors.map(({ sandbox }) => sandbox.alive())).toEqual([0, 0, 0]);
-  await group.crash(primary());
+  const first = primary();
+  await group.crash(first);
   expect(await done(app.call('all'))).toEqual(['before']);
   await clock.until(() => !app.info!.asleep, 1_000);
+  const { lines } = unwrap(await done(owner.bus.ask(appsContract, 'usage', 'get', { app: app.id }))).body;
+  expect(lines).toMatchObject(
+    [first, primary()].map(({ bus }) => ({
+      giver: bus.self.identity,
+      taker: owner.bus.self.identity,
+      used: { calls: 1, cpuMs: 1, users: 1 },
+    })),
+  );
 });
 
 test('after all tabs were closed the owner restarts it from the saved state, with its latest settings', async () => {

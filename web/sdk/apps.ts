@@ -100,7 +100,7 @@ function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' |
       const { version = 1 } = await revise({ ...settings, ...(await storedImage(host, manifest, code, options)) }, failed);
       return { version, from: manifest.runtime === 'wasi' ? 'files' : 'state' };
     },
-    configure: async (settings = {}) => void (await revise(settingsOf(settings))),
+    configure: async (settings) => void (await revise(settingsOf(settings))),
     async grant(name) {
       const seed = host.random.bytes(32);
       await allow(name, (await signerOf(host, seed)).identity);

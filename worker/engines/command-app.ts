@@ -21,6 +21,7 @@ import {
 } from '../machine/machine.ts';
 import { Scheduler, type Program as MachineProgram } from '../machine/scheduler.ts';
 import { restored, Snapshots } from '../machine/snapshot.ts';
+import { Meter } from '../meter.ts';
 import { givenTo } from './command-item.ts';
 import { machineFor, type SharedData } from './command-machine.ts';
 import { errorOf, outputMax, ProgramError } from './command-result.ts';
@@ -41,6 +42,7 @@ const retirePollsMax = 50_000_000;
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 
 export class CommandApp implements Program {
+  readonly meter = new Meter({ files: true, memory: true, system: true });
   readonly #bytes: SharedBytes;
   readonly #outside: Outside;
   #scheduler: Scheduler | undefined;
@@ -57,6 +59,7 @@ export class CommandApp implements Program {
     this.#bytes = new SharedBytes(around.read, around.shared);
     this.#outside = {
       terminal: true,
+      meter: this.meter,
       now: () => this.#clock++,
       random: () => this.#random(),
       told: (_, said) => writeAt(this.#machine.room, this.#machine.output, said, this.#machine.output.size),
@@ -79,6 +82,11 @@ export class CommandApp implements Program {
       case 'inherit':
         return this.#boot(item.state === null ? [] : (decodeValue(item.state) as Files));
     }
+  }
+
+  memoryBytes(): number {
+    const scheduler = this.#scheduler;
+    return scheduler?.machine.processes.reduce((sum, process) => sum + scheduler.memoryBytes(process), scheduler.machine.room.held) ?? 0;
   }
 
   get #machine(): Machine {
@@ -130,6 +138,7 @@ export class CommandApp implements Program {
     const input = { ...newPipe(machine, Infinity), writers: 1 };
     addEntry(machine, inputPath, input);
     machine.processes[0]!.open[0] = opened(input, '/dev/stdin');
+    this.meter.processes += machine.processes.length;
     this.#clock += this.#sleptMs();
     this.#scheduler = new Scheduler(machine, this.programs, this.#outside);
     await this.#untilIdle(input);

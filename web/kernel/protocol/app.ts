@@ -5,6 +5,7 @@ import { runtimes } from '../lib/runtimes.ts';
 import { buffersPerMessageMax, memoryMiBMax, sharedFilesMax } from '../limits.ts';
 import { sharedFileSchema } from './job-manifest.ts';
 import { amount, bytes, hashSchema, identityIdSchema, listOf, natural, objectIdSchema, peerIdSchema, positive, text } from './schemas.ts';
+import { usedSchema } from './usage.ts';
 
 export const appMembersMax = 7;
 export const appManifestBytesMax = 64 * 1024;
@@ -109,6 +110,8 @@ export const turnSchema = v.variant('kind', [
     chance: hashSchema,
     /** Calls that have taken the primary's sandbox down, and how: nobody does them. */
     failed: listOf(v.strictObject({ call: natural, message: text(1_000) }), callsTogetherMax),
+    /** What they have used on the primary. */
+    metered: v.optional(v.strictObject({ giver: identityIdSchema, used: usedSchema })),
   }),
   v.strictObject({ kind: v.literal('revised'), revision: revisionSchema, at: amount, chance: hashSchema }),
   /** `state` has all that the entries up to `index` have made. */

@@ -13,6 +13,7 @@ import {
 } from '../app.ts';
 import { contract, operation } from '../contract.ts';
 import { bufferIndex, empty, hashSchema, listOf, natural, objectIdSchema, peerIdSchema, text } from '../schemas.ts';
+import { usageLineSchema, usageLinesMax } from '../usage.ts';
 
 export const appsMax = 256;
 export const whyCharsMax = 300;
@@ -61,6 +62,7 @@ const named = v.strictObject({ app: id });
 /** Part of every reply that only the primary can give: whom to ask instead, and why. */
 const redirect = { primary: v.nullable(peerIdSchema), why };
 const doneOrNot = v.strictObject({ done: v.boolean(), ...redirect });
+const lines = listOf(usageLineSchema, usageLinesMax);
 const copy = v.strictObject({ peer: peerIdSchema, index: natural, hash: hashSchema });
 const answer = v.strictObject({ ok: v.boolean(), data: bufferIndex });
 
@@ -111,6 +113,11 @@ export const appsContract = contract({
         v.strictObject({ app: id, calls: callsSchema, pass: v.optional(passSchema) }),
         v.strictObject({ answers: v.nullable(listOf(answer, callsTogetherMax)), ...redirect }),
       ),
+    },
+    usage: {
+      /** What its committed calls have used, as the primary has it. Does not wake the app. Faults: as for a call. */
+      get: operation('local', named, v.strictObject({ lines })),
+      query: operation('member', named, v.strictObject({ lines: v.nullable(lines), ...redirect })),
     },
     log: { update: operation('member', v.strictObject({ app: id, history: natural, message: logMessageSchema }), empty) },
   },

@@ -2,6 +2,8 @@
 import { equalBytes } from '../../lib/bytes.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
+import { lengthOf } from '../../lib/pieces.ts';
+import { addUsed, type Used } from '../../lib/used.ts';
 import { encodeValue } from '../../lib/value-codec.ts';
 import type { Platform } from '../../platform.ts';
 import {
@@ -14,6 +16,7 @@ import {
   type Revision,
 } from '../../protocol/app.ts';
 import type { SandboxJob } from '../../protocol/sandbox.ts';
+import type { UsageLine } from '../../protocol/usage.ts';
 import { manifestIn, revised, type KnownApp } from './known.ts';
 import type { AppObjects } from './objects.ts';
 import { Stage } from './stage.ts';
@@ -30,6 +33,7 @@ export interface Saved {
   /** What each caller was last answered. */
   readonly answered: readonly (readonly [caller: PeerId, number: number, answers: Answers])[];
   readonly revision?: Revision | undefined;
+  readonly usage?: readonly UsageLine[] | undefined;
 }
 
 export interface InstanceNeeds {
@@ -69,7 +73,7 @@ export class Instance {
   }
 
   /** Does the calls and notes what each caller was answered. */
-  async call(turns: readonly CallsTurn[]): Promise<Answers[]> {
+  async call(turns: readonly CallsTurn[]): Promise<{ readonly answers: Answers; readonly used: Used }[]> {
     const items = turns.flatMap(({ calls, at, chance, failed }) =>
       calls.calls.flatMap((call, place): AppItem[] =>
         failed.some((one) => one.call === place) ? [] : [{ kind: 'call', call, caller: calls.identity, at, chance, place }],
@@ -78,6 +82,7 @@ export class Instance {
     const results = await this.#stage.run(items);
     let next = 0;
     return turns.map(({ calls, failed }) => {
+      const first = next;
       const answers = calls.calls.map((_, place): AppAnswer => {
         const lost = failed.find((one) => one.call === place);
         if (lost !== undefined) return { ok: false, data: encodeValue(lost.message) };
@@ -87,7 +92,8 @@ export class Instance {
       this.answered.delete(calls.caller);
       this.answered.set(calls.caller, { number: calls.number, answers });
       forgetOldest(this.answered, callersMax);
-      return answers;
+      const sizes = { calls: answers.length, inputBytes: lengthOf(calls.calls), outputBytes: lengthOf(answers.map(({ data }) => data)) };
+      return { answers, used: results.slice(first, next).reduce<Used>((sum, { used }) => addUsed(sum, used), sizes) };
     });
   }
 

@@ -9,6 +9,7 @@ import { answerBytesMax, callsTogetherMax, revisionSchema, type AppId, type AppM
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { FileRange } from '../../protocol/sandbox.ts';
 import { bytes, listOf, peerIdSchema, positive } from '../../protocol/schemas.ts';
+import { usageLineSchema, usageLinesMax } from '../../protocol/usage.ts';
 import type { Bus } from '../../service.ts';
 import * as v from 'valibot';
 import type { Saved } from './instance.ts';
@@ -26,6 +27,7 @@ const savedSchema = v.strictObject({
     10_000,
   ),
   revision: v.optional(revisionSchema),
+  usage: v.optional(listOf(usageLineSchema, usageLinesMax)),
 });
 
 export class AppObjects {

@@ -8,12 +8,14 @@ import { equalBytes, hexOf } from '../../lib/bytes.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import type { Calls, CallsTurn, Moment, Revision, Turn } from '../../protocol/app.ts';
+import type { UsageLine } from '../../protocol/usage.ts';
 import { whyNotAllowed } from './access.ts';
 import { Instance, type Answers, type InstanceNeeds } from './instance.ts';
 import { manifestIn, revisionOf, type KnownApp } from './known.ts';
 import { ReplicatedLog, type Entry, type LogMessage } from './log.ts';
 import { SavePlan } from './save-plan.ts';
 import { messageOf, StageLost } from './stage.ts';
+import { Users, withTurns } from './usage.ts';
 
 export const sleepAfterMs = 60_000;
 const queuedMax = 1_024;
@@ -61,6 +63,9 @@ export class Replica {
   readonly #waiting = new Set<(nothing: undefined) => void>();
   /** Replies that leave once the entry `index` is committed, in order. */
   readonly #held: { readonly index: number; readonly release: () => void }[] = [];
+  readonly #users = new Users();
+  /** The usage in a saved state, so that it is read at most once. */
+  #savedUsage: { readonly state: ObjectId | null; readonly lines: readonly UsageLine[] } = { state: null, lines: [] };
   #instance: Instance | undefined;
   /** The last entry that the instance has done. On the primary it may not be committed yet. */
   #applied = 0;
@@ -161,6 +166,16 @@ export class Replica {
     });
   }
 
+  /** What the calls up to the entry `index` have used. */
+  async usage(index = this.log.committed): Promise<UsageLine[]> {
+    const { base, uncommitted } = this.log;
+    const { state } = base;
+    const turns = [...this.log.after(base.index), ...uncommitted].slice(0, index - base.index).map(({ body }) => body);
+    if (this.#savedUsage.state !== state)
+      this.#savedUsage = { state, lines: (state && (await this.needs.objects.saved(state)).usage) ?? [] };
+    return withTurns(this.#savedUsage.lines, turns, this.needs.app().manifest.owner);
+  }
+
   /** Finishes the calls that run, holds back the rest, and lets `peer` lead. Their callers then send them there. */
   handOver(peer: PeerId): void {
     if (this.#instance === undefined) return this.log.handOver(peer);
@@ -258,7 +273,10 @@ export class Replica {
     if (this.#applied < log.committed) return this.#follow(instance);
     // Entries that an earlier instance made are done here once they are committed.
     if (!log.isSettled || log.uncommitted.slice(this.#applied - log.committed).some(({ body }) => changesState(body))) return undefined;
-    if (this.#heir !== undefined && this.#now() < this.#heir.until) return void log.handOver(this.#heir.peer);
+    if (this.#heir !== undefined && this.#now() < this.#heir.until) {
+      log.handOver(this.#heir.peer);
+      return undefined;
+    }
     // After a restart the saved state may be older than the owner's last change, such as a revoked credential.
     const { manifest, revision } = this.needs.app();
     if (revision !== undefined && revisionOf(manifest) > revisionOf(instance.app.manifest)) return this.#adopt(instance, revision);
@@ -327,8 +345,13 @@ export class Replica {
     const taken = this.#take(instance);
     const turns = taken.map(({ calls, failed }): CallsTurn => ({ kind: 'calls', calls, ...this.#moment(), failed }));
     try {
-      for (const [place, answers] of (await instance.call(turns)).entries()) {
-        if (!this.#append(instance, term, turns[place]!)) return;
+      for (const [place, { answers, used }] of (await instance.call(turns)).entries()) {
+        const turn = turns[place]!;
+        const metered = {
+          giver: this.needs.platform.signer.identity,
+          used: { ...used, users: this.#users.count(turn.calls.identity, this.#now()) },
+        };
+        if (!this.#append(instance, term, instance.app.manifest.v > 1 ? { ...turn, metered } : turn)) return;
         this.#whenCommitted(() => {
           this.answeredHere += answers.length;
           taken[place]!.reply(answers);
@@ -368,9 +391,10 @@ export class Replica {
     const { id, manifest } = instance.app;
     const saved = instance.save();
     // Calls wait while the state is taken, but not while it is stored.
-    void saved
-      .then(async (state) => {
-        const object = await this.needs.objects.save(id, state, manifest.expires, Math.min(1, log.members.length - 1));
+    void Promise.all([saved, manifest.v > 1 ? this.usage(index) : undefined])
+      .then(async ([state, usage]) => {
+        const object = await this.needs.objects.save(id, { ...state, usage }, manifest.expires, Math.min(1, log.members.length - 1));
+        this.#savedUsage = { state: object, lines: usage ?? [] };
         if (log.term === term) log.append({ kind: 'saved', index, state: object });
         return end();
       })

@@ -6,6 +6,7 @@
 import { hexOf } from '../../lib/bytes.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { FaultError } from '../../lib/outcome.ts';
+import { lengthOf } from '../../lib/pieces.ts';
 import type { Cancel } from '../../platform.ts';
 import { callsStatement, passStatement, type AppId, type Calls } from '../../protocol/app.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
@@ -121,8 +122,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   };
 
   const checkCalls = async (app: AppId, calls: Calls) => {
-    if (calls.calls.reduce((sum, { length }) => sum + length, 0) > batchBytesMax)
-      throw new FaultError('too-large', 'Those calls are too large to go together.');
+    if (lengthOf(calls.calls) > batchBytesMax) throw new FaultError('too-large', 'Those calls are too large to go together.');
     if (
       !calls.caller.startsWith(calls.identity.slice(0, 32)) ||
       !(await signer.verify(calls.identity, callsStatement(app, calls), calls.signature))
@@ -209,6 +209,22 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
             body,
             answers.map(({ data }) => data),
           );
+        },
+      },
+      usage: {
+        get: async ({ app }) => {
+          await registry.find(app);
+          if (registry.living(app).manifest.v === 1) return { lines: [] };
+          const { body } = await primaries.ask(
+            app,
+            (peer) => context.ask(appsContract, 'usage', 'query', { app }, { peer }),
+            ({ lines }) => lines !== null,
+          );
+          return { lines: body.lines! };
+        },
+        query: async ({ app }) => {
+          const replica = kept.get(app)?.replica;
+          return replica?.log.isSettled ? { lines: await replica.usage(), primary: self.peer, why: '' } : { lines: null, ...redirect(app) };
         },
       },
       log: {

@@ -1,6 +1,7 @@
 // The sandbox of one member, which lives on between the calls: what a call leaves behind is there for the next.
 import { concatBytes } from '../../lib/bytes.ts';
 import { failure, success } from '../../lib/outcome.ts';
+import type { Used } from '../../lib/used.ts';
 import { encodeValue } from '../../lib/value-codec.ts';
 import type { Sandbox, SandboxInstance } from '../../platform.ts';
 import { answerBytesMax, type AppItem } from '../../protocol/app.ts';
@@ -20,6 +21,7 @@ export interface ItemResult {
   /** An encoded value; empty where there is an `error`. */
   readonly data: Uint8Array;
   readonly error: string | undefined;
+  readonly used: Used;
 }
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
@@ -90,13 +92,14 @@ export class Stage {
     if (event.type === 'failed') this.kill(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`);
     if (event.type === 'dead') this.kill(event.message);
     if (event.type !== 'results') return;
-    const { bytes, ends, errors, first } = event.results;
+    const { bytes, ends, errors, first, tookMs, metered } = event.results;
     for (const [place, end] of ends.entries()) {
       const from = ends[place - 1] ?? 0;
       const thrown = errors.find(({ index }) => index === first + place);
       const isTooLarge = this.#items[this.#results.length]?.kind === 'call' && end - from > answerBytesMax;
       const error = isTooLarge ? 'The answer has more than 1 MiB.' : thrown && `${thrown.name}: ${thrown.message}`;
-      this.#results.push({ data: bytes.slice(from, error === undefined ? end : from), error });
+      const used = { ...(place === 0 && metered?.used), cpuMs: tookMs[place] };
+      this.#results.push({ data: bytes.slice(from, error === undefined ? end : from), error, used });
     }
   }
 }

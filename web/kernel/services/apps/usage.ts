@@ -1,0 +1,38 @@
+// What an app's calls have used. The primary writes its readings into the log, so every member adds up the same lines and a take-over loses none.
+import type { IdentityId } from '../../lib/ids.ts';
+import { addUsed, monthOf } from '../../lib/used.ts';
+import type { Turn } from '../../protocol/app.ts';
+import { usageLinesMax, type UsageLine } from '../../protocol/usage.ts';
+
+/** People count as using the app at the same time if they call within so long. */
+const togetherMs = 10_000;
+
+const keyOf = ({ month, giver, taker }: Omit<UsageLine, 'used'>) => `${month} ${giver} ${taker}`;
+
+/** Identities are free, so once half of the lines are taken, new callers are put down to the `owner`. */
+export function withTurns(before: readonly UsageLine[], turns: readonly (Turn | null)[], owner: IdentityId): UsageLine[] {
+  const lines = new Map(before.map((line) => [keyOf(line), line]));
+  for (const turn of turns) {
+    if (turn?.kind !== 'calls' || turn.metered === undefined) continue;
+    const own = { month: monthOf(turn.at), giver: turn.metered.giver, taker: turn.calls.identity };
+    const line = lines.has(keyOf(own)) || lines.size < usageLinesMax / 2 ? own : { ...own, taker: owner };
+    lines.set(keyOf(line), { ...line, used: addUsed(lines.get(keyOf(line))?.used ?? {}, turn.metered.used) });
+  }
+  return [...lines.values()].slice(-usageLinesMax);
+}
+
+export class Users {
+  /** The earliest first. */
+  readonly #calledAt = new Map<IdentityId, number>();
+
+  /** How many use the app, with this caller. */
+  count(caller: IdentityId, now: number): number {
+    this.#calledAt.delete(caller);
+    this.#calledAt.set(caller, now);
+    for (const [identity, at] of this.#calledAt) {
+      if (now - at <= togetherMs) break;
+      this.#calledAt.delete(identity);
+    }
+    return this.#calledAt.size;
+  }
+}
