@@ -1,7 +1,6 @@
 // JavaScript in the code editor: what it completes, explains and objects to.
 import { autocompletion, type Completion, type CompletionContext } from '@codemirror/autocomplete';
 import { javascript, localCompletionSource, scopeCompletionSource } from '@codemirror/lang-javascript';
-import { syntaxTree } from '@codemirror/language';
 import type { Diagnostic } from '@codemirror/lint';
 import type { EditorState } from '@codemirror/state';
 import type { EditorView } from '@codemirror/view';
@@ -10,11 +9,12 @@ import { moduleProblem } from './code-problems.ts';
 import { memberHelp, syntaxErrors, type EditorLanguage } from './editor-language.ts';
 import { readTask, type TaskReading, type Tree } from './task-check.ts';
 import { remarksOn, sandboxScope, type NameSeen } from './task-help.ts';
+import { wholeTree } from './whole-tree.ts';
 
 /** Read once for each state of the text: completion, help and the checks look at the same. */
 let lastRead: { readonly tree: Tree; readonly reading: TaskReading } | undefined;
 function readingOf(state: EditorState): TaskReading {
-  const tree = syntaxTree(state);
+  const tree = wholeTree(state);
   if (lastRead?.tree !== tree) lastRead = { tree, reading: readTask(tree, state.doc.toString(), taskMembers) };
   return lastRead.reading;
 }
@@ -45,7 +45,7 @@ function check(view: EditorView, shape: string): Diagnostic[] {
   const found: Diagnostic[] = syntaxErrors(view, 'JavaScript');
   const names: NameSeen[] = [];
   const declared = new Set<string>();
-  syntaxTree(view.state).iterate({
+  wholeTree(view.state).iterate({
     enter: ({ name, from, to, node }) => {
       if (name === 'VariableDefinition') declared.add(text.slice(from, to));
       else if (name === 'VariableName') names.push({ name: text.slice(from, to), from, to, of: null });

@@ -1,11 +1,11 @@
 // What the code editor needs to know of a language.
 import { javascript } from '@codemirror/lang-javascript';
-import { syntaxTree } from '@codemirror/language';
 import type { Diagnostic } from '@codemirror/lint';
 import type { EditorState, Extension } from '@codemirror/state';
 import { hoverTooltip, type EditorView } from '@codemirror/view';
 import type { TaskMember } from 'virtual:task-members';
 import { jsonOf } from './json-of.ts';
+import { wholeTree } from './whole-tree.ts';
 
 export interface EditorLanguage {
   readonly extensions: Extension;
@@ -23,10 +23,10 @@ export const jsonLanguage: EditorLanguage = {
 
 const errorsMax = 3;
 
-export function syntaxErrors({ state }: EditorView, language: string): Diagnostic[] {
+export function syntaxErrors({ state }: Pick<EditorView, 'state'>, language: string): Diagnostic[] {
   const { length } = state.doc;
   const found: Diagnostic[] = [];
-  syntaxTree(state).iterate({
+  wholeTree(state).iterate({
     enter: ({ type, from, to }) => {
       if (type.isError && found.length < errorsMax)
         found.push({

@@ -1,12 +1,12 @@
 // Python in the code editor: what it completes, explains and objects to.
 import { autocompletion, type Completion, type CompletionContext } from '@codemirror/autocomplete';
 import { globalCompletion, localCompletionSource, python } from '@codemirror/lang-python';
-import { syntaxTree } from '@codemirror/language';
 import type { EditorState } from '@codemirror/state';
 import { taskMembers, type TaskMember } from 'virtual:task-members';
 import { pythonProblem } from './code-problems.ts';
 import { memberHelp, syntaxErrors, type EditorLanguage } from './editor-language.ts';
 import { readPython } from './python-help.ts';
+import { wholeTree } from './whole-tree.ts';
 
 /** The same task, in the words of Python. */
 const inPython = (type: string) =>
@@ -23,7 +23,7 @@ const members = taskMembers
   .filter(({ name }) => name !== 'signal')
   .map((member): TaskMember => ({ ...member, type: inPython(member.type) }));
 
-const readingOf = (state: EditorState) => readPython(syntaxTree(state), state.doc.toString(), members);
+const readingOf = (state: EditorState) => readPython(wholeTree(state), state.doc.toString(), members);
 
 const completions = members.map(({ name, type, about, parameters }): Completion => ({
   label: name,
