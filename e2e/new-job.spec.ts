@@ -56,7 +56,7 @@ test(
     const values = await page.evaluate(() => globalThis.lull.jobs()[0]!.values());
     expect([values.length, values[0], values.at(-1)]).toEqual([820, 1, 819 + 40 * 40]);
 
-    await expect(page.getByText('They expire in 30 days.')).toBeVisible();
+    await expect(page.getByText('The results expire in 30 days.')).toBeVisible();
     // Again, with what it was allowed.
     await page.getByText('More', { exact: true }).click();
     await page.getByRole('button', { name: 'Clone and edit' }).click();

@@ -104,7 +104,7 @@ export function PutCard() {
             <path className="wave" d="M3 23c3.500-3 7-3 10.500 0s7 3 10.500 0 7-3 10.500 0 7 3 10.500 0" />
           </svg>
           <p className="wide-only">Drop files anywhere on this page</p>
-          <p className="mute sm">Each gets a link for anybody in this network, and is kept for 14 days.</p>
+          <p className="mute sm">Each file gets a link for anybody in this network, and is kept for 14 days.</p>
         </div>
       ) : (
         <div className="uploads">

@@ -248,7 +248,7 @@ function Sums({ secondTab }: { secondTab: boolean }) {
       <div>
         <dt>Done since this tab was opened</dt>
         <dd>
-          {plural(given.parts, 'part')} <span className="mute">of {plural(given.items, 'item')}</span>
+          {plural(given.parts, 'part')} <span className="mute">with {plural(given.items, 'item')}</span>
         </dd>
       </div>
       <div>

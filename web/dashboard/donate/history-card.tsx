@@ -57,7 +57,7 @@ export function HistoryCard() {
                 ['Parts', 'num wide'],
                 ['Time given', 'num'],
                 ['Results', 'num wide'],
-                'They were',
+                'Outcome',
                 { unseen: 'More' },
               ]}
             />

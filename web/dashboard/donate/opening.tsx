@@ -60,7 +60,7 @@ export function Opening() {
               Run a first job
             </button>
             <Link className="sm" to="/samples">
-              See what others look like
+              See the samples
             </Link>
           </div>
         </section>
@@ -147,7 +147,7 @@ function Live() {
             <b>{plural(tabs, 'tab')} here now</b>,{' '}
             {donors === 0
               ? 'nobody giving'
-              : `${plural(donors, 'gives', 'give')}${cores === 0 ? ', in use just now' : ` ${plural(cores, 'core')} now`}`}
+              : `${plural(donors, 'gives', 'give')}${cores === 0 ? ', in use just now' : ` ${plural(cores, 'core')}`}`}
             {perSecond > 0 ? `, ${rate(perSecond)} items a second` : ''}
             {underWay > 0 ? ` · ${plural(underWay, 'job')} under way` : ''}
           </>

@@ -102,3 +102,9 @@ describe('reading results into columns', () => {
     expect([last!.columns.size, last!.all]).toEqual([5, true]);
   });
 });
+
+it('draws first what was computed, not a column of the input that came back', () => {
+  const columns = new Columns();
+  columns.add([{ index: 0, value: { id: 7, peak: 3 }, by: [], tookMs: 1 }], [{ id: 7, dose: 2 }]);
+  expect(columns.firstComputed).toBe('peak');
+});

@@ -23,6 +23,8 @@ export function numbersIn(value: unknown): readonly (readonly [key: string, valu
 
 export class Columns {
   size = 0;
+  /** The first column that a result has and its input has not: what people want to see drawn. */
+  firstComputed: string | undefined;
   readonly #index = new Uint32Array(columnsMax);
   readonly #took = new Float32Array(columnsMax);
   readonly #by = new Map<string, Float64Array>();
@@ -45,6 +47,7 @@ export class Columns {
           if (this.#by.size >= keysMax) continue;
           column = new Float64Array(columnsMax).fill(Number.NaN);
           this.#by.set(key, column);
+          if (!given.some(([name]) => name === key)) this.firstComputed ??= key;
         }
         column[row] = value;
       }

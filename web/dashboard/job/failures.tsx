@@ -23,8 +23,7 @@ export function Failures({ job, overview, mine }: { job: Job; overview: Overview
     <section className="card stack" aria-label="Failed items">
       <div className="between">
         <h2>
-          {plural(failed, 'item')} failed{reasonsIn(failed, groups.length)}; {failed === 1 ? 'it' : 'each'} was tried by several people or
-          three times
+          {plural(failed, 'item')} failed{reasonsIn(failed, groups.length)}, after several tries
         </h2>
         {mayRetry ? (
           <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => job.retry())}>

@@ -112,7 +112,7 @@ function FoundJob({ job }: { job: Job }) {
     <section className="card stack" aria-label="Throughput and peers">
       {whole && history.length < 4 ? null : (
         <>
-          <h2>Items per second, and whose</h2>
+          <h2>Items per second, by donor</h2>
           <div className="over-time">
             <OverTime history={history} ended={ended} />
           </div>

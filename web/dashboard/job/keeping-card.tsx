@@ -29,7 +29,7 @@ export function KeepingCard({ job, mine }: { job: Job; mine: boolean }) {
         <p className="sm mute">
           {expires <= now
             ? 'The results have expired, and are deleted within a day wherever they are.'
-            : `They expire ${expiresIn(expires - now)}.${mine ? ' Download what you want to have for longer.' : ''}`}
+            : `The results expire ${expiresIn(expires - now)}.${mine ? ' Download what you want to keep.' : ''}`}
         </p>
         {mine ? <ComeBack /> : null}
       </div>

@@ -17,7 +17,7 @@ export function MembersCard({ standing, own, paused }: { standing: Standing | nu
           <p className="sm">
             {paused ? 'It is paused: nobody begins a part of it. ' : null}
             {queueSentence(standing)}
-            {paused || standing.sentence === '' ? null : <span className="mute"> Kept from it: {standing.sentence}</span>}
+            {paused || standing.sentence === '' ? null : <span className="mute"> {standing.sentence}</span>}
           </p>
           {standing.journeys?.slice(0, journeysShown).map((journey) => (
             <p className="sm mute" key={journey.item}>
@@ -29,7 +29,7 @@ export function MembersCard({ standing, own, paused }: { standing: Standing | nu
               <thead>
                 <tr>
                   <th scope="col">Member</th>
-                  <th scope="col">Does of it</th>
+                  <th scope="col">Doing</th>
                   <th scope="col" className="wide" title="Whether the job may use it, as the member says whose turn it is to decide that">
                     Allocated
                   </th>

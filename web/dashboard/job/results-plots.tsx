@@ -28,7 +28,7 @@ export function PlotOf({ columns, version, reading, name }: Drawn) {
   const [over, setOver] = useState(itemKey);
   const [chosen, choose] = useState<readonly string[]>([]);
   const known = chosen.filter((key) => keys.includes(key));
-  const ys = known.length > 0 ? known : [keys.find((key) => key !== over) ?? tookKey];
+  const ys = known.length > 0 ? known : [[columns.firstComputed, ...keys].find((key) => key !== undefined && key !== over) ?? tookKey];
   const stamp = ys.join('\n');
   const drawn = useMemo(() => {
     const [x, values] = columns.points(over, ys);
@@ -83,7 +83,7 @@ export function PlotOf({ columns, version, reading, name }: Drawn) {
 export function HistogramOf({ columns, version, reading, name }: Drawn) {
   const [chosen, choose] = useState<string | null>(null);
   const keys = [...columns.keys, tookKey];
-  const key = chosen !== null && keys.includes(chosen) ? chosen : keys[0]!;
+  const key = chosen !== null && keys.includes(chosen) ? chosen : (columns.firstComputed ?? keys[0]!);
   const { figures, bins, x, series } = useMemo(() => {
     const values = columns.column(key);
     const found = histogramOf(values);

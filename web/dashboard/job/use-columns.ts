@@ -57,7 +57,7 @@ export class ColumnLoader {
   }
 
   #missing(): Range | undefined {
-    return this.#columns.size >= columnsMax ? undefined : unseen(decidedRanges(this.#spans), this.#seen)[0];
+    return this.#columns.size >= columnsMax ? undefined : unseen(joined(decidedRanges(this.#spans)), this.#seen)[0];
   }
 
   async #load(): Promise<void> {

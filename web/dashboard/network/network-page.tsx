@@ -134,7 +134,14 @@ function PeerTable({ members, ways, chosen, onSelect }: PeerTableProps) {
     <div className="scroll">
       <table>
         <TableHead
-          columns={['Peer', 'State', ['Cores busy', 'num'], ['Items per second', 'num wide'], ['Link', 'num wide'], ['Keeps', 'num wide']]}
+          columns={[
+            'Peer',
+            'State',
+            ['Cores busy', 'num wide'],
+            ['Items per second', 'num wide'],
+            ['Link', 'num wide'],
+            ['Keeps', 'num wide'],
+          ]}
         />
         <tbody>
           {members.map((member, i) => {
@@ -151,7 +158,7 @@ function PeerTable({ members, ways, chosen, onSelect }: PeerTableProps) {
                 <td>
                   <Pill tone={tone}>{word}</Pill>
                 </td>
-                <td className="num">{offer === null ? '–' : `${offer.sandbox.workersRunning} / ${offer.machine.cores}`}</td>
+                <td className="num wide">{offer === null ? '–' : `${offer.sandbox.workersRunning} / ${offer.machine.cores}`}</td>
                 <td className="num wide">{offer === null ? '–' : rate(offer.sandbox.itemsPerSecond)}</td>
                 <td className="num wide">{i === 0 ? <span className="mute">–</span> : linkWords(member, ways.links.get(member.peer))}</td>
                 <td className="num wide">

@@ -111,6 +111,7 @@ export function CodeEditor({ label, value, lines, wrong, hint, language, onChang
           look,
           syntaxHighlighting(colours),
           lineNumbers(),
+          EditorView.lineWrapping,
           history(),
           drawSelection(),
           indentOnInput(),

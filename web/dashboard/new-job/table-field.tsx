@@ -156,7 +156,7 @@ function Settings({ table, onSay }: { table: TableSummary; onSay: (option: Table
         </select>
       </label>
       <label>
-        Cells are parted by{' '}
+        Separator{' '}
         <select
           value={taken.separator}
           onChange={({ target }) =>

@@ -13,7 +13,7 @@ export function SamplesPage() {
           <JobsCrumb />
           <Heading title="Samples">Six jobs that end in a picture</Heading>
           <p className="mute">
-            Open one, look at its code, try it on three items, submit it. Change what you like: it is yours. From your own code it goes too:{' '}
+            Open one, change what you like, and submit it. To start from your own code, see the{' '}
             <Link to="/examples">examples of the SDK</Link>.
           </p>
         </div>

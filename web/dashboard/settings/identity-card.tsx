@@ -32,7 +32,7 @@ export function IdentityCard({ state, onChange }: { state: IdentityState | null;
         </details>
       </div>
       <NameField identity={state.identity} />
-      <p className="sm">Your jobs belong to a key in this browser: only who has it can change them, and take their results for good.</p>
+      <p className="sm">Your jobs belong to a key in this browser. It takes that key to change them or to accept their results.</p>
       {state.kept ? null : (
         <Notice tone="dusk">This browser keeps no data, so this identity ends with the page. Keep its phrase if you submit a job.</Notice>
       )}

@@ -47,7 +47,7 @@ export function NameField({ identity }: { identity: string }) {
       <span id={`${id}-hint`} className={taken ? 'hint wrong' : 'hint'}>
         {taken
           ? 'That could be taken for somebody else’s two words, or for no name at all: choose another.'
-          : `Everybody in your group and the groups next to it sees it, in quotation marks, for it proves nothing: ${nameOf(identity)} stays beside it or a hover away.`}
+          : `Your group and its neighbours see it. Anybody can pick any name, so they can also see that you are ${nameOf(identity)}.`}
       </span>
       {problem === '' ? null : (
         <span className="hint wrong" role="alert">

@@ -24,8 +24,8 @@ export function NetworksCard() {
     <section className="card stack" aria-label="Networks">
       <h2>Networks</h2>
       <p className="sm">
-        Only who has the invite link of a private network sees its jobs, its data and who is there. Whether and how much this browser
-        donates is chosen for each network by itself.
+        Only people with the invite link see a private network’s jobs, data and members. Whether and how much this browser donates is chosen
+        for each network by itself.
       </p>
       <ul className="rows" aria-label="Networks this browser knows">
         <Row network={null} here={here === null} onMove={() => move(null)} />

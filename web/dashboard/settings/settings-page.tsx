@@ -21,7 +21,7 @@ export function SettingsPage() {
       <div className="page-head">
         <div>
           <Heading title="Settings">{headingOf(state === null ? null : nameOf(state.identity), profile.network)}</Heading>
-          <p className="mute">Who you are and which network you are in is the same for all tabs of this browser.</p>
+          <p className="mute">All tabs of this browser share one identity and one network.</p>
         </div>
       </div>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
