@@ -30,6 +30,8 @@ test('old and new tabs compute for each other, and an old browser finds its jobs
     const byOld = await submitRange(fresh, 'Of a new tab, computed by an old one', busyCode(5), 60);
     await committed(fresh, byOld, 60);
     await expectDoubles(fresh, byOld, 60);
+    const { total } = await fresh.evaluate((of) => globalThis.lull.usage({ of }), byOld);
+    expect(total).toMatchObject({ calls: 60, unmetered: 60, outputBytes: null });
     expect(await get(fresh, file)).toBe('kept since the last release');
 
     // What old tabs do not know they leave to new ones, and go on as before.

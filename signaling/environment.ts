@@ -1,5 +1,5 @@
 // Reads the settings from the environment: PORT, HOST, TLS_CERT, TLS_KEY, GROUP_PEERS_MAX, SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX,
-// TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, REDIS_URL, REGION and those in ice-settings.ts. (main.ts reads SITE_DIRECTORY.) A wrong setting stops the start
+// TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, REDIS_URL, REGION, RATES and those in ice-settings.ts. (main.ts reads SITE_DIRECTORY.) A wrong setting stops the start
 // with a message of one line.
 import { readFileSync } from 'node:fs';
 import { groupPeersMax } from '../web/kernel/limits.ts';
@@ -8,6 +8,8 @@ import { defaultLimits } from './limits.ts';
 import type { Broker } from './other-servers.ts';
 import { redisBroker } from './redis-broker.ts';
 import type { ServerOptions } from './server.ts';
+import * as v from 'valibot';
+import { ratesSchema, type Rates } from '../web/kernel/protocol/rates.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -34,6 +36,7 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
     packagesDirectory: environment.PYTHON_PACKAGES || null,
     broker: broker(environment),
     region: environment.REGION ?? '',
+    rates: rates(environment),
     limits: {
       groupPeersMax: integer(environment, 'GROUP_PEERS_MAX', groupPeersMax, 1, groupPeersMax),
       socketsMax,
@@ -59,6 +62,17 @@ function broker({ REDIS_URL }: Environment): Broker | null {
     return redisBroker(REDIS_URL);
   } catch {
     throw new Error('REDIS_URL must be an address such as redis://127.0.0.1:6379.');
+  }
+}
+
+function rates({ RATES }: Environment): Rates | undefined {
+  if (!RATES) return undefined;
+  try {
+    return v.parse(ratesSchema, JSON.parse(RATES));
+  } catch {
+    throw new Error(
+      `RATES must be JSON such as {"unit":"EUR","cpuHour":0.04}, with no fields but ${Object.keys(ratesSchema.entries).join(', ')}.`,
+    );
   }
 }
 

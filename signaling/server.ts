@@ -20,6 +20,7 @@ import { SocketGate } from './socket-gate.ts';
 import { startStun, type StunContext, type StunOptions, type StunServer } from './stun.ts';
 import { TokenBucket } from '../web/kernel/lib/token-bucket.ts';
 import { turnCredentials, type TurnOptions } from './turn.ts';
+import type { Rates } from '../web/kernel/protocol/rates.ts';
 
 export const directoryPath = '/directory';
 
@@ -45,6 +46,8 @@ export interface ServerOptions {
   readonly broker?: Broker | null;
   /** Tabs that come by way of servers in other regions are taken for far away. */
   readonly region?: string;
+  /** The prices on usage statements. */
+  readonly rates?: Rates | undefined;
   readonly limits?: Partial<Limits>;
   /** Receives unexpected problems, one line each. */
   readonly report: (message: string) => void;
@@ -99,6 +102,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       siteVersion: site.version,
       operator: operator?.key ?? null,
       turn: turn !== null,
+      rates: options.rates,
       get stunPort() {
         return stun === undefined ? null : (options.stun?.publicPort ?? stun.port);
       },

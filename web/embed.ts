@@ -53,7 +53,9 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
         : openIdentity({ random, name: ownName });
   const [site, identity, aheadMs] = await Promise.all([loadSite(), opening, clockAheadMs()]);
   clock.correct(aheadMs);
-  const lull = createLull(Object.assign(kernel, { runsCode: false, rewrite: rewritten, signerOf: signerOfSeed }));
+  const lull = createLull(
+    Object.assign(kernel, { runsCode: false, rewrite: rewritten, signerOf: signerOfSeed, rates: site.ok ? site.value.rates : null }),
+  );
   const world = worldFor(imported === null || !identity.ok ? null : identity.value.signer.identity);
   new EmbedHost({
     lull,

@@ -90,6 +90,7 @@ async function run(): Promise<void> {
   if (!site.ok) return host.failed(site.fault);
   if (!identity.ok) return host.failed(identity.fault);
   snapshots.setState({ siteVersion: site.value.siteVersion, identityKept: identity.value.kept, firstVisit: identity.value.isNew === true });
+  Object.assign(host, { rates: site.value.rates });
   const showRelay = () => snapshots.setState({ relay: { offered: site.value.hasRelay, only: relay.isOn() } });
   showRelay();
   const starter = kernelParts.then(([{ kernelStarter }, { browserMachine }, { workerSandbox }]) =>

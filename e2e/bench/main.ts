@@ -1,4 +1,4 @@
-// npm run bench: the figures of docs/benchmarks.md, as ratios of alternating pairs in one run. `-- efficiency noop calls return killed coding transfer million foreign frames idle sockets` picks some.
+// npm run bench: the figures of docs/benchmarks.md, as ratios of alternating pairs in one run. `-- efficiency noop calls return killed coding transfer million foreign frames idle faults sockets` picks some.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { cpus } from 'node:os';
@@ -16,6 +16,7 @@ import { report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
 import { transfer } from './transfer.ts';
+import { faults } from './faults.ts';
 
 const figures = [
   'efficiency',
@@ -30,6 +31,7 @@ const figures = [
   'foreign',
   'frames',
   'idle',
+  'faults',
   'sockets',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
@@ -61,6 +63,7 @@ try {
   if (runs('foreign')) await foreign(server);
   if (runs('frames')) await frames(server);
   if (runs('idle')) await idle(server);
+  if (runs('faults')) await faults(server);
   if (runs('sockets')) await sockets();
 } finally {
   await Promise.allSettled(profiles.map((profile) => profile.close()));

@@ -3,6 +3,7 @@ import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { IdentityId } from '../kernel/lib/ids.ts';
 import { identityIdSchema } from '../kernel/protocol/schemas.ts';
 import * as v from 'valibot';
+import { ratesSchema, type Rates } from '../kernel/protocol/rates.ts';
 
 const configSchema = v.object({
   siteVersion: v.string(),
@@ -18,6 +19,7 @@ const configSchema = v.object({
   stunPort: v.optional(v.nullable(v.number()), null),
   /** Whether /turn.json has credentials for a TURN server. */
   turn: v.optional(v.boolean(), false),
+  rates: v.fallback(v.nullable(ratesSchema), null),
 });
 
 export interface Site {
@@ -26,6 +28,7 @@ export interface Site {
   readonly operator: IdentityId | null;
   readonly iceServers: RTCIceServer[];
   readonly turn: boolean;
+  readonly rates: Rates | null;
   /** Whether there is a TURN server at all: under /turn.json, or among `iceServers`. */
   readonly hasRelay: boolean;
   readonly bootDocument: string;
@@ -46,10 +49,10 @@ export async function loadSite(): Promise<Outcome<Site>> {
       ...(username !== undefined && { username }),
       ...(credential !== undefined && { credential }),
     }));
-    const { siteVersion, operator, stunPort, turn } = parsed.output;
+    const { siteVersion, operator, stunPort, turn, rates } = parsed.output;
     const own = stunPort === null ? [] : [{ urls: `stun:${location.hostname}:${stunPort}` }];
     const hasRelay = turn || iceServers.flatMap(({ urls }) => urls).some((url) => url.startsWith('turn'));
-    return success({ siteVersion, operator, iceServers: [...own, ...iceServers], turn, hasRelay, bootDocument: await boot.text() });
+    return success({ siteVersion, operator, iceServers: [...own, ...iceServers], turn, hasRelay, rates, bootDocument: await boot.text() });
   } catch {
     return failure('unreachable', 'The server cannot be reached: see whether you are online, then reload the page.');
   }

@@ -34,7 +34,7 @@ export interface EmbedHostOptions {
 
 /** Changes are told together, so often at most. */
 const tellEveryMs = 50;
-const costly = new Set<string>(['start', 'find', 'standing', 'put', 'get']);
+const costly = new Set<string>(['start', 'find', 'standing', 'findings', 'usage', 'put', 'get']);
 
 type Call = Extract<Frame, { t: 'call' }>;
 
@@ -193,6 +193,12 @@ export class EmbedHost {
         const [ref] = argsOf(method, args);
         return this.#lull.get(ref as ObjectRef | string, { signal, onProgress });
       }
+      case 'usage': {
+        const { identity } = this.#lull.self;
+        const [{ taker = identity, ...options }] = argsOf(method, args);
+        if (taker !== identity) throw new LullError('refused', 'What other identities have used cannot be read from here.');
+        return this.#lull.usage({ ...options, taker: identity });
+      }
       case 'exportIdentity':
         argsOf(method, args);
         return this.options.exportIdentity();
@@ -208,6 +214,7 @@ export class EmbedHost {
       case 'peek':
       case 'overview':
       case 'standing':
+      case 'findings':
       case 'inputs':
       case 'source':
         if (key === null) throw new LullError('malformed', `Of which job is ${method} asked?`);
@@ -224,6 +231,7 @@ export class EmbedHost {
       case 'close':
       case 'overview':
       case 'standing':
+      case 'findings':
       case 'source':
         argsOf(method, args);
         return job[method]();

@@ -107,6 +107,7 @@ export const argsSchemas = {
   peek: window,
   overview: nothing,
   standing: nothing,
+  findings: nothing,
   inputs: window,
   source: nothing,
   start: v.strictTuple([positive, specSchema]),
@@ -115,6 +116,8 @@ export const argsSchemas = {
   find: v.strictTuple([v.string()]),
   put: v.strictTuple([v.union([v.instance(Blob), v.instance(Uint8Array), v.string()], 'Bytes, a Blob or a text can be put.'), putOptions]),
   get: v.strictTuple([v.union([text(100), objectRefSchema], 'An object is named by its id, or by what put() gave.')]),
+  /** The options are checked where they are used. */
+  usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   exportIdentity: nothing,
 } as const;
 export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<(typeof argsSchemas)[Method]>;

@@ -12,6 +12,7 @@ import { namesService } from './services/names/service.ts';
 import { queueService } from './services/queue/service.ts';
 import { resourcesService } from './services/resources/service.ts';
 import { schedulerService } from './services/scheduler/service.ts';
+import { usageService } from './services/usage/service.ts';
 
 /** What every factory is to the loader: each is only ever given the context of its own contract, so that may be forgotten here. */
 // oxlint-disable-next-line typescript/no-explicit-any -- contracts are invariant: no common type but any holds them all
@@ -22,7 +23,7 @@ export type ServiceCatalogue = ReadonlyMap<string, AnyServiceFactory>;
  * Started behind those that the boot document lists. A page of the first release may be handed today's document, by a server that was just
  * restarted, and refuses one with a service that it does not know: so what came later is not in it.
  */
-export const unlisted: readonly string[] = ['names', 'apps'];
+export const unlisted: readonly string[] = ['names', 'apps', 'usage'];
 
 export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFactory>([
   ['membership', membershipService],
@@ -37,4 +38,5 @@ export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFact
   ['lending', lendingService],
   ['names', namesService],
   ['apps', appsService],
+  ['usage', usageService],
 ]);

@@ -12,6 +12,7 @@ import { streamOf } from './app-stream.ts';
 import type { App, AppInfo, Apps } from './app-types.ts';
 import { badInput, LullError, valueOf } from './errors.ts';
 import type { KernelHost } from './lull.ts';
+import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 
 /** The service gives up earlier, and says why. */
 const patiently = { timeoutMs: callTimeoutMsMax };
@@ -118,6 +119,8 @@ function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' |
         .copies;
     },
     async end() {
+      // Its counters end with it. Reading them files the final statement.
+      await (await bus()).ask(usageContract, 'statements', 'query', { of: app });
       valueOf(await (await bus()).ask(appsContract, 'apps', 'delete', { app }, patiently), 'The app could not be ended');
     },
     async restart() {

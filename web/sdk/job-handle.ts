@@ -33,6 +33,7 @@ import { checkIndices, checkPriority, checkStretch } from './spec-checks.ts';
 import { ownProgram, reduceProgram } from './shared-files.ts';
 import { standingOf } from './standing.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from './types.ts';
+import type { Finding } from './usage-types.ts';
 
 const refetchAfterMs = 1_000;
 /** How long the trial may run the code. Only loading is of interest, and that has a time limit of its own in the sandbox. */
@@ -231,6 +232,11 @@ export class JobHandle implements Job {
   async standing(): Promise<Standing> {
     await this.#known();
     return standingOf(this.host.bus(), this.#id());
+  }
+
+  async findings(): Promise<Finding[]> {
+    const summary = await this.#known();
+    return (await import('./findings.ts')).findingsOf(this.host.bus(), this.#id(), hasEnded(summary));
   }
 
   async inputs(from: number, max: number): Promise<unknown[]> {

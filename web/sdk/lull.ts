@@ -33,6 +33,8 @@ import { storedFiles } from './shared-files.ts';
 import { withStoppablePrograms, type Rewrite } from './stoppable-programs.ts';
 import { Turns } from './turns.ts';
 import { wrap } from './wrap.ts';
+import { catchUpAll } from './catch-up-all.ts';
+import type { Rates } from '../kernel/protocol/rates.ts';
 
 /** The kernel of the page, which may be another one later. */
 export interface KernelHost {
@@ -48,6 +50,8 @@ export interface KernelHost {
   readonly rewrite?: Rewrite;
   /** The key pair of a secret of 32 bytes, for the credentials of apps. */
   readonly signerOf?: (seed: Uint8Array<ArrayBuffer>) => Promise<Signer>;
+  /** The site's, known once the kernel has started. */
+  readonly rates?: Rates | null;
 }
 
 const appendTimeoutMs = 30_000;
@@ -442,6 +446,12 @@ export function createLull(host: KernelHost): Lull {
     async get(ref, options) {
       await heard();
       return gets.run(() => wholly(() => getObject(bus(), ref, options)));
+    },
+    async usage(options = {}) {
+      const isNew = host.clock.now() - madeAt <= meetMsMax;
+      await heard();
+      if (isNew) await catchUpAll(bus());
+      return (await import('./usage.ts')).usageOf(bus(), host.rates ?? null, options);
     },
     peers: () =>
       (view?.members ?? []).map((member) => ({ ...member, name: nameOf(member.identity), self: member.peer === bus().self.peer })),

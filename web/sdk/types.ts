@@ -7,6 +7,7 @@ import type { Limits, ResourceState } from '../kernel/protocol/contracts/resourc
 import type { Running } from '../kernel/protocol/contracts/executor.ts';
 import type { Layer } from '../kernel/lib/layer.ts';
 import type { TableOptions } from '../text/table-options.ts';
+import type { Finding, Usage, UsageOptions } from './usage-types.ts';
 
 export type { Limits } from '../kernel/protocol/contracts/resources.ts';
 export type { TableOptions } from '../text/table-options.ts';
@@ -245,6 +246,8 @@ export interface Job extends AsyncIterable<Result> {
    * answer.
    */
   standing(): Promise<Standing>;
+  /** Items whose time, system calls, memory or output stand out, the largest deviation first. */
+  findings(): Promise<Finding[]>;
   /**
    * Folds the values in input order as they come, so that they need not all be in memory: `step(before, value, index)`, starting with
    * `initial`. Rejects with an ItemError at the first failed item, and with code 'job-ended' if the job ended early.
@@ -453,5 +456,7 @@ export interface Lull extends Apps {
   peers(): PeerInfo[];
   /** This page's own group first, then its neighbours. */
   groups(): GroupInfo[];
+  /** What jobs and apps have used. A page of another site gets only what its own identity has used. */
+  usage(options?: UsageOptions): Promise<Usage>;
   metrics(): Metrics;
 }

@@ -9,6 +9,7 @@ import type { Violation } from './watch.ts';
 import { sourceBytes, scriptOf } from './items.ts';
 import { appendRest, collect, putObject, putSource, submitJob, type SimJob, type SimObject } from './work.ts';
 import { World, type Plant, type Process, type Tab } from './world.ts';
+import { checkUsage } from './usage-check.ts';
 
 export interface RunOptions {
   /** Tabs, 5 to 30. */
@@ -102,6 +103,7 @@ export async function run(seed: string, options: RunOptions): Promise<RunResult>
   const rests = ended && (await settled(world, jobs));
   world.note('nothing is left to do');
   if (rests) await clock.finish(checkEnd(world, jobs, objects, new Draw(`${seed} end`)), endReadsMsMax);
+  if (rests && world.violations.list.length === 0) await clock.finish(checkUsage(world, jobs), endReadsMsMax);
   world.note('all is read');
   await clock.advance(tellMs);
   world.queueWatch.finish();

@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util';
 import { parseJson } from '../kernel/lib/exact-json.ts';
 import type { TableOptions } from '../text/table-options.ts';
+import type { UsageOptions } from '../sdk/usage-types.ts';
 
 interface OfSite {
   readonly url: string;
@@ -62,6 +63,12 @@ export interface JobCommand extends OfSite {
   readonly out: string | undefined;
 }
 
+export interface UsageCommand extends OfSite {
+  readonly kind: 'usage';
+  readonly options: UsageOptions;
+  readonly form: 'table' | 'csv' | 'json';
+}
+
 export interface DonorsCommand {
   readonly kind: 'donors';
   readonly url: string;
@@ -102,7 +109,7 @@ type Values = ReturnType<typeof parsed>['values'];
 export function commandOf(
   argv: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
-): StartCommand | JobCommand | DonorsCommand | GatewayCommand | PrepareCommand {
+): StartCommand | JobCommand | UsageCommand | DonorsCommand | GatewayCommand | PrepareCommand {
   // What is behind them may look like an option.
   const lists = argv.findIndex((word) => /^:{3,4}$/.test(word));
   const { values, positionals } = parsed(lists < 0 ? argv : argv.slice(0, lists));
@@ -143,6 +150,15 @@ export function commandOf(
       if (id === undefined || more !== undefined || !idForm.test(id))
         throw new UsageError(`lull ${kind} <id>: the id of one job has 64 hex digits.`);
       return { ...ofSite, kind, id, form: formOf(values, 'json'), reduced: values.reduced === true, out: values.out };
+    }
+    case 'usage': {
+      const [of, more] = rest;
+      if (more !== undefined || (of !== undefined && !idForm.test(of)))
+        throw new UsageError('lull usage [<id>]: the id of one job or app has 64 hex digits.');
+      const { by, month, team: teams } = values;
+      const form = formOf(values, 'stdout');
+      const options = { of, by: by as UsageOptions['by'], month, teams, files: values.files };
+      return { ...ofSite, kind, options, form: form === 'csv' || form === 'json' ? form : 'table' };
     }
     case 'donors': {
       const [count = '3', more] = rest;
@@ -297,6 +313,9 @@ function parsed(argv: readonly string[]) {
         csv: flag,
         stdout: flag,
         reduced: flag,
+        by: text,
+        month: text,
+        team: texts,
         url: text,
         identity: text,
         quiet: flag,

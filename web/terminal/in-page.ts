@@ -8,6 +8,7 @@ import type { FileRef } from './given-files.ts';
 import { offer, sdkOf, statusOf, type Status } from './page-calls.ts';
 import { lineOf, Reading, type Output } from './page-results.ts';
 import type { Given } from './source.ts';
+import type { Usage, UsageOptions } from '../sdk/usage-types.ts';
 
 /** What a job is, but for its items. */
 export interface StartSpec extends Omit<JobSpec, 'shared' | 'packages' | 'programs' | 'inputs' | 'signal' | 'expiresAt'> {
@@ -100,6 +101,10 @@ class TerminalPage {
     await this.#begun().cancel();
   }
 
+  usage(options: UsageOptions): Promise<Usage> {
+    return this.#connected().usage(options);
+  }
+
   async status(): Promise<Status> {
     return statusOf(this.#begun(), this.#connected());
   }
@@ -153,6 +158,7 @@ export type PageCalls = Pick<
   | 'resume'
   | 'cancel'
   | 'status'
+  | 'usage'
 >;
 
 offer(new TerminalPage());

@@ -4,6 +4,7 @@ import { Connection } from './connection.ts';
 import { Output, OutputError } from './output.ts';
 import { exitCodes, run } from './run.ts';
 import { SiteError } from './site-error.ts';
+import { printUsage } from './usage-command.ts';
 
 /** One ^C may reach us by several ways: from the terminal, and from npm or whoever started us. */
 const sameInterruptMs = 500;
@@ -45,7 +46,8 @@ async function main(): Promise<number> {
     const { stdin, stdout, stderr, env } = process;
     if (env['npm_lifecycle_event'] === 'lull' && env['npm_config_loglevel'] !== 'silent' && !stdout.isTTY)
       console.error('lull: npm has written two lines of its own into the pipe: use "npx lull", or "npm run -s lull --".');
-    return await run(command, { stdin, stdout: new Output(stdout), stderr, env, signal: over.signal, connect: Connection.open });
+    const around = { stdin, stdout: new Output(stdout), stderr, env, signal: over.signal, connect: Connection.open };
+    return await (command.kind === 'usage' ? printUsage(command, around) : run(command, around));
   } catch (error) {
     if (error instanceof UsageError) {
       console.error(`lull: ${error.message}`);

@@ -30,6 +30,8 @@ import { useJob, useOverview } from './use-job.ts';
 import { useStanding } from './use-standing.ts';
 import { WhoWasCaught } from './who-was-caught.tsx';
 import { WhereItRuns } from './where-it-runs.tsx';
+import { StandsOut } from '../usage/stands-out.tsx';
+import { StatementCard } from '../usage/statement.tsx';
 
 const jobId = /^[0-9a-f]{64}$/;
 
@@ -157,6 +159,7 @@ function FoundJob({ job }: { job: Job }) {
         </div>
       )}
       {overview === null ? null : <Failures job={job} overview={overview} mine={mine} />}
+      <StandsOut job={job} />
       <ResultsCard job={job} overview={overview} />
       {tiles === null && whole && overview !== null ? (
         <HowItRan overview={overview}>
@@ -165,6 +168,7 @@ function FoundJob({ job }: { job: Job }) {
         </HowItRan>
       ) : null}
       {ended || job.state === 'uploading' ? null : <MembersCard standing={standing} own={own} paused={job.state === 'paused'} />}
+      {job.state === 'uploading' ? null : <StatementCard of={job.id} />}
       <LogsCard job={job} overview={overview} />
       <SourceCard job={job} manifest={manifest} />
       <KeepingCard job={job} mine={mine} />

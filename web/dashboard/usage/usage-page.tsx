@@ -14,6 +14,7 @@ import { bytes, count, duration, plural } from '../view/format.ts';
 import { byDay, daysSince, givenCsv, givenOf, sharedSentence, sinceWords, type Given } from './given.ts';
 import { cardOf } from './share-card.ts';
 import { TeamCard } from './team-card.tsx';
+import { UsageSums } from './statement.tsx';
 
 const daysMax = 30;
 /** From the first one on, today with it. */
@@ -93,6 +94,7 @@ export function UsagePage() {
           <HistoryCard />
         </>
       )}
+      <UsageSums />
       <TeamCard self={self.identity} />
     </>
   );

@@ -46,6 +46,7 @@ export function declarations(): string {
     `${declared(read('../../text/table-options.ts'))}\n`,
     `${declared(read('../../kernel/lib/layer.ts'))}\n`,
     declared(read('../types.ts')),
+    `\n${declared(read('../usage-types.ts'))}`,
     `\n${declared(read('../app-types.ts'))}\n`,
     `\n${declaredOf(read('../../kernel/lib/outcome.ts'), /export type FaultCode =[\s\S]*?;/)}\n`,
     declaredOf(read('../errors.ts'), /export type LullErrorCode =[\s\S]*?;/),

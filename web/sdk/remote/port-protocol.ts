@@ -52,11 +52,12 @@ export const jobMethods = [
   'peek',
   'overview',
   'standing',
+  'findings',
   'inputs',
   'source',
 ] as const;
 export type JobMethod = (typeof jobMethods)[number];
-export const netMethods = ['start', 'values', 'find', 'put', 'get', 'exportIdentity'] as const;
+export const netMethods = ['start', 'values', 'find', 'put', 'get', 'usage', 'exportIdentity'] as const;
 export type NetMethod = (typeof netMethods)[number];
 
 export type ToHost =

@@ -10,6 +10,7 @@ import { Listeners } from '../listeners.ts';
 import { checkIndices, checkStretch } from '../spec-checks.ts';
 import type { PortCalls } from './port-calls.ts';
 import { runReduce } from './reduce.ts';
+import type { Finding } from '../usage-types.ts';
 
 /** Inputs as they go over the port: a list went ahead. */
 export type SentInputs = Exclude<Inputs, { items: unknown } | { files: unknown }> | SentList;
@@ -136,6 +137,10 @@ export class RemoteJob implements Job {
   overview(): Promise<Overview> {
     return this.#call('overview') as Promise<Overview>;
   }
+  findings(): Promise<Finding[]> {
+    return this.#call('findings') as Promise<Finding[]>;
+  }
+
   standing(): Promise<Standing> {
     return this.#call('standing') as Promise<Standing>;
   }

@@ -15,6 +15,7 @@ import type { Net } from './net.ts';
 import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type JobSnapshot, type State } from './port-protocol.ts';
 import { RemoteJob, type SentInputs } from './remote-job.ts';
+import type { Usage } from '../usage-types.ts';
 
 /** Lists that the site's frame keeps until the call that needs them has come. */
 const listsAtOnce = 32;
@@ -178,6 +179,10 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
       const { signal, onProgress } = given ?? {};
       await up;
       return (await calls.call('get', [ref], { signal, onProgress })) as Blob;
+    },
+    async usage(options = {}) {
+      await up;
+      return (await calls.call('usage', [options])) as Usage;
     },
     peers: () => [...peers],
     groups: () => [...groups],

@@ -229,6 +229,16 @@ export const plants: Readonly<Record<string, Plant>> = {
     const { before: _, ...alone } = request;
     return ask(contract, resource, verb, `${resource} ${verb}` === 'checkpoints create' ? alone : request, options);
   }),
+  'a giver counts more time for itself than others do': asking('usage', (ask, { self }) => async (contract, resource, ...rest) => {
+    const reply = await ask(contract, resource, ...rest);
+    if (resource === 'events' && reply.ok) for (const part of reply.value.body.parts) if (part.by === self.identity) part.tookMs += 5;
+    return reply;
+  }),
+  'a receipt is counted twice': asking('usage', (ask) => async (contract, resource, ...rest) => {
+    const reply = await ask(contract, resource, ...rest);
+    if (resource === 'decisions' && reply.ok) reply.value.body.spans.push(...reply.value.body.spans.slice(-1));
+    return reply;
+  }),
   'who forges a slice of a part is not named': publishing('queue', (publication) => publication !== 'forgeries'),
   'who forges a slice of an object is not named': publishing(
     'blocks',

@@ -18,6 +18,7 @@ import { middleRttMs } from './middle-rtt.ts';
 import { isOpen } from './open-jobs.ts';
 import { measuredMax, type Measured } from './sizing.ts';
 import { patienceWith, planAppends, type Append, type Undecided } from './steward.ts';
+import { withoutOvertaken } from './overtaking.ts';
 
 const lookEveryMs = 1_000;
 /** How soon the first steward looks again after items were decided, because short parts are used up quickly. */
@@ -279,7 +280,15 @@ export class Stewardship {
     }
     const batches = await this.#batches(known, undecided);
     if (!batches.ok) return batches;
-    const live = this.#promising(records.value.body.records, care, known.manifest.itemMs);
+    const promising = this.#promising(records.value.body.records, care, known.manifest.itemMs);
+    const now = this.context.platform.clock.now();
+    const live = await withoutOvertaken(
+      this.context,
+      known,
+      this.#members,
+      promising,
+      ({ record }) => now - (care.since.get(record) ?? now),
+    );
     const plan = planAppends({
       batches: batches.value,
       undecided,

@@ -1,0 +1,134 @@
+// Statements are the same on both sides, on the pages and in a terminal; a slow donor is named and overtaken.
+import { execFile } from 'node:child_process';
+import { readFile, writeFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { test, type Page } from '@playwright/test';
+import { leaseMs } from '../web/kernel/limits.ts';
+import type { Usage, UsageOptions } from '../web/sdk/usage-types.ts';
+import { committed, expect, openCluster, submitRange, type Cluster } from './harness/cluster.ts';
+import { examplesOf, printed } from './harness/examples.ts';
+
+let cluster: Cluster;
+let close: () => Promise<void>;
+let taker: Page;
+let givers: Page[];
+
+test.beforeAll(async () => {
+  ({ cluster, close } = await openCluster({ RATES: '{"unit":"credits","thousandCalls":500}' }, 'shared'));
+  const { donors, submitter } = await cluster.donorsAndSubmitter(2);
+  [taker, givers] = [submitter.page, donors.map(({ page }) => page)];
+});
+test.afterAll(() => close());
+
+const usageAt = (page: Page, options: UsageOptions): Promise<Usage> => page.evaluate((given) => globalThis.lull.usage(given), options);
+
+test('the examples of the manual print what they say', async () => {
+  const code = examplesOf(new URL('../docs/usage.md', import.meta.url))
+    .flatMap((example) => (example.language === 'js' ? example.code : []))
+    .join('\n');
+  const lines = await taker.evaluate(
+    `(async (lines, console = { log: (...parts) => lines.push(parts.join(' ')) }) => {${code}; return lines; })([])`,
+  );
+  expect(lines).toEqual(printed(code));
+});
+
+test("an app's calls are debited to who made them", async () => {
+  const of = await taker.evaluate(async () => (await globalThis.lull.host('export const onCall = (text) => text;', { name: 'Echo' })).id);
+  for (const page of [taker, taker, ...givers]) await page.evaluate((id) => globalThis.lull.app(id).call('x'.repeat(1_000)), of);
+  const taken = await usageAt(taker, { of, by: 'taker' });
+  expect(taken.rows.map(({ calls }) => calls!).toSorted((a, b) => a - b)).toEqual([1, 1, 2]);
+  expect(taken.total).toMatchObject({ users: 3, cost: 2 });
+  expect(taken.total.outputBytes).toBeGreaterThanOrEqual(4_000);
+  for (const giver of givers) expect(await usageAt(giver, { of, by: 'taker' })).toEqual(taken);
+  await taker.evaluate((id) => globalThis.lull.app(id).end(), of);
+});
+
+test('givers and taker have the same statement of a compiled program, and can save it', async () => {
+  const { of, fileBytes, printedBytes } = await taker.evaluate(async () => {
+    const [nj, fasta] = await Promise.all(['nj.wasm', 'primates.fasta'].map(async (name) => (await fetch(`/samples/${name}`)).blob()));
+    const job = globalThis.lull.run('nj --bootstrap {} primates.fasta', {
+      name: '=trees',
+      programs: { nj: nj! },
+      shared: { 'primates.fasta': fasta! },
+      inputs: { range: [1, 41] },
+      checkpoints: false,
+    });
+    const values = (await job.values()) as { stdout: string }[];
+    return { of: job.id, fileBytes: fasta!.size, printedBytes: values.map(({ stdout }) => stdout).join('').length };
+  });
+  const taken = await usageAt(taker, { of, files: true });
+  expect(taken.total).toMatchObject({
+    calls: 40,
+    processes: 40,
+    readBytes: 40 * fileBytes,
+    writtenBytes: printedBytes,
+    unmetered: 0,
+    cost: 20,
+  });
+  expect(taken.total.memoryPeakBytes).toBeGreaterThanOrEqual(65_536);
+  expect(taken.total.systemCalls).toBeGreaterThanOrEqual(3 * 40);
+  expect(taken.files).toContainEqual({ path: '/primates.fasta', opened: 40, readBytes: 40 * fileBytes, writtenBytes: 0 });
+  for (const giver of givers) await expect.poll(() => usageAt(giver, { of, files: true })).toEqual(taken);
+
+  await taker.goto(`${cluster.server.url}/jobs/${of}`);
+  await taker.getByText('What it used').click();
+  await expect(taker.getByRole('group', { name: 'Usage by file' })).toContainText('/primates.fasta');
+  await taker.getByRole('link', { name: 'Thanks' }).click();
+  await taker.getByText('Who used what').click();
+  const [download] = await Promise.all([taker.waitForEvent('download'), taker.getByRole('button', { name: 'Save as CSV' }).click()]);
+  expect(await readFile(await download.path(), 'utf8')).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
+});
+
+test("Python's memory is measured, and its files are not", { tag: '@soak' }, async () => {
+  const { total } = await taker.evaluate(async () => {
+    const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], { runtime: 'python' });
+    await job.values();
+    return globalThis.lull.usage({ of: job.id });
+  });
+  expect(total.memoryPeakBytes).toBeGreaterThan(100e6);
+  expect(total.readBytes).toBeNull();
+});
+
+test("lull usage prints what its own identity has used, and nobody else's", { tag: '@soak' }, async () => {
+  const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
+  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity') };
+  const lull = async (...args: string[]) =>
+    (await promisify(execFile)(process.execPath, [path('../web/terminal/lull.mjs'), ...args], { env })).stdout;
+  await committed(taker, await submitRange(taker, 'Of somebody else', 'export default (n) => n;', 1), 1);
+  const module = test.info().outputPath('double.mjs');
+  await writeFile(module, 'export default (n) => 2 * n;');
+  await lull('map', module, '--range', '0..12');
+  const { rows, total } = JSON.parse(await lull('usage', '--json')) as Usage;
+  expect(rows).toMatchObject([{ calls: 12, cost: 6 }]);
+  expect((await usageAt(givers[0]!, { of: rows[0]!.id })).total).toEqual(total);
+  expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
+});
+
+test('a slow donor is named on the page, and its last part moves before a lease would end', { tag: '@soak' }, async () => {
+  const slow = givers[0]!;
+  // A changed tab, whose sandboxes get other code: nine times as slow, and after five items stuck for most of a minute.
+  await slow.evaluate(() => {
+    const { postMessage } = MessagePort.prototype;
+    MessagePort.prototype.postMessage = function (message: { t?: string; job: { code: string } } | null, ...rest: unknown[]) {
+      if (message?.t === 'open')
+        message.job = {
+          ...message.job,
+          code: 'let n = 0; export default () => new Promise((done) => setTimeout(done, ++n > 5 ? 55_000 : 5_400));',
+        };
+      Reflect.apply(postMessage, this, [message, ...rest]);
+    };
+  });
+  const job = await submitRange(taker, 'Waits', 'export default () => new Promise((done) => setTimeout(done, 600));', 60);
+  await taker.goto(`${cluster.server.url}/jobs/${job}`);
+  const name = await slow.evaluate(() => globalThis.lull.self.name);
+  await expect(taker.getByRole('region', { name: 'What stands out' })).toContainText(
+    `items with ${name} take nine times as long as elsewhere`,
+    { timeout: 45_000 },
+  );
+  await committed(taker, job, 57);
+  expect(await slow.evaluate(() => globalThis.lull.metrics().running.length)).toBeGreaterThan(0);
+  const began = Date.now();
+  await committed(taker, job, 60, leaseMs);
+  console.log(`The last three items were done after ${Date.now() - began} ms.`);
+});

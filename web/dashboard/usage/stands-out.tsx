@@ -1,0 +1,22 @@
+import { useCallback } from 'react';
+import type { Job } from '../../sdk/types.ts';
+import { usePolled } from '../data/use-polled.ts';
+import { count } from '../view/format.ts';
+
+const shownMax = 5;
+
+/** Nothing, unless something does. */
+export function StandsOut({ job }: { job: Job }) {
+  const ask = useCallback(() => job.findings(), [job]);
+  const findings = usePolled(ask, 2_000).value ?? [];
+  if (findings.length === 0) return null;
+  return (
+    <section className="card stack" aria-label="What stands out">
+      <h2>What stands out</h2>
+      {findings.slice(0, shownMax).map(({ sentence }) => (
+        <p key={sentence}>{sentence}</p>
+      ))}
+      {findings.length <= shownMax ? null : <p className="mute sm">And {count(findings.length - shownMax)} more, which deviate less.</p>}
+    </section>
+  );
+}

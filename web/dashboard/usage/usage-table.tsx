@@ -1,0 +1,98 @@
+import { useState } from 'react';
+import type { Amounts, Usage } from '../../sdk/usage-types.ts';
+import { PeerName } from '../pieces/pieces.tsx';
+import { TableHead } from '../pieces/table-head.tsx';
+import { useSnapshot } from '../shell/deps.ts';
+import { bytes, count } from '../view/format.ts';
+import { save } from '../view/save.ts';
+import { cellOf, columnsOf, notesOf, rowTitles, usageCsv, usageJson } from './columns.ts';
+
+const rowsAtFirst = 12;
+const rowsMore = 100;
+
+export function UsageTable({ usage }: { usage: Usage }) {
+  const self = useSnapshot((snapshot) => snapshot.self?.identity);
+  const [shown, setShown] = useState(rowsAtFirst);
+  const { by, rows, total, files = [] } = usage;
+  if (rows.length === 0)
+    return <p className="mute sm">{usage.complete ? 'Nothing has been counted here yet.' : 'Nobody who has the figures answers.'}</p>;
+  const columns = columnsOf(usage);
+  const cells = (amounts: Amounts) =>
+    columns.map((column) => (
+      <td key={column.field} className="num">
+        {cellOf(column, amounts)}
+      </td>
+    ));
+  return (
+    <>
+      <div className="scroll" role="group" aria-label="Usage by resource" tabIndex={0}>
+        <table className="compact statement">
+          <TableHead columns={[rowTitles[by], ...columns.map(({ title }) => [title, 'num'] as const)]} />
+          <tbody>
+            {rows.slice(0, shown).map((row) => (
+              <tr key={row.id}>
+                <td>
+                  {by === 'giver' || by === 'taker' ? <PeerName identity={row.id} self={self} /> : <bdi title={row.name}>{row.name}</bdi>}
+                </td>
+                {cells(row)}
+              </tr>
+            ))}
+          </tbody>
+          <tfoot>
+            <tr>
+              <td>Total</td>
+              {cells(total)}
+            </tr>
+          </tfoot>
+        </table>
+      </div>
+      {rows.length <= shown ? null : (
+        <p>
+          <button type="button" className="link sm" onClick={() => setShown(shown + rowsMore)}>
+            Show {count(Math.min(rowsMore, rows.length - shown))} more
+          </button>
+        </p>
+      )}
+      {files.length === 0 ? null : <Files files={files} />}
+      <div className="statement-bar">
+        <p className="mute sm">{notesOf(usage).join(' ')}</p>
+        <span className="row-actions">
+          <button
+            type="button"
+            className="btn ghost small"
+            onClick={() => save(new Blob([usageCsv(usage)], { type: 'text/csv' }), 'lull-usage.csv')}
+          >
+            Save as CSV
+          </button>
+          <button
+            type="button"
+            className="btn ghost small"
+            onClick={() => save(new Blob([usageJson(usage)], { type: 'application/json' }), 'lull-usage.json')}
+          >
+            Save as JSON
+          </button>
+        </span>
+      </div>
+    </>
+  );
+}
+
+const Files = ({ files }: { files: NonNullable<Usage['files']> }) => (
+  <div className="scroll statement-files" role="group" aria-label="Usage by file" tabIndex={0}>
+    <table className="compact statement">
+      <TableHead columns={['File', ['Opened', 'num'], ['Read', 'num'], ['Written', 'num']]} />
+      <tbody>
+        {files.map(({ path, opened, readBytes, writtenBytes }) => (
+          <tr key={path}>
+            <td>
+              <bdi title={path}>{path}</bdi>
+            </td>
+            <td className="num">{count(opened)}</td>
+            <td className="num">{bytes(readBytes)}</td>
+            <td className="num">{bytes(writtenBytes)}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  </div>
+);

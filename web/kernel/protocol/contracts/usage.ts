@@ -1,0 +1,54 @@
+// What jobs and apps have used, and what stands out in it. Every tab works this out for itself, so nothing here crosses the network.
+import * as v from 'valibot';
+import { contract, operation } from '../contract.ts';
+import { amount, hashSchema, identityIdSchema, jobIdSchema, natural, rangeSchema } from '../schemas.ts';
+import { usageLineSchema } from '../usage.ts';
+
+export const statementSchema = v.object({
+  /** Of the job or app. */
+  id: hashSchema,
+  name: v.string(),
+  lines: v.array(usageLineSchema),
+  /** Parts whose readings could not be fetched. Until they can, their items count as unmetered. 1 for an app that did not answer. */
+  pending: natural,
+});
+export type Statement = v.InferOutput<typeof statementSchema>;
+
+export const measures = ['time', 'calls', 'memory', 'output'] as const;
+export type Measure = (typeof measures)[number];
+
+const findingSchema = v.strictObject({
+  /** Null if it is so with several donors: then it is the program or its input. */
+  donor: v.nullable(identityIdSchema),
+  measure: v.picklist(measures),
+  /** Compared with neighbouring items on other machines, or with earlier ones on the same. */
+  than: v.picklist(['elsewhere', 'before']),
+  factor: amount,
+  items: natural,
+  range: rangeSchema,
+  ongoing: v.boolean(),
+});
+export type Finding = v.InferOutput<typeof findingSchema>;
+
+const ofJob = v.strictObject({ job: jobIdSchema });
+const fileSchema = v.strictObject({ path: v.string(), opened: amount, readBytes: amount, writtenBytes: amount });
+
+export const usageContract = contract({
+  name: 'usage',
+  resources: {
+    /** Of one job or app, or of all that this store has known. With `party`, only the readings that concern that person are fetched. */
+    statements: {
+      query: operation(
+        'local',
+        v.strictObject({ of: v.optional(hashSchema), party: v.optional(identityIdSchema) }),
+        v.strictObject({ statements: v.array(statementSchema) }),
+      ),
+    },
+    /** The files that a job has used. This reads results, which statements do not. */
+    files: { query: operation('local', ofJob, v.strictObject({ files: v.array(fileSchema), pending: natural })) },
+    findings: { query: operation('local', ofJob, v.strictObject({ findings: v.array(findingSchema) })) },
+    /** Who is much slower than the others at this job just now. Asks nobody. */
+    suspects: { query: operation('local', ofJob, v.strictObject({ slow: v.array(identityIdSchema) })) },
+  },
+  publishes: {},
+});

@@ -1,0 +1,43 @@
+// Statements outlive their jobs: a job is gone after two weeks, and a month's sum is wanted later than that.
+import * as v from 'valibot';
+import type { Platform, WriteOp } from '../../platform.ts';
+import { statementSchema } from '../../protocol/contracts/usage.ts';
+import { amount, natural } from '../../protocol/schemas.ts';
+
+const prefix = 'usage/';
+const keptMs = 400 * 86_400_000;
+const statementsMax = 20_000;
+
+/** `events`: how many the job had when the statement was made. */
+const entrySchema = v.object({ statement: statementSchema, events: natural, at: amount });
+type Entry = v.InferOutput<typeof entrySchema>;
+
+export class Archive {
+  private constructor(
+    private readonly platform: Platform,
+    /** The oldest first. */
+    readonly entries: Map<string, Entry>,
+  ) {}
+
+  static async open(platform: Platform): Promise<Archive> {
+    const stored = await platform.storage.entries('meta', prefix);
+    if (!stored.ok) platform.report('warning', `Earlier usage statements could not be read: ${stored.fault.message}`);
+    const entries = (stored.ok ? stored.value : []).flatMap(([, entry]) => (v.is(entrySchema, entry) ? [entry] : []));
+    return new Archive(platform, new Map(entries.toSorted((a, b) => a.at - b.at).map((entry) => [entry.statement.id, entry])));
+  }
+
+  async keep(statement: Entry['statement'], events: number): Promise<void> {
+    const { clock, storage, report } = this.platform;
+    const entry = { statement, events, at: clock.wall() };
+    this.entries.delete(statement.id);
+    this.entries.set(statement.id, entry);
+    const writes: WriteOp[] = [{ table: 'meta', key: prefix + statement.id, value: entry }];
+    for (const [id, { at }] of this.entries) {
+      if (this.entries.size <= statementsMax && entry.at - at <= keptMs) break;
+      this.entries.delete(id);
+      writes.push({ table: 'meta', key: prefix + id, delete: true });
+    }
+    const written = await storage.write(writes);
+    if (!written.ok) report('warning', `A usage statement could not be kept: ${written.fault.message}`);
+  }
+}

@@ -1,0 +1,98 @@
+// What a series does by itself: a trend, and rhythms such as a day's. The spectrum says roughly where a rhythm is. A bank of narrow filters
+// around that place gives its frequency, size and phase; it works on the samples' own times, so gaps do no harm.
+import { spectralPeaks } from './spectrum.ts';
+
+export interface Point {
+  readonly at: number;
+  readonly value: number;
+}
+export type Curve = (at: number) => number;
+
+const rhythmsMax = 3;
+const peaksTried = 3;
+const binsMax = 256;
+/** Anything slower cannot be told from a trend. */
+const cyclesMin = 1.5;
+/** A rhythm must explain this many times the variance of one sample. In noise, the best of a few hundred filters explains about 12. */
+const significance = 20;
+/** How far past the last sample the trend goes on, as a share of the time observed. */
+const trendReach = 0.25;
+
+/** `points` are in the order of time. */
+export function fitBaseline(points: readonly Point[]): Curve {
+  const first = points[0]!.at;
+  const span = points.at(-1)!.at - first;
+  if (span <= 0) return () => points[0]!.value;
+  // From here on, time runs from 0 to 1.
+  let rest = points.map(({ at, value }) => ({ at: (at - first) / span, value }));
+  const curves: Curve[] = [];
+  const takeOut = (curve: Curve): void => {
+    curves.push(curve);
+    rest = rest.map(({ at, value }) => ({ at, value: value - curve(at) }));
+  };
+  takeOut(trendOf(rest));
+  for (let i = 0; i < rhythmsMax; i++) {
+    const rhythm = rhythmOf(rest);
+    if (rhythm === undefined) break;
+    takeOut(rhythm);
+    // An unfinished cycle has tilted the line.
+    takeOut(trendOf(rest));
+  }
+  return (at) => curves.reduce((sum, curve) => sum + curve((at - first) / span), 0);
+}
+
+const meanOf = (points: readonly Point[], of: (point: Point) => number): number =>
+  points.reduce((sum, point) => sum + of(point), 0) / Math.max(1, points.length);
+
+/** The line of least squares. */
+function trendOf(points: readonly Point[]): Curve {
+  const [centre, level] = [meanOf(points, ({ at }) => at), meanOf(points, ({ value }) => value)];
+  const slope = meanOf(points, ({ at, value }) => (at - centre) * value) / meanOf(points, ({ at }) => (at - centre) ** 2);
+  return (at) => level + slope * (Math.min(at, 1 + trendReach) - centre);
+}
+
+function rhythmOf(points: readonly Point[]): Curve | undefined {
+  const variance = meanOf(points, ({ value }) => value ** 2);
+  if (variance < 1e-6) return undefined;
+  const bins = Array.from({ length: Math.min(binsMax, points.length) }, (): Point[] => []);
+  for (const point of points) bins[Math.min(bins.length - 1, Math.floor(point.at * bins.length))]!.push(point);
+  const peaks = spectralPeaks(bins.map((bin) => meanOf(bin, ({ value }) => value))).slice(0, peaksTried);
+  const coarse = strongest(points, peaks, 1 / 3);
+  if (coarse === undefined || coarse.energy < significance * variance) return undefined;
+  return strongest(points, [coarse.cycles], 1 / 24)?.curve;
+}
+
+interface Band {
+  readonly cycles: number;
+  /** The sum of squares that it explains. */
+  readonly energy: number;
+  readonly curve: Curve;
+}
+
+/** The filter bank: nine filters around each centre, `step` cycles apart. */
+function strongest(points: readonly Point[], centres: readonly number[], step: number): Band | undefined {
+  return centres
+    .flatMap((centre) => Array.from({ length: 9 }, (_, i) => Math.max(centre, cyclesMin + 4 * step) + (i - 4) * step))
+    .map((cycles) => bandOf(points, cycles))
+    .toSorted((a, b) => b.energy - a.energy)[0];
+}
+
+/** The sine wave of this frequency that fits best. */
+function bandOf(points: readonly Point[], cycles: number): Band {
+  const turn = 2 * Math.PI * cycles;
+  // The squares begin at 1, which keeps the wave small where all samples fall on one phase.
+  let [cosCos, sinSin, cosSin, withCos, withSin] = [1, 1, 0, 0, 0];
+  for (const { at, value } of points) {
+    const cos = Math.cos(turn * at);
+    const sin = Math.sin(turn * at);
+    cosCos += cos * cos;
+    sinSin += sin * sin;
+    cosSin += cos * sin;
+    withCos += value * cos;
+    withSin += value * sin;
+  }
+  const determinant = cosCos * sinSin - cosSin ** 2;
+  const a = (withCos * sinSin - withSin * cosSin) / determinant;
+  const b = (withSin * cosCos - withCos * cosSin) / determinant;
+  return { cycles, energy: a * withCos + b * withSin, curve: (at) => a * Math.cos(turn * at) + b * Math.sin(turn * at) };
+}

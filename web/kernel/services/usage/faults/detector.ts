@@ -1,0 +1,99 @@
+// Finds what stands out among a job's parts, without knowing anything of its program. Pure.
+import { forgetOldest } from '../../../lib/forget-oldest.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import type { Used } from '../../../lib/used.ts';
+import type { ComputedPart } from '../../../protocol/contracts/ledger.ts';
+import type { Finding, Measure } from '../../../protocol/contracts/usage.ts';
+import { Alarm, type Alarms } from './alarm.ts';
+import { Neighbours } from './neighbours.ts';
+import { median } from './robust.ts';
+import { Series } from './series.ts';
+
+type Part = Pick<ComputedPart, 'by' | 'at' | 'range' | 'failed' | 'tookMs'>;
+
+const donorsMax = 256;
+/** Machines differ. Only one that is this much slower than the others stands out. */
+const slowFactor = 3;
+/** The time of a shorter part is mostly that of starting it. */
+const partMsMin = 20;
+/** A number takes 1 to 9 bytes by its size, which is no news. */
+const outputBytesMin = 16;
+
+const perItem = (amount: number | undefined, { calls }: Used, least: number): number | undefined =>
+  amount === undefined || !calls ? undefined : Math.max(amount / calls, least);
+
+/** Undefined if the part says nothing about it. */
+const valueOf: Readonly<Record<Measure, (part: Part, used: Used) => number | undefined>> = {
+  time: ({ tookMs, range }) => (tookMs < partMsMin ? undefined : tookMs / (range[1] - range[0])),
+  calls: (_, used) => perItem(used.systemCalls, used, 1),
+  memory: (_, used) => used.memoryPeakBytes,
+  output: (_, used) => perItem(used.outputBytes, used, outputBytesMin),
+};
+
+interface Track {
+  readonly measure: Measure;
+  readonly neighbours: Neighbours;
+  readonly donors: Map<IdentityId, { readonly before: Series; readonly elsewhere: Alarms }>;
+}
+
+export class Detector {
+  readonly #tracks: Track[];
+
+  constructor(measures: readonly Measure[]) {
+    this.#tracks = measures.map((measure) => ({ measure, neighbours: new Neighbours(), donors: new Map() }));
+  }
+
+  add(part: Part, used: Used = {}): void {
+    // Failures are reported as such.
+    if (part.failed) return;
+    const { by, at, range } = part;
+    for (const { measure, neighbours, donors } of this.#tracks) {
+      const value = Math.log(valueOf[measure](part, used) ?? 0);
+      if (!Number.isFinite(value)) continue;
+      const donor = donors.get(by) ?? { before: new Series(), elsewhere: { more: new Alarm(), less: new Alarm() } };
+      donors.delete(by);
+      donors.set(by, donor);
+      forgetOldest(donors, donorsMax);
+      donor.before.add(range, { at, value });
+      neighbours.add({ donor: donor.elsewhere, range, value });
+    }
+  }
+
+  findings(): Finding[] {
+    return this.#tracks.flatMap((track) => [...findingsOf(track, 'more'), ...(track.measure === 'time' ? [] : findingsOf(track, 'less'))]);
+  }
+}
+
+function findingsOf({ measure, donors }: Track, side: keyof Alarms): Finding[] {
+  const compared = (than: Finding['than']): Finding[] =>
+    [...donors].flatMap(([donor, alarms]) => {
+      const { episode, raised: ongoing } = alarms[than][side];
+      return episode
+        ? [{ donor, measure, than, factor: Math.exp(episode.deviation), items: episode.items, range: episode.range, ongoing }]
+        : [];
+    });
+  const elsewhere = compared('elsewhere').filter(({ factor }) => measure !== 'time' || factor >= slowFactor);
+  const before = compared('before').filter(({ donor }) => !elsewhere.some((finding) => finding.donor === donor));
+  return [...elsewhere, ...joined(before)];
+}
+
+/** What several donors see in the same stretch of the input is one finding, about the program. */
+function joined(findings: readonly Finding[]): Finding[] {
+  const groups: Finding[][] = [];
+  for (const finding of findings.toSorted((a, b) => a.range[0] - b.range[0])) {
+    const last = groups.at(-1);
+    if (last?.some(({ range }) => range[1] > finding.range[0])) last.push(finding);
+    else groups.push([finding]);
+  }
+  return groups.map((group) => ({
+    ...group[0]!,
+    ...(group.length > 1 && { donor: null }),
+    factor: median(group.map(({ factor }) => factor)),
+    items: group.reduce((sum, { items }) => sum + items, 0),
+    range: [group[0]!.range[0], Math.max(...group.map(({ range }) => range[1]))],
+    ongoing: group.some(({ ongoing }) => ongoing),
+  }));
+}
+
+export const slowIn = (findings: readonly Finding[]): IdentityId[] =>
+  findings.flatMap(({ donor, measure, than, ongoing }) => (measure === 'time' && than === 'elsewhere' && ongoing ? [donor!] : []));

@@ -1,0 +1,86 @@
+import { describe, expect, test } from 'vitest';
+import { identityId } from '../../../lib/ids.ts';
+import type { Used } from '../../../lib/used.ts';
+import { measures, type Finding } from '../../../protocol/contracts/usage.ts';
+import { alarmsIn, faultsFound, flat, noise, overDays, shareFound } from '../testing/planted-faults.ts';
+import { fitBaseline } from './baseline.ts';
+import { Detector, slowIn } from './detector.ts';
+import { spectralPeaks } from './spectrum.ts';
+
+describe('trend and rhythm', () => {
+  test('the spectrum has its peaks at the rhythms', () => {
+    const values = noise('peaks', 256, 0.2).map(
+      (value, i) => value + Math.sin((2 * Math.PI * 11 * i) / 256) + Math.sin((2 * Math.PI * 40 * i) / 256),
+    );
+    expect(new Set(spectralPeaks(values).slice(0, 2))).toEqual(new Set([11, 40]));
+  });
+
+  test('the next day is foreseen for a machine that is away eight hours a day', () => {
+    const truth = (hour: number) => 0.002 * hour + Math.sin((2 * Math.PI * hour) / 24);
+    const points = noise('nights', 480, 0.1).map((value, at) => ({ at, value: Math.min(value, 0.3) + truth(at) }));
+    const baseline = fitBaseline(points.filter(({ at }) => at % 24 < 16));
+    for (let hour = 480; hour < 496; hour++) expect(Math.abs(baseline(hour) - truth(hour))).toBeLessThan(0.2);
+  });
+
+  test('a change that lasts is reported once, and then is how things are', () => {
+    const points = overDays('step', noise('step', 800, 0.1)).map(({ at, value }, i) => ({ at, value: value + (i < 400 ? 0 : 2) }));
+    expect(alarmsIn(points)).toEqual([{ sample: 402, side: 'more' }]);
+  });
+
+  test('are no alarm, and hide faults unless they are taken out', () => {
+    const all = ['a', 'b', 'c', 'd'].map((seed) => overDays(seed, noise(seed, 1_000, 0.15)));
+    const found = (fit?: typeof fitBaseline) =>
+      shareFound(all.flatMap((points) => faultsFound(points, 2, fit)).filter(({ day }) => day >= 2));
+    expect(all.flatMap((points) => alarmsIn(points))).toEqual([]);
+    expect(found()).toBeGreaterThanOrEqual(0.95);
+    expect(found(flat)).toBeLessThan(0.85);
+  });
+});
+
+describe('among three donors', () => {
+  const donors = ['a', 'b', 'c'].map((digit) => identityId(digit.repeat(64)));
+  const [odd] = donors;
+
+  /** 300 parts of one item, in turns. */
+  function findingsWith(differs: (item: number, isOdd: boolean) => Used | false, spread = 0.1): Finding[] {
+    const detector = new Detector(measures);
+    for (const [item, chance] of noise('parts', 300, spread).entries()) {
+      const by = donors[item % 3]!;
+      const used = { calls: 1, cpuMs: 1_000, systemCalls: 50, memoryPeakBytes: 1e6, outputBytes: 400, ...differs(item, by === odd) };
+      detector.add({ by, at: 1_000 * item, range: [item, item + 1], failed: false, tookMs: used.cpuMs! * Math.exp(chance) }, used);
+    }
+    return detector.findings();
+  }
+
+  test.each([
+    ['time', { cpuMs: 9_000 }, 9],
+    ['calls', { systemCalls: 500 }, 10],
+    ['memory', { memoryPeakBytes: 4e6 }, 4],
+    ['output', { outputBytes: 40 }, 0.1],
+  ])('the one whose %s differs is named, and nobody else', (measure, used, factor) => {
+    const findings = findingsWith((item, isOdd) => isOdd && item >= 258 && used);
+    expect(findings).toMatchObject([{ donor: odd, measure, than: 'elsewhere', ongoing: true }]);
+    // One may lie beside a stray value of somebody else's.
+    expect([13, 14]).toContain(findings[0]!.items);
+    expect(findings[0]!.factor / factor).toBeCloseTo(1, 0.7);
+    expect(slowIn(findings)).toEqual(measure === 'time' ? [odd] : []);
+  });
+
+  test('one that has recovered is no longer suspected', () => {
+    const findings = findingsWith((item, isOdd) => isOdd && item < 200 && { cpuMs: 9_000 });
+    expect(findings).toMatchObject([{ donor: odd, ongoing: false }]);
+    expect(slowIn(findings)).toEqual([]);
+  });
+
+  test('items that are harder for everybody are blamed on nobody', () => {
+    expect(findingsWith((item) => item >= 150 && item < 180 && { cpuMs: 9_000 })).toMatchObject([
+      { donor: null, than: 'before', items: 30, range: [150, 180] },
+    ]);
+  });
+
+  test('a slower machine, items that grow steadily and items that differ widely are no news', () => {
+    expect(findingsWith((_, isOdd) => isOdd && { cpuMs: 2_000 })).toEqual([]);
+    expect(findingsWith((item) => ({ cpuMs: 100 * 1.02 ** item }))).toEqual([]);
+    expect(findingsWith(() => false, 1.5)).toEqual([]);
+  });
+});

@@ -1,0 +1,22 @@
+// Statistics that a few wild values do not move.
+
+/** The two values in the middle, which are the same one if their number is odd. */
+export function middle(values: readonly number[]): [lower: number, upper: number] {
+  const sorted = Float64Array.from(values).toSorted();
+  return [sorted[(sorted.length - 1) >> 1] ?? 0, sorted[sorted.length >> 1] ?? 0];
+}
+
+export function median(values: readonly number[]): number {
+  const [lower, upper] = middle(values);
+  return (lower + upper) / 2;
+}
+
+/** The standard deviation of errors around 0, from the size that four in five stay below: 1.28 deviations, if they are normal. */
+export function spreadOf(errors: readonly number[]): number {
+  return (Float64Array.from(errors, Math.abs).toSorted()[Math.floor(0.8 * errors.length)] ?? 0) / 1.28;
+}
+
+/** Appends to a list that keeps only its last `most` entries. */
+export function remember<T>(list: T[], entry: T, most: number): void {
+  if (list.push(entry) > most) list.shift();
+}

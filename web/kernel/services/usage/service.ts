@@ -1,0 +1,136 @@
+// Makes statements when somebody asks, and files those of jobs that have come to rest and of apps.
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { IdentityId, JobId } from '../../lib/ids.ts';
+import { FaultError, unwrap } from '../../lib/outcome.ts';
+import type { Cancel } from '../../platform.ts';
+import { roundUsed } from '../../lib/used.ts';
+import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { usageContract, type Statement } from '../../protocol/contracts/usage.ts';
+import type { Service, ServiceFactory } from '../../service.ts';
+import { Archive } from './archive.ts';
+import { JobUsage } from './job-usage.ts';
+
+/** How long one question waits for readings. The next goes on where it stopped. */
+const fetchMsMax = 8_000;
+const fileEveryMs = 60_000;
+const jobsInMemoryMax = 32;
+
+const callsIn = ({ lines }: Statement): number => lines.reduce((sum, { used }) => sum + (used.calls ?? 0), 0);
+
+export const usageService: ServiceFactory<typeof usageContract> = (context): Service<typeof usageContract> => {
+  const { platform, self } = context;
+  const { clock } = platform;
+  const inMemory = new Map<JobId, JobUsage>();
+  let opening: Promise<Archive> | undefined;
+  let unwatch: Cancel[] = [];
+  let apps: readonly AppView[] = [];
+  let filing: Cancel | undefined;
+
+  const archive = () => (opening ??= Archive.open(platform));
+  const deadline = () => clock.now() + fetchMsMax;
+  const allJobs = async () => unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
+
+  function usageOf(job: JobId): JobUsage {
+    const usage = inMemory.get(job) ?? new JobUsage(context, clock, job);
+    inMemory.delete(job);
+    inMemory.set(job, usage);
+    forgetOldest(inMemory, jobsInMemoryMax);
+    return usage;
+  }
+
+  /** Brings the job's statement in the archive up to date. */
+  async function update({ id, manifest, events, state }: JobSummary, party: IdentityId | undefined, until: number): Promise<void> {
+    const filed = await archive();
+    const before = filed.entries.get(id);
+    const cancelled = state === 'cancelled';
+    if (before?.events === events && before.statement.pending === 0 && !cancelled) return;
+    const made = await usageOf(id).statement(manifest, party, until);
+    const kept = filed.entries.get(id);
+    // A cancel drops the events, and readings leave with their holders. Neither takes away what was known.
+    if (kept !== undefined && (cancelled || kept.events === events)) {
+      const more = callsIn(made) - callsIn(kept.statement);
+      if (more < 0 || (more === 0 && made.pending >= kept.statement.pending)) return;
+    }
+    await filed.keep(made, events);
+  }
+
+  /** An app's counters are with its keepers. While they do not answer, the last statement stands. */
+  async function updateApp({ id, manifest: { name }, history, problem }: AppView): Promise<void> {
+    const filed = await archive();
+    const ended = history.members.length === 0;
+    const reply =
+      ended || problem !== '' ? undefined : await context.ask(appsContract, 'usage', 'get', { app: id }, { timeoutMs: fetchMsMax });
+    const before = filed.entries.get(id)?.statement;
+    const made = reply?.ok
+      ? { id, name, lines: reply.value.body.lines.map((line) => ({ ...line, used: roundUsed(line.used) })), pending: 0 }
+      : { id, name, lines: before?.lines ?? [], pending: ended ? (before?.pending ?? 1) : 1 };
+    if (JSON.stringify(made) !== JSON.stringify(before)) await filed.keep(made, 0);
+  }
+
+  /** Nobody has asked, so only the readings of what this person gave or took are fetched. */
+  async function file(which: (job: JobSummary, filedEvents: number | undefined) => boolean): Promise<void> {
+    try {
+      const { entries } = await archive();
+      for (const job of await allJobs())
+        if (unwatch.length > 0 && job.committed + job.failed > 0 && which(job, entries.get(job.id)?.events))
+          await update(job, self.identity, deadline());
+    } catch (error) {
+      // A job has expired meanwhile, or the kernel stops.
+      if (!(error instanceof FaultError)) throw error;
+    }
+  }
+
+  function fileSoon(): void {
+    filing ??= clock.after(fileEveryMs, () => {
+      filing = undefined;
+      void file(({ events, ratePerSecond }, filedEvents) => ratePerSecond === 0 && events !== filedEvents);
+      const own = apps.filter(({ here, manifest, history }) => history.members.length > 0 && (here || manifest.owner === self.identity));
+      for (const app of own) void updateApp(app);
+      if (own.some(({ standing }) => standing?.asleep === false)) fileSoon();
+    });
+  }
+
+  return {
+    contract: usageContract,
+    handlers: {
+      statements: {
+        query: async ({ of, party }) => {
+          const until = deadline();
+          const isAsked = ({ id }: { id: string }) => of === undefined || id === of;
+          for (const job of (await allJobs()).filter(isAsked)) await update(job, party, until);
+          // It may be an app that this tab has not heard of yet. Asking for it makes it known.
+          if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isAsked))
+            await context.ask(appsContract, 'usage', 'get', { app: of });
+          await Promise.all(apps.filter(isAsked).map(updateApp));
+          return { statements: [...(await archive()).entries.values()].map(({ statement }) => statement).filter(isAsked) };
+        },
+      },
+      files: { query: ({ job }) => usageOf(job).files(deadline()) },
+      findings: { query: async ({ job }) => ({ findings: await usageOf(job).findings(deadline()) }) },
+      suspects: { query: async ({ job }) => ({ slow: await usageOf(job).slow() }) },
+    },
+    start: () => {
+      if (unwatch.length > 0) return;
+      let live = new Set<JobId>();
+      unwatch = [
+        context.watch(appsContract, 'apps', (known) => {
+          apps = known.apps;
+          if (apps.length > 0) fileSoon();
+        }),
+        context.watch(ledgerContract, 'jobs', ({ jobs }) => {
+          // The events of a job that was just cancelled are only in memory, so this cannot wait.
+          const cancelled = new Set(jobs.filter(({ id, state }) => state === 'cancelled' && live.has(id)).map(({ id }) => id));
+          live = new Set(jobs.filter(({ state }) => state !== 'cancelled').map(({ id }) => id));
+          if (cancelled.size > 0) void file(({ id }) => cancelled.has(id));
+          if (jobs.length > 0) fileSoon();
+        }),
+      ];
+    },
+    stop: () => {
+      for (const cancel of unwatch.splice(0)) cancel();
+      filing?.();
+      filing = undefined;
+    },
+  };
+};

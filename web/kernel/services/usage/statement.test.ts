@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { eventId, identityId, objectId } from '../../lib/ids.ts';
+import { meteredIn } from '../../lib/metered.ts';
+import { resultType, usedInType } from '../../lib/result-type.ts';
+import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
+import { linesOf, type Reading } from './statement.ts';
+
+const [giver, taker] = [identityId('a'.repeat(64)), identityId('b'.repeat(64))];
+const february = 31 * 86_400_000;
+const manifest = { submitter: taker, createdAt: 0, expires: february + 1, itemMs: 100 };
+const part: ComputedPart = {
+  event: eventId('e'.repeat(64)),
+  by: giver,
+  at: february - 1,
+  range: [0, 10],
+  failed: false,
+  result: objectId('f'.repeat(64)),
+  tookMs: 500,
+};
+const reading: Reading = { by: giver, used: { calls: 10, outputBytes: 1_000, memoryPeakBytes: 64 } };
+const lineOf = (said: ComputedPart, items: number, read: Reading) =>
+  linesOf(manifest, [{ part: said, items }], new Map([[part.result, read]]))[0]!;
+
+test('a part of which some items count is counted by that share, but for its peaks', () => {
+  expect(lineOf(part, 4, reading)).toEqual({
+    month: '1970-01',
+    giver,
+    taker,
+    used: { calls: 4, cpuMs: 200, outputBytes: 400, memoryPeakBytes: 64, users: 1, unmetered: 0 },
+  });
+});
+
+test('a giver cannot claim more time, or a later month, than the taker has signed for', () => {
+  expect(lineOf({ ...part, at: 1e300, tookMs: 1e300 }, 10, reading)).toMatchObject({ month: '1970-02', used: { cpuMs: 1_000 } });
+});
+
+test.each([
+  ["is somebody else's", { ...reading, by: taker }],
+  ['is of fewer items', { by: giver, used: { calls: 1, outputBytes: 1_000 } }],
+  ['is missing, as from an older tab', { by: giver, used: usedInType('application/x-lull-results') }],
+  ['is garbled', { by: giver, used: usedInType('application/x-lull-results;u=a.-1') }],
+])('only the time counts if the reading %s', (_, read) => {
+  expect(lineOf(part, 10, read).used).toEqual({ calls: 10, cpuMs: 500, users: 1, unmetered: 10 });
+});
+
+test('the reading of a day with 4 GiB and a terabyte of files fits a media type', () => {
+  const used = {
+    calls: 1,
+    inputBytes: 8e6,
+    outputBytes: 16e6,
+    memoryMiBMs: 4_096 * 86_400_000,
+    memoryPeakBytes: 2 ** 32,
+    readBytes: 1e12,
+    writtenBytes: 1e12,
+    filesOpened: 0,
+    systemCalls: 1e10,
+  };
+  expect(usedInType(resultType(used))).toEqual(used);
+});
+
+test('of what foreign code passes off as a reading, only plain amounts within bounds are taken', () => {
+  const file = { path: 'x'.repeat(1e5), opened: 1, readBytes: 1, writtenBytes: 1, more: 1 };
+  const { used, files } = meteredIn({
+    used: { readBytes: -1, systemCalls: Infinity, filesOpened: '1', cpuMs: 0, inputBytes: 5, processes: 2 },
+    files: [null, { ...file, opened: Number.NaN }, ...Array.from({ length: 1_000 }, () => file)],
+  });
+  expect(used).toEqual({ processes: 2 });
+  expect(files).toEqual(Array.from({ length: 31 }, () => ({ path: 'x'.repeat(200), opened: 1, readBytes: 1, writtenBytes: 1 })));
+});

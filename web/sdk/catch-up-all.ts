@@ -1,0 +1,29 @@
+// A page that has just been loaded knows only some of its group's jobs, and would add up too little. This fetches the rest.
+import type { JobId, PeerId } from '../kernel/lib/ids.ts';
+import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
+import type { Bus } from '../kernel/service.ts';
+import { catchUp } from './catch-up.ts';
+import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
+
+/** One may be new itself. */
+const membersAsked = 2;
+
+export async function catchUpAll(bus: Bus): Promise<void> {
+  const view = await bus.ask(membershipContract, 'members', 'query', {});
+  const others = view.ok ? view.value.body.members.filter(({ peer, status }) => peer !== bus.self.peer && status === 'alive') : [];
+  await Promise.all(others.slice(0, membersAsked).map(({ peer }) => catchUpWith(bus, peer, null)));
+}
+
+async function catchUpWith(bus: Bus, peer: PeerId, from: JobId | null): Promise<void> {
+  let after = from;
+  const request = { jobsKnown: '0'.repeat(64), window: { after: from, until: null }, clocks: [], over: [] };
+  const reply = await bus.ask(ledgerContract, 'clocks', 'query', request, { peer });
+  if (!reply.ok) return;
+  for (const signed of reply.value.body.jobs) {
+    const kept = await bus.ask(ledgerContract, 'jobs', 'insert', signed);
+    if (!kept.ok || kept.value.body.job <= (after ?? '')) continue;
+    after = kept.value.body.job;
+    if ((await catchUp(bus, after, peer)) === 'no answer') return;
+  }
+  if (after !== from && reply.value.body.more) await catchUpWith(bus, peer, after);
+}

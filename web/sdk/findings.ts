@@ -1,0 +1,38 @@
+// job.findings(): what stands out, in words.
+import type { JobId } from '../kernel/lib/ids.ts';
+import { nameOf } from '../kernel/lib/names.ts';
+import { usageContract } from '../kernel/protocol/contracts/usage.ts';
+import type { Bus } from '../kernel/service.ts';
+import { valueOf } from './errors.ts';
+import type { Finding } from './usage-types.ts';
+
+const wording: Readonly<Record<Finding['measure'], readonly [now: string, then: string, what: string]>> = {
+  time: ['take', 'took', 'long'],
+  calls: ['make', 'made', 'many system calls'],
+  memory: ['need', 'needed', 'much memory'],
+  output: ['give', 'gave', 'much output'],
+};
+const smallNumbers = ['three', 'four', 'five', 'six', 'seven', 'eight', 'nine', 'ten'];
+
+const count = (n: number): string => n.toLocaleString('en').replaceAll(',', '\u202f');
+
+function timesOf(factor: number): string {
+  if (factor < 1) return factor < 0.01 ? 'less than 1\u202f%' : `${Math.round(100 * factor)}\u202f%`;
+  const rounded = Number(factor.toPrecision(2));
+  return rounded === 2 ? 'twice' : `${(factor >= 2.8 && smallNumbers[Math.round(factor) - 3]) || count(rounded)} times`;
+}
+
+export function sentenceOf({ donor, measure, than, factor, items, range, ongoing }: Omit<Finding, 'sentence'>): string {
+  const [now, then, what] = wording[measure];
+  const which = donor === null ? `between #${count(range[0])} and #${count(range[1] - 1)}` : `with ${nameOf(donor)}`;
+  return `${count(items)} items ${which} ${ongoing ? now : then} ${timesOf(factor)} as ${what} as ${than}.`;
+}
+
+/** The largest deviation first. */
+export async function findingsOf(bus: Bus, job: JobId, ended: boolean): Promise<Finding[]> {
+  const reply = await bus.ask(usageContract, 'findings', 'query', { job }, { timeoutMs: 60_000 });
+  return valueOf(reply, 'The parts of the job could not be compared')
+    .body.findings.map((finding) => ({ ...finding, ongoing: finding.ongoing && !ended }))
+    .map((finding) => ({ sentence: sentenceOf(finding), ...finding }))
+    .toSorted((a, b) => Math.abs(Math.log(b.factor)) - Math.abs(Math.log(a.factor)));
+}

@@ -1,0 +1,78 @@
+// The public types of usage statements, and of what stands out in a job.
+
+export interface UsageOptions {
+  /** The id of one job or app. Default: all that this browser has known. */
+  readonly of?: string | undefined;
+  /** What a row is. Default: 'giver' with `of`, else 'job', which includes apps. */
+  readonly by?: 'job' | 'giver' | 'taker' | 'team' | 'month' | undefined;
+  /** Only this month, in UTC: '2026-03'. */
+  readonly month?: string | undefined;
+  /** Only what this identity gave, or took. */
+  readonly giver?: string | undefined;
+  readonly taker?: string | undefined;
+  /** For `by: 'team'`, the links of the teams. Without its link nobody can tell who is in one. */
+  readonly teams?: readonly string[] | undefined;
+  /** With `of`: also list the job's files. This reads its results. */
+  readonly files?: boolean | undefined;
+}
+
+/** Null is "not measured". */
+export interface Amounts {
+  /** Items of jobs, and calls to apps. */
+  readonly calls: number | null;
+  readonly cpuMs: number | null;
+  /** Memory over time: 1 MiB held for a second is 1 000. */
+  readonly memoryMiBMs: number | null;
+  readonly memoryPeakBytes: number | null;
+  /** What went to the giver, and came back. */
+  readonly inputBytes: number | null;
+  readonly outputBytes: number | null;
+  /** Through files, pipes and standard streams. */
+  readonly readBytes: number | null;
+  readonly writtenBytes: number | null;
+  readonly filesOpened: number | null;
+  readonly systemCalls: number | null;
+  readonly processes: number | null;
+  /** The most people who used one job or app at the same time. */
+  readonly users: number | null;
+  /** How many of `calls` have only their time counted. */
+  readonly unmetered: number | null;
+  /** In `rates.unit`, of what was measured. Null without rates. */
+  readonly cost: number | null;
+}
+
+export interface UsageRow extends Amounts {
+  /** The id of the job, app or person; the month; or the team's place in `teams`, and '' for everybody else. */
+  readonly id: string;
+  readonly name: string;
+}
+
+export interface Usage {
+  readonly by: NonNullable<UsageOptions['by']>;
+  readonly rows: readonly UsageRow[];
+  readonly total: Amounts;
+  /** Only if asked for. */
+  readonly files?: readonly { readonly path: string; readonly opened: number; readonly readBytes: number; readonly writtenBytes: number }[];
+  /** The prices that the site's operator has set. */
+  readonly rates: Readonly<
+    { unit: string } & Record<'cpuHour' | 'memoryGiBHour' | 'transferGiB' | 'fileGiB' | 'thousandCalls', number>
+  > | null;
+  /** False while some readings could not be fetched. Asking again may bring them. */
+  readonly complete: boolean;
+}
+
+/** Something that stands out among a job's items. */
+export interface Finding {
+  /** "14 items with quiet-otter take nine times as long as elsewhere." */
+  readonly sentence: string;
+  /** An identity. Null if several donors see it: then it is the program or its input. */
+  readonly donor: string | null;
+  readonly measure: 'time' | 'calls' | 'memory' | 'output';
+  readonly than: 'elsewhere' | 'before';
+  /** Below 1 if it is less. */
+  readonly factor: number;
+  readonly items: number;
+  /** The items are among [first, end). */
+  readonly range: readonly [number, number];
+  readonly ongoing: boolean;
+}

@@ -1,0 +1,157 @@
+// Statements and findings, over whole kernels.
+import { expect, test } from 'vitest';
+import { bytesOfHex } from '../kernel/lib/bytes.ts';
+import { nameOf } from '../kernel/lib/names.ts';
+import { unwrap } from '../kernel/lib/outcome.ts';
+import { teamFragment, teamMarkOf } from '../kernel/lib/team.ts';
+import { encodeValue } from '../kernel/lib/value-codec.ts';
+import { encodeWire } from '../kernel/lib/wire-codec.ts';
+import { leaseMs } from '../kernel/limits.ts';
+import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
+import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
+import { readEvent } from '../kernel/services/ledger/signed.ts';
+import { testDigest } from '../kernel/testing/test-crypto.ts';
+import { TestGroup, type StartOptions, type TestPeer } from '../kernel/testing/test-group.ts';
+import { catchUpAll } from './catch-up-all.ts';
+import { findingsOf } from './findings.ts';
+import type { UsageOptions } from './usage-types.ts';
+import { usageOf } from './usage.ts';
+import { listSandbox } from '../kernel/testing/list-app.ts';
+import { lullOf } from './testing/lull-of.ts';
+
+const rates = { unit: 'credits', cpuHour: 3_600, memoryGiBHour: 1, transferGiB: 0, fileGiB: 0, thousandCalls: 100 };
+
+async function groupOf(seed: string, ofBob: StartOptions = {}, ofAll: StartOptions = {}) {
+  const group = new TestGroup({ seed, script: () => ({ ms: 1_000, value: 'result' }) });
+  const [taker, ann, bob] = [
+    await group.start('taker', ofAll),
+    await group.start('ann', ofAll),
+    await group.start('bob', { ...ofAll, ...ofBob }),
+  ];
+  for (const donor of [ann, bob]) await group.donate(donor);
+  await group.joined([taker, ann, bob], 2);
+  const usage = (peer: TestPeer, options: UsageOptions = {}) => group.clock.finish(usageOf(peer.kernel.bus, rates, options));
+  const run = async (items: number, changes: Parameters<TestGroup['submit']>[4] = {}) => {
+    const job = await group.submit(taker, items, undefined, true, changes);
+    for (const peer of [taker, ann, bob]) await group.ended(peer, job, 120_000);
+    return job;
+  };
+  return { group, taker, ann, bob, usage, run };
+}
+
+test('givers, the taker and a newcomer read the same statement, whichever way it is added up', async () => {
+  const { group, taker, ann, usage, run } = await groupOf('sums');
+  const team = { key: 'ab'.repeat(32), name: 'Lab', network: 'public' };
+  await ann.kernel.bus.ask(schedulerContract, 'team', 'replace', {
+    mark: await teamMarkOf(testDigest.sha256, bytesOfHex(team.key), ann.kernel.self.identity),
+  });
+  await run(10);
+  const { total } = await usage(taker);
+  expect(total).toMatchObject({
+    calls: 10,
+    cpuMs: 10_000,
+    outputBytes: 10 * encodeValue('result').length,
+    memoryMiBMs: null,
+    unmetered: 0,
+    cost: 11,
+  });
+  for (const by of ['giver', 'taker', 'month'] as const) expect(await usage(ann, { by })).toEqual(await usage(taker, { by }));
+  const given = await usage(ann, { giver: ann.kernel.self.identity });
+  const { rows } = await usage(taker, { by: 'team', teams: [`https://site/usage${teamFragment(team)}`] });
+  expect(rows).toContainEqual({ id: '0', name: 'Lab', ...given.total });
+  expect(rows).toContainEqual(expect.objectContaining({ id: '', calls: 10 - given.total.calls! }));
+  expect((await usage(taker, { month: '1999-01' })).rows).toEqual([]);
+  const newcomer = await group.start('newcomer');
+  await group.joined([newcomer, taker], 1);
+  await group.clock.finish(catchUpAll(newcomer.kernel.bus));
+  expect((await usage(newcomer)).total).toEqual(total);
+  await expect(usage(taker, { month: 'March' })).rejects.toThrow('2026-03');
+  await expect(usage(taker, { of: '0'.repeat(64) })).rejects.toMatchObject({ code: 'not-found' });
+});
+
+test('everybody who had to agree is credited', async () => {
+  const { taker, usage, run } = await groupOf('checked');
+  const of = await run(4, { v: 2, redundancy: 2 });
+  expect((await usage(taker, { of })).rows).toMatchObject([
+    { calls: 4, unmetered: 0 },
+    { calls: 4, unmetered: 0 },
+  ]);
+});
+
+test('a receipt that is forged or replayed earns nothing', async () => {
+  const { group, taker, bob, usage, run } = await groupOf('forged');
+  const [job, other] = [await run(6), await run(1)];
+  const before = await usage(taker, { by: 'giver' });
+  const { bus, self } = bob.kernel;
+  const [signed] = unwrap(await bus.ask(ledgerContract, 'forks', 'lookup', { job, actor: self.peer, from: 1, digests: new Uint8Array(32) }))
+    .body.events;
+  const event = readEvent(signed!)!;
+  const send = async (to: typeof job, changes: object) => {
+    const events = [{ ...signed!, bytes: encodeWire({ ...event, ...changes }) }];
+    const reply = await group.clock.finish(
+      bus.ask(ledgerContract, 'events', 'insert', { job: to, events }, { peer: taker.kernel.self.peer }),
+    );
+    return unwrap(reply).body.refused[0]?.why;
+  };
+  expect(await send(job, {})).toBeUndefined();
+  expect(await send(other, {})).toMatch('another job');
+  expect(await send(job, { body: { ...event.body, tookMs: 9_000 } })).toMatch('sign');
+  unwrap(await group.clock.finish(bus.ask(ledgerContract, 'events', 'create', { job, body: event.body })));
+  expect(await usage(taker, { by: 'giver' })).toEqual(before);
+});
+
+test('statements outlive their jobs, also cancelled ones, without anybody having asked', async () => {
+  const { group, taker, usage, run } = await groupOf('kept');
+  await run(3);
+  await group.clock.advance(61_000);
+  const job = await run(4);
+  await group.clock.finish(
+    taker.kernel.bus.ask(ledgerContract, 'events', 'create', { job, body: { kind: 'setting', version: 1, cancelled: true } }),
+  );
+  await group.clock.advance(1_000);
+  await group.crash(taker);
+  const again = await group.start('taker');
+  expect((await usage(again, { of: job })).total).toMatchObject({ calls: 4, unmetered: 0 });
+  const later = new TestGroup({ seed: 'kept', script: () => 'hang' });
+  await later.clock.advance(30 * 86_400_000);
+  const back = await later.start('taker', { storage: () => taker.storage });
+  await later.clock.until(async () => (await later.summary(back, job)) === undefined, 120_000, 'the expiry');
+  expect((await later.clock.finish(usageOf(back.kernel.bus, null, {}))).total).toMatchObject({ calls: 7, unmetered: 0 });
+});
+
+test('a slow donor is named, and the job does not wait for its last part', async () => {
+  const runWith = async (without: string[]) => {
+    let begun = 0;
+    const { group, taker, bob, run } = await groupOf(
+      'slow',
+      { script: () => ({ ms: ++begun <= 4 ? 9_000 : 25_000, value: 'result' }) },
+      { without },
+    );
+    const began = group.clock.now();
+    const job = await run(44);
+    return { group, taker, bob, job, tookMs: group.clock.now() - began };
+  };
+  const { group, taker, bob, job, tookMs } = await runWith([]);
+  expect(tookMs).toBeLessThan(36_000 + leaseMs);
+  expect((await runWith(['usage'])).tookMs).toBeGreaterThan(60_000);
+  const findings = await group.clock.finish(findingsOf(taker.kernel.bus, job, true));
+  expect(findings.map(({ sentence }) => sentence.replace(/^[34] /, ''))).toEqual([
+    `items with ${nameOf(bob.kernel.self.identity)} took nine times as long as elsewhere.`,
+  ]);
+});
+
+test('an app has a line for each caller, and its owner keeps the statement when it ends', async () => {
+  const group = new TestGroup({ seed: 'app', script: () => 'hang' });
+  const { clock } = group;
+  const [owner, keeper] = [await group.start('owner'), await group.start('keeper', { sandbox: listSandbox(clock) })];
+  await group.donate(keeper);
+  await group.joined([owner, keeper], 1);
+  const app = await clock.finish(lullOf(group, owner).host('first'));
+  for (const each of [app, app, lullOf(group, keeper).app(app.id)]) await clock.finish(each.call(1));
+  const usage = (peer: TestPeer) => clock.finish(usageOf(peer.kernel.bus, rates, { of: app.id, by: 'taker' }));
+  const given = await usage(keeper);
+  expect(given).toMatchObject({ total: { calls: 3, users: 2 }, complete: true });
+  expect(given.rows).toContainEqual(expect.objectContaining({ id: owner.kernel.self.identity, calls: 2 }));
+  await clock.finish(app.end());
+  expect(await usage(owner)).toEqual(given);
+});

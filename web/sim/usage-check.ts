@@ -1,0 +1,47 @@
+// S9: what each giver's own tab says it gave is what the taker's tab says it took, and every decided item is counted once.
+import type { JobId } from '../kernel/lib/ids.ts';
+import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
+import { usageContract } from '../kernel/protocol/contracts/usage.ts';
+import type { UsageLine } from '../kernel/protocol/usage.ts';
+import type { Bus } from '../kernel/service.ts';
+import { spansOf, type SimJob } from './work.ts';
+import type { World } from './world.ts';
+
+/** A late acceptance may change who has decided an item between two looks, and a reading may not come at the first try. */
+const triesMax = 3;
+const againMs = 11_000;
+
+export async function checkUsage(world: World, jobs: readonly SimJob[]): Promise<void> {
+  const buses = world.tabs.flatMap(({ process }) => process?.kernel.bus ?? []);
+  for (const { id, plan, number } of jobs) {
+    const taker = world.tabs[plan.submitter]!.process?.kernel.bus;
+    if (id === undefined || taker === undefined) continue;
+    let wrong = await difference(id, taker, buses);
+    for (let tries = 1; wrong !== undefined && tries < triesMax; tries++) {
+      await new Promise<void>((resolve) => world.later(againMs, resolve));
+      wrong = await difference(id, taker, buses);
+    }
+    if (wrong !== undefined) world.violations.add('S9', `job ${number}: ${wrong}`);
+  }
+}
+
+async function difference(job: JobId, taker: Bus, givers: readonly Bus[]): Promise<string | undefined> {
+  const known = await taker.ask(ledgerContract, 'jobs', 'query', {});
+  // A cancel drops the events, so each tab has only what had reached it by then.
+  if (known.ok && known.value.body.jobs.some(({ id, state }) => id === job && state === 'cancelled')) return undefined;
+  const [debits = [], ...credits] = await Promise.all([taker, ...givers].map((bus) => linesAt(bus, job)));
+  const spans = (await spansOf(taker, job)) ?? [];
+  const decided = spans.reduce((sum, { range, checked }) => sum + (range[1] - range[0]) * (1 + (checked?.others.length ?? 0)), 0);
+  const metered = debits.reduce((sum, { used }) => sum + used.calls! - used.unmetered!, 0);
+  if (metered !== decided) return `${metered} items are metered, and ${decided} decided`;
+  for (const [i, { self }] of givers.entries()) {
+    const [gave, took] = [credits[i]!, debits].map((lines) => JSON.stringify(lines.filter(({ giver }) => giver === self.identity)));
+    if (gave !== took) return `a giver has ${gave}, and the taker ${took}`;
+  }
+  return undefined;
+}
+
+async function linesAt(bus: Bus, of: JobId): Promise<UsageLine[]> {
+  const reply = await bus.ask(usageContract, 'statements', 'query', { of, party: bus.self.identity }, { timeoutMs: 30_000 });
+  return reply.ok ? reply.value.body.statements.flatMap(({ lines }) => lines) : [];
+}
