@@ -1,64 +1,147 @@
-// A compiled program that nobody here wrote, in real tabs: whoever leaves in the midst of it, it prints what it prints under node:wasi.
-import { execFile } from 'node:child_process';
+// Compiled programs that nobody here wrote, in real tabs: whoever leaves in the middle, they print what they print under node:wasi.
 import { readFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import type { Page } from '@playwright/test';
+import type { JobSpec } from '../web/sdk/types.ts';
 import { ranInNode } from '../worker/machine/testing/node-run.ts';
-import { expect, test, type Peer } from './harness/cluster.ts';
+import { collect, expect, test } from './harness/cluster.ts';
+import { startFirefox } from './harness/firefox.ts';
 import { donate, seesMembers } from './harness/profile.ts';
+import { builtProgram, longQuery, preparedProgram, type ProgramName } from './harness/programs.ts';
+import { politeDonor, setBattery } from './harness/stand-ins.ts';
 
-const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
-/** Some two minutes of work on one core. */
-const script =
-  'WITH RECURSIVE n(i, x) AS (SELECT 1, 7 UNION ALL SELECT i + 1, (x * 48271) % 2147483647 FROM n WHERE i < 60000000) SELECT count(*), sum(x), max(x) FROM n;';
+test.describe.configure({ timeout: 30 * 60_000 });
+
+/** A job of one long item. */
+async function submit(page: Page, program: string, args: readonly string[], more: Pick<JobSpec, 'layers'> = {}): Promise<string> {
+  await page.evaluate(() => document.body.append(Object.assign(document.createElement('input'), { type: 'file', id: 'program' })));
+  await page.locator('#program').setInputFiles(program);
+  return page.evaluate(
+    async (spec) => {
+      const input = document.querySelector<HTMLInputElement>('#program')!;
+      input.remove();
+      const run = { ...spec, name: 'Long', runtime: 'wasi' as const, programs: { tool: input.files![0]! } };
+      return (await globalThis.lull.submit({ ...run, inputs: { range: [0, 1] }, limits: { itemMs: 3_600_000 } })).id;
+    },
+    { ...more, code: ['tool', ...args.map((arg) => `'${arg}'`)].join(' ') },
+  );
+}
 
 /** For how many milliseconds the item was computed, as far as others could go on from it. */
-const saved = ({ page }: Peer, job: string) =>
+const saved = (page: Page, job: string) =>
   page.evaluate(async (id) => {
     const [journey] = (await globalThis.lull.job(id)!.standing()).journeys ?? [];
     return (journey?.stretches ?? []).reduce((sum, { ms }) => sum + ms, 0);
   }, job);
 
-for (const how of ['killed', 'a key'] as const)
-  test(`SQLite goes on where its donor left it, ${how}`, { tag: '@soak' }, async ({ cluster }) => {
-    test.setTimeout(20 * 60_000);
-    await promisify(execFile)(fileURLToPath(new URL('programs/build.sh', import.meta.url)), [folder], { maxBuffer: 2 ** 26 });
-    const program = `${folder}/sqlite3.wasm`;
-    const submitter = await cluster.join();
-    await submitter.page.evaluate(() =>
-      document.body.append(Object.assign(document.createElement('input'), { type: 'file', id: 'program' })),
-    );
-    await submitter.page.locator('#program').setInputFiles(program);
-    const job = await submitter.page.evaluate(async (sql) => {
-      const [file] = document.querySelector<HTMLInputElement>('#program')!.files!;
-      const run = { name: 'Long', runtime: 'wasi' as const, code: `sqlite3 :memory: '${sql}'`, programs: { sqlite3: file! } };
-      return (await globalThis.lull.submit({ ...run, inputs: { range: [0, 1] }, limits: { itemMs: 3_600_000 } })).id;
-    }, script);
-    const beganAt = Date.now();
-    const lost: number[] = [];
-    for (let n = 0; n < 5; n++) {
-      const donor = await cluster.join();
-      await seesMembers(donor.page, 2);
-      const before = await saved(submitter, job);
-      await donate(donor.page);
-      await donor.page.waitForFunction(() => globalThis.lull.metrics().running[0]?.phase === 'running', undefined, { timeout: 60_000 });
-      const since = Date.now();
-      // At any moment, in the midst of whatever it does.
-      await donor.page.waitForFunction((until) => Date.now() >= until, since + 12_000 + Math.random() * 12_000, { timeout: 60_000 });
-      const worked = before + Date.now() - since;
-      if (how === 'killed') await donor.profile.kill();
-      else {
-        await donate(donor.page, { idleAfterSeconds: 600, whenBusy: 'yield' });
-        await donor.page.keyboard.press('a');
-        await donor.page.waitForFunction(() => globalThis.lull.metrics().running.length === 0);
-        await donor.profile.close();
-      }
-      lost.push((worked - (await saved(submitter, job))) / 1_000);
-    }
-    const last = await cluster.join();
-    await donate(last.page);
-    const [result] = await submitter.page.evaluate(async (id) => (await globalThis.lull.find(id)).values(), job);
-    const here = await ranInNode(await WebAssembly.compile(await readFile(program)), ['sqlite3', ':memory:', script], {});
-    console.log(`took ${(Date.now() - beganAt) / 1_000} s; lost with each donor: ${lost.map((s) => s.toFixed(1)).join(', ')} s`);
-    expect((result as { stdout: string }).stdout).toBe(here.stdout);
-  });
+/** Notes when the page's next sandbox is told to run: loading the program before that is no work that could be lost. */
+const nextRun = (page: Page) =>
+  page.evaluate(
+    () =>
+      new Promise<number>((resolve) => {
+        const { postMessage } = MessagePort.prototype;
+        MessagePort.prototype.postMessage = function (...args: unknown[]) {
+          if ((args[0] as { t?: string } | null)?.t === 'run') resolve(Date.now());
+          Reflect.apply(postMessage, this, args);
+        };
+      }),
+  );
+
+/** Lets the page compute for between `ms` and twice that, and answers for how long it has. */
+async function works(page: Page, ms: number): Promise<number> {
+  const [since] = await Promise.all([nextRun(page), donate(page)]);
+  await page.waitForFunction((until) => Date.now() >= until, since + ms * (1 + Math.random()), { timeout: 60_000, polling: 100 });
+  return Date.now() - since;
+}
+
+/** The item ends as under node:wasi, and its last donor has gone on from a saved state. */
+async function expectResumed(page: Page, job: string, program: ProgramName, args: readonly string[]): Promise<void> {
+  const [result] = (await collect(page, job)).results;
+  const { stdout } = await ranInNode(await WebAssembly.compile(await readFile(await builtProgram(program))), ['tool', ...args], {});
+  expect(result).toMatchObject({ value: { stdout } });
+  expect(result!.logs!.join()).toContain('It goes on from here');
+  expect(result!.logs!.join()).not.toContain('It failed');
+}
+
+test('SQLite goes on after its donor is killed, five times', { tag: '@soak' }, async ({ cluster }) => {
+  const args = [':memory:', longQuery(60_000_000)];
+  const { page } = await cluster.join();
+  const job = await submit(page, await builtProgram('sqlite3'), args);
+  const beganAt = Date.now();
+  const lost: number[] = [];
+  for (let n = 0; n < 5; n++) {
+    const donor = await cluster.join();
+    await seesMembers(donor.page, 2);
+    const worked = (await saved(page, job)) + (await works(donor.page, 12_000));
+    await donor.profile.kill();
+    lost.push((worked - (await saved(page, job))) / 1_000);
+  }
+  await donate((await cluster.join()).page);
+  await collect(page, job);
+  console.log(`took ${(Date.now() - beganAt) / 1_000} s; lost with each donor: ${lost.map((s) => s.toFixed(1)).join(', ')} s`);
+  await expectResumed(page, job, 'sqlite3', args);
+});
+
+const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
+  'a key': async (page) => {
+    // Only now, because until here the other tabs of this machine would have stopped it.
+    await donate(page, { idleAfterSeconds: 600, whenBusy: 'yield' });
+    await page.keyboard.press('a');
+  },
+  battery: (page) => setBattery(page, false),
+  'finish, then stop': (page) => page.getByRole('button', { name: 'Finish current parts' }).click(),
+  pause: (page) => page.getByRole('button', { name: 'Pause for an hour' }).click(),
+  stop: (page) => page.getByRole('button', { name: 'Stop donating' }).click(),
+};
+
+test('SQLite loses no work when its donors leave politely', { tag: '@soak' }, async ({ cluster }) => {
+  const args = [':memory:', longQuery(30_000_000)];
+  const { page } = await cluster.join();
+  const job = await submit(page, await preparedProgram('sqlite3'), args);
+  for (const [way, leave] of Object.entries(politeWays)) {
+    const donor = await politeDonor(cluster);
+    await seesMembers(donor.page, 2);
+    const worked = (await saved(page, job)) + (await works(donor.page, 1_000));
+    await leave(donor.page);
+    console.log(`${way}: ${await donor.page.getByText('Nothing was lost').textContent({ timeout: 30_000 })}`);
+    await donor.profile.kill();
+    expect(await saved(page, job), way).toBeGreaterThanOrEqual(worked);
+  }
+  await donate(page);
+  await expectResumed(page, job, 'sqlite3', args);
+});
+
+test('SQLite is moved from Chromium to Firefox on the job page', { tag: '@soak' }, async ({ cluster }) => {
+  const args = [':memory:', longQuery(30_000_000)];
+  const [{ page }, firefox] = await Promise.all([cluster.join(), startFirefox()]);
+  try {
+    const inFirefox = await firefox.browser.newPage();
+    await inFirefox.goto(cluster.server.url);
+    await seesMembers(page, 2);
+    const job = await submit(page, await preparedProgram('sqlite3'), args, { layers: [{ kind: 'meter' }] });
+    await page.goto(`${cluster.server.url}/jobs/${job}`);
+    await works(page, 0);
+    await inFirefox.evaluate(() => globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' }));
+    const card = page.getByRole('region', { name: 'Long items' });
+    await expect(card).toContainText('of work would be lost', { timeout: 60_000 });
+    await card.getByRole('button', { name: 'Move item 0' }).click();
+    await expect(card).toContainText(`Now with ${await inFirefox.evaluate(() => globalThis.lull.self.name)}`, { timeout: 60_000 });
+    await expectResumed(page, job, 'sqlite3', args);
+    await page.getByText('what the code writes with').click();
+    await expect(page.getByRole('list', { name: 'Log lines' })).toContainText(/\/dev\/stdout: \d+ bytes written/);
+  } finally {
+    await firefox.close();
+  }
+});
+
+test('CPython, prepared once, goes on elsewhere in a script that knows nothing of it', { tag: '@soak' }, async ({ cluster }) => {
+  const args = ['-c', 'import math, random\nrandom.seed(5)\nprint(sum(math.sin(i) * random.random() for i in range(12_000_000)))'];
+  const program = await preparedProgram('python');
+  const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);
+  const job = await submit(page, program, args);
+  await works(donor.page, 2_000);
+  await politeWays['a key']!(donor.page);
+  console.log(await donor.page.getByText('Nothing was lost').textContent({ timeout: 60_000 }));
+  await donor.profile.kill();
+  await donate(page);
+  await expectResumed(page, job, 'python', args);
+});

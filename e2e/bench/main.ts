@@ -15,6 +15,7 @@ import { pages } from './pages.ts';
 import { report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
+import { blackout, stoppable } from './stoppable.ts';
 import { transfer } from './transfer.ts';
 import { faults } from './faults.ts';
 
@@ -33,6 +34,8 @@ const figures = [
   'idle',
   'faults',
   'sockets',
+  'stoppable',
+  'blackout',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
@@ -65,6 +68,8 @@ try {
   if (runs('idle')) await idle(server);
   if (runs('faults')) await faults(server);
   if (runs('sockets')) await sockets();
+  if (runs('stoppable')) await stoppable();
+  if (runs('blackout')) await blackout(server);
 } finally {
   await Promise.allSettled(profiles.map((profile) => profile.close()));
   await server.stop();

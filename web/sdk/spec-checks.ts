@@ -79,7 +79,7 @@ function checkCompare({ redundancy = 1, compare }: { readonly redundancy?: unkno
 }
 
 /** Whether its code saves the state of items: as the job says, else if it mentions that. Stored code says nothing of itself. Of programs it depends on their form. */
-export const savesItems = ({ code, runtime, checkpoints }: JobSpec): boolean =>
+export const savesItems = ({ code, runtime, checkpoints }: Pick<JobSpec, 'code' | 'runtime' | 'checkpoints'>): boolean =>
   runtime !== 'wasi' && (checkpoints ?? (typeof code === 'string' && /\bcheckpoint\b/.test(code)));
 
 /** What a page's script may get wrong, and what it is told then. */

@@ -1,5 +1,4 @@
 // Programs that are stopped anywhere, stored, and go on in a machine that has never run them, end as if nothing had been.
-import binaryen from 'binaryen';
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes.ts';
 import { parseCommandLine } from '../../web/kernel/lib/command-line.ts';
@@ -14,40 +13,7 @@ import { Scheduler, type Program } from './scheduler.ts';
 import { restored, Snapshots } from './snapshot.ts';
 import { bytesOf } from './testing/bytes-of.ts';
 import { compiled } from './testing/programs.ts';
-
-/** Two threads that take turns by a lock, and print whenever one of them has it for the hundredth time. */
-const twoThreads = `(module
-  (import "env" "memory" (memory 1 10 shared))
-  (import "wasi" "thread-spawn" (func $spawn (param i32) (result i32)))
-  (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
-  (func $lock
-    (loop $again
-      (if (i32.atomic.rmw.cmpxchg (i32.const 0) (i32.const 0) (i32.const 1))
-        (then (drop (memory.atomic.wait32 (i32.const 0) (i32.const 1) (i64.const -1))) (br $again)))))
-  (func $unlock
-    (i32.atomic.store (i32.const 0) (i32.const 0))
-    (drop (memory.atomic.notify (i32.const 0) (i32.const 1))))
-  (func (export "wasi_thread_start") (param $id i32) (param $letter i32) (local $n i32)
-    (loop $more
-      (call $lock)
-      (i32.store (i32.const 4) (i32.add (i32.mul (i32.load (i32.const 4)) (i32.const 31)) (local.get $letter)))
-      (if (i32.eqz (i32.rem_u (local.get $n) (i32.const 100)))
-        (then
-          (i32.store8 (i32.const 200) (local.get $letter))
-          (i32.store8 (i32.const 201) (i32.add (i32.rem_u (i32.load (i32.const 4)) (i32.const 26)) (i32.const 97)))
-          (i32.store (i32.const 16) (i32.const 200))
-          (i32.store (i32.const 20) (i32.const 2))
-          (drop (call $write (i32.const 1) (i32.const 16) (i32.const 1) (i32.const 24)))))
-      (call $unlock)
-      (br_if $more (i32.lt_u (local.tee $n (i32.add (local.get $n) (i32.const 1))) (i32.const 20000))))
-    (drop (i32.atomic.rmw.add (i32.const 8) (i32.const 1)))
-    (drop (memory.atomic.notify (i32.const 8) (i32.const 1))))
-  (func (export "_start")
-    (drop (call $spawn (i32.const 65)))
-    (drop (call $spawn (i32.const 66)))
-    (loop $wait
-      (if (i32.lt_u (i32.atomic.load (i32.const 8)) (i32.const 2))
-        (then (drop (memory.atomic.wait32 (i32.const 8) (i32.atomic.load (i32.const 8)) (i64.const -1))) (br $wait))))))`;
+import { twoThreads } from './testing/two-threads.ts';
 
 const reading = `
   const buffer = memory.data(4096);
@@ -70,9 +36,7 @@ const add = (name: string, bytes: Uint8Array<ArrayBuffer>) => {
   programs.set(name, { module, facts: factsIn(WebAssembly.Module.customSections(module, stoppableSection)) });
 };
 beforeAll(async () => {
-  const threads = binaryen.parseText(twoThreads);
-  threads.setFeatures(binaryen.Features.All);
-  add('threads', Uint8Array.from(threads.emitBinary()));
+  add('threads', twoThreads());
   add(
     'numbers',
     await compiled(
@@ -91,7 +55,7 @@ beforeAll(async () => {
 
 const made = async (text: string): Promise<Machine> => {
   const line = parseCommandLine(text);
-  return machineFor(line, await givenTo(line, ''), [], { outputMax: 2 ** 20, filesMax: 2 ** 22, sideBySide: true });
+  return machineFor(line, await givenTo(line, '01'.repeat(200)), [], { outputMax: 2 ** 20, filesMax: 2 ** 22, sideBySide: true });
 };
 const outside: Outside = { now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
 const endOf = (scheduler: Scheduler) => {
@@ -105,7 +69,7 @@ const endOf = (scheduler: Scheduler) => {
 
 test.each([
   ['numbers | sorted | digest', /^\d{6} \d+$/],
-  ['threads', /^(?:[AB][a-z]){400}$/],
+  ['threads', /^(?:[AB][a-z]0[AB][a-z]1){200}$/],
 ])('%s: stopped ten times, each time in the middle of something', async (line, output) => {
   const whole = new Scheduler(await made(line), programs, outside);
   expect(whole.run()).toBe('done');
@@ -121,9 +85,9 @@ test.each([
     pieces = [...(piece.follows ? pieces : []), concatBytes(piece.parts as Uint8Array[])];
     // Every other time only what has changed is stored, and the machine goes on here.
     if (stop % 2 === 1) continue;
-    const { machine, memories } = restored(pieces);
+    const { machine, memories, base } = restored(pieces);
     scheduler = new Scheduler(machine, programs, outside, memories);
-    snapshots = new Snapshots();
+    snapshots = new Snapshots(base);
   }
   expect(scheduler.run()).toBe('done');
   expect(endOf(scheduler)).toEqual(expected);

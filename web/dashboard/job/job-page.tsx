@@ -1,5 +1,6 @@
 import { useMemo } from 'react';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
+import { isChecked } from '../../kernel/protocol/job-manifest.ts';
 import type { Job, Span } from '../../sdk/types.ts';
 import { GuideStep } from '../guide/guide.tsx';
 import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
@@ -15,6 +16,7 @@ import { HowItRan } from './how-it-ran.tsx';
 import { JobFacts } from './job-facts.tsx';
 import { KeepingCard } from './keeping-card.tsx';
 import { LogsCard } from './logs-card.tsx';
+import { LongItemsCard } from './long-items-card.tsx';
 import { MembersCard } from './members-card.tsx';
 import { MoreInput } from './more-input.tsx';
 import { ReducedCard, usePictureSize } from './outcome.tsx';
@@ -147,6 +149,7 @@ function FoundJob({ job }: { job: Job }) {
       {mine ? <GuideStep at={ended ? 'done' : job.progress.committed > 0 && shown?.state === 'running' ? 'running' : 'waiting'} /> : null}
       <Situation job={job} mine={mine} waitsFor={idle ? (standing?.sentence ?? '') : ''} />
       {whole ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
+      <LongItemsCard job={job} standing={standing} mayMove={mine && manifest !== undefined && !isChecked(manifest)} />
       {mine && job.open && job.state !== 'uploading' ? <MoreInput job={job} /> : null}
       {picture === null && job.hasReduce && whole ? <ReducedCard job={job} mine={mine} /> : null}
       {tiles === null && whole ? null : (

@@ -1,9 +1,6 @@
 import type { MemberStanding, Standing } from '../../sdk/types.ts';
 import { PeerName, Pill, Skeleton, type Tone } from '../pieces/pieces.tsx';
-import { doingOf, journeyWords, queueSentence } from './standing-words.ts';
-
-/** Of the longest lists the first ones tell enough. */
-const journeysShown = 5;
+import { doingOf, queueSentence } from './standing-words.ts';
 
 /** How the job stands in the group now: what every member says that it does of it, and why it does nothing. */
 export function MembersCard({ standing, own, paused }: { standing: Standing | null; own: string | undefined; paused: boolean }) {
@@ -19,11 +16,6 @@ export function MembersCard({ standing, own, paused }: { standing: Standing | nu
             {queueSentence(standing)}
             {paused || standing.sentence === '' ? null : <span className="mute"> {standing.sentence}</span>}
           </p>
-          {standing.journeys?.slice(0, journeysShown).map((journey) => (
-            <p className="sm mute" key={journey.item}>
-              {journeyWords(journey)}
-            </p>
-          ))}
           <div className="scroll">
             <table className="compact">
               <thead>

@@ -32,6 +32,7 @@ const draftSchema = v.strictObject({
   reduce: v.optional(text(4_000_000), ''),
   args: v.optional(text(1_000_000), ''),
   open: v.optional(v.boolean(), false),
+  logsFileUse: v.optional(v.boolean(), false),
   checked: v.optional(v.boolean(), false),
   totalMinutes: v.optional(text(20), ''),
   itemMinutes: v.optional(text(20), ''),
@@ -71,6 +72,7 @@ export function draftToText(draft: Draft, whole = false): string {
     ...(memoryMiB !== '' && { memoryMiB }),
     ...(priority !== '' && { priority }),
     ...(keepDays !== '' && { keepDays }),
+    ...(draft.logsFileUse && { logsFileUse: true }),
     input: savedInput(draft),
   };
   return `${JSON.stringify(said, null, 2)}\n`;

@@ -44,6 +44,8 @@ export interface Draft extends InputDraft {
   readonly priority: string;
   /** As written: days from its submission; '' for as many as usual. */
   readonly keepDays: string;
+  /** The log of a compiled program ends with the files that it used. */
+  readonly logsFileUse: boolean;
 }
 
 export const emptyDraft: Draft = {
@@ -67,6 +69,7 @@ export const emptyDraft: Draft = {
   memoryMiB: '',
   priority: '',
   keepDays: '',
+  logsFileUse: false,
 };
 
 export const dayMs = 86_400_000;
@@ -83,7 +86,7 @@ export type Checked =
       readonly ok: true;
       readonly inputs: ReadyInputs;
       readonly args: unknown;
-      readonly options: Pick<JobSpec, 'limits' | 'priority' | 'purpose' | 'redundancy'>;
+      readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy'>;
       /** From the submission on; null for as long as usual. */
       readonly keepMs: number | null;
     }
@@ -155,6 +158,7 @@ export function checkDraft(draft: Draft): Checked {
     args: args.value,
     options: {
       limits,
+      ...(draft.runtime === 'wasi' && draft.logsFileUse && { layers: [{ kind: 'meter' as const }] }),
       ...(priority && { priority }),
       ...(purpose && { purpose }),
       ...(draft.checked && { redundancy: 'adaptive' as const }),

@@ -13,6 +13,7 @@ import { checkDraft, codeOf, forTrial, type Draft, type Field, type Problem } fr
 import { draftFromFragment } from './draft-file.ts';
 import { draftStore, isPristine, useDraft, type Held } from './draft-store.ts';
 import { filesToSend } from './files-to-send.ts';
+import { FileUseField } from './file-use-field.tsx';
 import { InputField } from './input-field.tsx';
 import { KeepOrShare } from './keep-or-share.tsx';
 import { CheckingField } from './checking-field.tsx';
@@ -208,6 +209,7 @@ export function NewJobPage() {
               </span>
             </div>
             <CheckingField draft={draft} onChange={change} />
+            <FileUseField draft={draft} onChange={change} />
             <OptionFields draft={draft} wrong={wrong} onChange={change} />
           </div>
         </div>

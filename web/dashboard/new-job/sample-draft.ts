@@ -84,6 +84,7 @@ export async function draftOfJob(job: Job, known: KnownJob | undefined): Promise
     reduce: reduce ?? '',
     args: args === undefined || args === null ? '' : (JSON.stringify(args) ?? ''),
     open: job.open,
+    logsFileUse: manifest?.v === 2 && (manifest.layers ?? []).some(({ kind }) => kind === 'meter'),
     checked: (manifest?.redundancy ?? 1) !== 1,
     totalMinutes: manifest?.totalMs === undefined ? '' : minutesOf(manifest.totalMs),
     itemMinutes: manifest === undefined || manifest.itemMs === itemMsDefault ? '' : minutesOf(manifest.itemMs),

@@ -9,6 +9,7 @@ import { errorText, filesOf, programOutput } from '../view/program-output.ts';
 import { codeOf, type Checked, type Draft } from './draft.ts';
 import { coresOffered, estimate } from './estimate.ts';
 import { filesToSend } from './files-to-send.ts';
+import { LongItemAdvice } from './long-item-advice.tsx';
 import { threeItems } from './three-items.ts';
 import { triedItemMsMax, type Tried } from './trials.ts';
 
@@ -84,6 +85,7 @@ export function TryBar({ draft, check, children }: { draft: Draft; check: () => 
             <div className={stale ? 'stack stale' : 'stack'}>
               {stale ? <p className="mute sm">Something has changed since: try again.</p> : null}
               <Forecast tried={state.tried} of={state.of} />
+              <LongItemAdvice draft={draft} tried={state.tried} />
               <Outcome tried={state.tried} values={state.values} />
             </div>
           )}

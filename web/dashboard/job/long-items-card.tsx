@@ -1,0 +1,48 @@
+import type { Job, Journey, Standing } from '../../sdk/types.ts';
+import { useCommand } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
+import { plural } from '../view/format.ts';
+import { journeyWords, presentWords } from './standing-words.ts';
+
+const shownMax = 8;
+
+const computedMs = ({ stretches }: Journey) => stretches.reduce((sum, { ms }) => sum + ms, 0);
+
+/** Unfinished items with a checkpoint, the longest first: who has computed them, and what a donor that vanishes would take along. */
+export function LongItemsCard({ job, standing, mayMove }: { job: Job; standing: Standing | null; mayMove: boolean }) {
+  const { run, busy, problem } = useCommand();
+  const journeys = (standing?.journeys ?? []).toSorted((a, b) => computedMs(b) - computedMs(a));
+  if (journeys.length === 0) return null;
+  // In the order of the items, so that rows do not swap under the pointer.
+  const shown = journeys.slice(0, shownMax).toSorted((a, b) => a.item - b.item);
+  const move = async (item: number) => {
+    if (!(await job.move(item))) throw new Error(`Item ${item} was not moved: it has just ended, or its donor has left.`);
+  };
+  return (
+    <section className="card stack" aria-label="Long items">
+      <h2>Long items</h2>
+      {shown.map((journey) => (
+        <div className="between" key={journey.item}>
+          <div>
+            <p className="sm">{journeyWords(journey)}</p>
+            <p className="sm mute">{presentWords(journey)}</p>
+          </div>
+          {mayMove && journey.now !== undefined ? (
+            <button
+              type="button"
+              className="btn ghost small"
+              aria-label={`Move item ${journey.item}`}
+              title="To the fastest donor with a free core, if there is one. No work is lost."
+              disabled={busy || journey.now.moving}
+              onClick={() => run(() => move(journey.item))}
+            >
+              Move
+            </button>
+          ) : null}
+        </div>
+      ))}
+      {journeys.length > shownMax ? <p className="sm mute">And {plural(journeys.length - shownMax, 'shorter one')}.</p> : null}
+      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+    </section>
+  );
+}

@@ -1,0 +1,27 @@
+// After a trial with long items: how to keep their work when a donor leaves.
+import { itemMsDefault, itemMsMax } from '../../kernel/limits.ts';
+import { savesItems } from '../../sdk/spec-checks.ts';
+import { codeOf, msOf, type Draft } from './draft.ts';
+import type { Tried } from './trials.ts';
+
+/** Checkpoints are sent this often, so shorter items gain little. */
+const longMs = 10_000;
+
+export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: Tried }) {
+  const { runtime } = draft;
+  const isSaved = runtime === 'wasi' ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : savesItems({ runtime, code: codeOf(draft) });
+  if (isSaved || !tried.items.some(({ tookMs }) => tookMs >= longMs)) return null;
+  return (
+    <p className="sm">
+      <b>These items are long, and start over when a donor leaves.</b>{' '}
+      {runtime === 'wasi' ? (
+        'Set “Time for one item” to more than a minute, and Lull saves the running program by itself.'
+      ) : (
+        <>
+          Call <code>{runtime === 'js' ? 'await ' : ''}task.checkpoint(state)</code> every few seconds, and the next donor finds that state in{' '}
+          <code>task.restored</code>.
+        </>
+      )}
+    </p>
+  );
+}
