@@ -15,12 +15,19 @@ const keepTree = `'CREATE TABLE t(tree)' '.import /dev/stdin t' 'SELECT length(t
 const runLeg = (leg: Leg) => globalThis.runLeg(leg);
 
 for (const [name, command, output] of [
-  ['a pipeline of three programs', `sqlite3 :memory: "${alignment}" | fasttree -nt -quiet -nosupport | sqlite3 trees.db ${keepTree}`, /^\d+\|\(.*s16:.*;\n$/],
+  [
+    'a pipeline of three programs',
+    `sqlite3 :memory: "${alignment}" | fasttree -nt -quiet -nosupport | sqlite3 trees.db ${keepTree}`,
+    /^\d+\|\(.*s16:.*;\n$/,
+  ],
   ['threads that read one shared file', 'threads < letters', /^(?:[AB][a-z][ACGT]){400}$/],
 ] as const)
   test(`${name}: ${stops} stops between Chromium and Firefox`, { tag: '@soak' }, async () => {
     test.setTimeout(15 * 60_000);
-    const files = new Map<string, Uint8Array | string>([['letters', letters(7, 400)], ['threads', rewrite(twoThreads())]]);
+    const files = new Map<string, Uint8Array | string>([
+      ['letters', letters(7, 400)],
+      ['threads', rewrite(twoThreads())],
+    ]);
     for (const program of ['sqlite3', 'fasttree'] as const) files.set(program, await readFile(await preparedProgram(program)));
     const [site, chromium, firefox] = await Promise.all([serveMachine(files), Profile.open(), startFirefox()]);
     try {

@@ -7,6 +7,7 @@ import { collect, expect, test } from './harness/cluster.ts';
 import { startFirefox } from './harness/firefox.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 import { builtProgram, longQuery, preparedProgram, type ProgramName } from './harness/programs.ts';
+import { watchSandboxes } from './harness/sandbox-watch.ts';
 import { politeDonor, setBattery } from './harness/stand-ins.ts';
 
 test.describe.configure({ timeout: 30 * 60_000 });
@@ -33,22 +34,13 @@ const saved = (page: Page, job: string) =>
     return (journey?.stretches ?? []).reduce((sum, { ms }) => sum + ms, 0);
   }, job);
 
-/** Notes when the page's next sandbox is told to run: loading the program before that is no work that could be lost. */
-const nextRun = (page: Page) =>
-  page.evaluate(
-    () =>
-      new Promise<number>((resolve) => {
-        const { postMessage } = MessagePort.prototype;
-        MessagePort.prototype.postMessage = function (...args: unknown[]) {
-          if ((args[0] as { t?: string } | null)?.t === 'run') resolve(Date.now());
-          Reflect.apply(postMessage, this, args);
-        };
-      }),
-  );
-
 /** Lets the page compute for between `ms` and twice that, and answers for how long it has. */
 async function works(page: Page, ms: number): Promise<number> {
-  const [since] = await Promise.all([nextRun(page), donate(page)]);
+  await watchSandboxes(page);
+  await donate(page);
+  const since = await (
+    await page.waitForFunction(() => globalThis.sandboxes.runAt, undefined, { timeout: 300_000, polling: 100 })
+  ).jsonValue();
   await page.waitForFunction((until) => Date.now() >= until, since + ms * (1 + Math.random()), { timeout: 60_000, polling: 100 });
   return Date.now() - since;
 }

@@ -166,6 +166,7 @@ function relay(host: MessagePort): void {
         if (awaited.delete(message.id) && awaited.size === 0) sinceMs += performance.now() - Math.max(awaitedSince, sinceMs);
         return command(message);
       case 'layers':
+      case 'restore':
         return command(message);
       case 'save':
         savesAsked++;

@@ -61,6 +61,8 @@ let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
 /** One state after the other, in the order in which they were asked for. */
 let saving = Promise.resolve();
+/** What the next span's first item goes on from. */
+let restoring: readonly Promise<ArrayBuffer>[] = [];
 /** Nothing is begun any more. */
 let staying = false;
 const taskLog = new TaskLog(
@@ -85,6 +87,8 @@ scope.addEventListener('message', (event: MessageEvent<FrameToWorker>) => {
     questions.answered(message);
   } else if (message.t === 'layers') {
     task?.program.setLayers?.(message.layers);
+  } else if (message.t === 'restore') {
+    restoring = [...restoring.slice(0, message.keep), ...message.pieces.map(bytesOf)];
   } else if (message.t === 'save') {
     saving = saving.then(() => save(message.stay));
   } else if (message.t === 'open') {
@@ -170,7 +174,8 @@ async function save(stay: boolean): Promise<void> {
 
 async function runSpan(span: SentSpan): Promise<void> {
   const { program, job, meter } = task!;
-  const saved = await Promise.all((span.restored ?? []).map(async (piece) => new Uint8Array(await bytesOf(piece))));
+  const saved = (await Promise.all(restoring)).map((piece) => new Uint8Array(piece));
+  restoring = [];
   const finished = new FinishedItems();
   taskLog.newSpan();
   let flushedAt = clockNow();

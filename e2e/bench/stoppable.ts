@@ -8,6 +8,7 @@ import type { Leg, LegEnd } from '../fixtures/machine.ts';
 import { serveMachine } from '../harness/machine-site.ts';
 import { donate, Profile, seesMembers } from '../harness/profile.ts';
 import { builtProgram, fasta, letters, longQuery, preparedProgram } from '../harness/programs.ts';
+import { logged, watchSandboxes } from '../harness/sandbox-watch.ts';
 import type { Server } from '../harness/server.ts';
 import { report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
@@ -59,7 +60,13 @@ async function increment(files: Files, run: Run): Promise<void> {
   const filled = await run({ command: 'wanderer', polls: memoryBytes / 4 + 10 * pollsPerPage });
   const { pieces } = await run({ command: 'wanderer', from: filled.pieces, polls: filled.polls + Math.ceil(pages * 0.05) * pollsPerPage });
   const [whole, changed] = pieces.map((piece) => files.get(piece)!.length);
-  report('an increment after 5 % of the pages of 64 MiB were touched, to the whole state', bootstrapMedian([changed! / whole!]), 0.2, '', 'at most');
+  report(
+    'an increment after 5 % of the pages of 64 MiB were touched, to the whole state',
+    bootstrapMedian([changed! / whole!]),
+    0.2,
+    '',
+    'at most',
+  );
 }
 
 async function slowdown(files: Files, run: Run): Promise<void> {
@@ -75,7 +82,14 @@ async function slowdown(files: Files, run: Run): Promise<void> {
   const shared = Object.keys(inputs);
 
   const ratios = new Map<string, number[]>();
-  for (const command of ['fasttree -nt -quiet few', `sqlite3 :memory: '${longQuery(500_000)}'`, 'minimap2 -t1 genome reads', 'nj many', 'mandelbrot', 'sieve']) {
+  for (const command of [
+    'fasttree -nt -quiet few',
+    `sqlite3 :memory: '${longQuery(500_000)}'`,
+    'minimap2 -t1 genome reads',
+    'nj many',
+    'mandelbrot',
+    'sieve',
+  ]) {
     const measured: number[] = [];
     for (let pair = 0; pair <= pairs; pair++) {
       const [plain, stopped] = [await run({ command, shared }), await run({ command: `stoppable-${command}`, shared })];
@@ -90,51 +104,27 @@ async function slowdown(files: Files, run: Run): Promise<void> {
   report('time of a stoppable program to that of the original, mean of six', bootstrapMedian(means), 1.25, each, 'at most');
 }
 
-declare global {
-  /** When this tab last told a sandbox to stop or to run, and last heard its program. */
-  // oxlint-disable-next-line no-var -- a global can only be declared so
-  var sandboxTimes: { stop: number; run: number; heard: number };
-}
-
 /** A program that goes on repeats its log once its state is restored: that ends the blackout. */
-function watchSandboxes(): void {
-  const times = (globalThis.sandboxTimes = { stop: 0, run: 0, heard: 0 });
-  const { postMessage } = MessagePort.prototype;
-  MessagePort.prototype.postMessage = function (message: { t?: string; stay?: boolean } | null, ...rest: unknown[]) {
-    if (message?.t === 'save' && message.stay === true) times.stop = Date.now();
-    if (message?.t === 'run') {
-      times.run = Date.now();
-      this.addEventListener('message', ({ data }: MessageEvent<{ event?: { type: string } }>) => {
-        if (data.event?.type === 'log') times.heard = Date.now();
-      });
-    }
-    Reflect.apply(postMessage, this, [message, ...rest]);
-  };
-}
-
 export async function blackout(server: Server): Promise<void> {
   const program = [...rewrite(await compiled(wanderer(4_000_000)))];
   const profiles = await Promise.all([Profile.open(), Profile.open()]);
-  const timesOf = (page: Page) => page.evaluate(() => globalThis.sandboxTimes);
-  const heard = (page: Page, after: number) =>
-    page.waitForFunction((at) => globalThis.sandboxTimes.heard > at, after, { polling: 200, timeout: 300_000 });
+  const timesOf = (page: Page) => page.evaluate(() => globalThis.sandboxes);
   try {
-    await Promise.all(profiles.map(({ context }) => context.addInitScript(watchSandboxes)));
     let [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [Page, Page];
     const submitter = from;
-    await Promise.all([donate(from), seesMembers(from, 2)]);
+    await Promise.all([watchSandboxes(from), watchSandboxes(to), donate(from), seesMembers(from, 2)]);
     const job = await submitter.evaluate(async (bytes) => {
       const run = { name: 'bench', runtime: 'wasi' as const, code: 'wanderer', programs: { wanderer: new Uint8Array(bytes) } };
       return (await globalThis.lull.submit({ ...run, inputs: { range: [0, 1] }, limits: { itemMs: 3_600_000 } })).id;
     }, program);
-    await heard(from, 0);
- await donate(to);
+    await logged(from, 'wandering');
+    await donate(to);
     const blackouts: number[] = [];
     for (let move = 0; move < moves; move++, [from, to] = [to, from]) {
       const began = Date.now();
       if (!(await submitter.evaluate((id) => globalThis.lull.job(id)!.move(0), job))) throw new Error('The item was not moved.');
-      await heard(to, began);
-      const [{ stop }, { run, heard: resumed }] = [await timesOf(from), await timesOf(to)];
+      await logged(to, 'wandering', began);
+      const [{ stopAt: stop }, { runAt: run, loggedAt: resumed }] = [await timesOf(from), await timesOf(to)];
       const { bytes, ms } = await from.evaluate(() => globalThis.lull.metrics().handOver!);
       blackouts.push(resumed - stop);
       console.log(

@@ -391,7 +391,17 @@ function instance(frame: Frame, { job, engine }: Loading, clock: Clock, host: Sa
   send({ t: 'open', job, ...(engine !== undefined && { engine }) });
   startLooking();
 
+  let preloaded: readonly Uint8Array[] = [];
+  const preload = (pieces: readonly Uint8Array[]) => {
+    if (state === 'dead' || pieces.length + preloaded.length === 0) return;
+    let keep = 0;
+    while (keep < pieces.length && pieces[keep] === preloaded[keep]) keep++;
+    send({ t: 'restore', keep, pieces: pieces.slice(keep).map(blobOf) });
+    preloaded = pieces;
+  };
+
   return {
+    preload,
     run(span) {
       if (state === 'dead') return;
       if (state !== 'ready') throw new Error(`a sandbox that is ${state} cannot run a span`);
@@ -401,7 +411,9 @@ function instance(frame: Frame, { job, engine }: Loading, clock: Clock, host: Sa
       careful = span.careful;
       shareOfTime = span.pace?.shareOfTime ?? 100;
       const { restored, ...rest } = span;
-      send({ t: 'run', span: restored === undefined ? rest : { ...rest, restored: restored.map(blobOf) } });
+      preload(restored ?? []);
+      preloaded = [];
+      send({ t: 'run', span: rest });
       startLooking();
     },
     save(stay) {

@@ -187,6 +187,8 @@ export interface Storage {
 export interface SandboxInstance {
   /** Runs the items of `span` in order; one span at a time. Events come through `onEvent` given at opening. */
   run(span: SandboxSpan): void;
+  /** A hint, between spans: the next one's `restored` will begin with these very arrays, so they can be copied in now. */
+  preload?(pieces: readonly Uint8Array[]): void;
   /**
    * The state of the item that runs, of a job whose programs can be stopped. Undefined where there is none: the item has ended meanwhile, it is too large, or the job
    * saves by itself. With `stay` the item stands still from then on; a sandbox where it does not do so at once is killed.

@@ -9,7 +9,8 @@ const longMs = 10_000;
 
 export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: Tried }) {
   const { runtime } = draft;
-  const isSaved = runtime === 'wasi' ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : savesItems({ runtime, code: codeOf(draft) });
+  const isSaved =
+    runtime === 'wasi' ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : savesItems({ runtime, code: codeOf(draft) });
   if (isSaved || !tried.items.some(({ tookMs }) => tookMs >= longMs)) return null;
   return (
     <p className="sm">
@@ -18,8 +19,8 @@ export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: Tried })
         'Set “Time for one item” to more than a minute, and Lull saves the running program by itself.'
       ) : (
         <>
-          Call <code>{runtime === 'js' ? 'await ' : ''}task.checkpoint(state)</code> every few seconds, and the next donor finds that state in{' '}
-          <code>task.restored</code>.
+          Call <code>{runtime === 'js' ? 'await ' : ''}task.checkpoint(state)</code> every few seconds, and the next donor finds that state
+          in <code>task.restored</code>.
         </>
       )}
     </p>

@@ -58,6 +58,7 @@ export const clonedItemsMax = 2_000;
 export interface KnownJob {
   readonly manifest: Pick<JobManifest, 'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'> & {
     readonly shared?: readonly SharedFile[] | undefined;
+    readonly layers?: readonly { readonly kind: string }[] | undefined;
     readonly purpose?: Purpose | undefined;
     readonly redundancy?: JobManifest['redundancy'];
   };
@@ -84,7 +85,7 @@ export async function draftOfJob(job: Job, known: KnownJob | undefined): Promise
     reduce: reduce ?? '',
     args: args === undefined || args === null ? '' : (JSON.stringify(args) ?? ''),
     open: job.open,
-    logsFileUse: manifest?.v === 2 && (manifest.layers ?? []).some(({ kind }) => kind === 'meter'),
+    logsFileUse: (manifest?.layers ?? []).some(({ kind }) => kind === 'meter'),
     checked: (manifest?.redundancy ?? 1) !== 1,
     totalMinutes: manifest?.totalMs === undefined ? '' : minutesOf(manifest.totalMs),
     itemMinutes: manifest === undefined || manifest.itemMs === itemMsDefault ? '' : minutesOf(manifest.itemMs),

@@ -1,7 +1,15 @@
 import { expect, test } from 'vitest';
 import fc from 'fast-check';
 import { stateBytesMax } from '../limits.ts';
-import { answerBytesMax, parseFrameMessage, parseQuestion, parseSaved, parseWorkerMessage, type Expected } from './sandbox-frame.ts';
+import {
+  answerBytesMax,
+  isStill,
+  parseFrameMessage,
+  parseQuestion,
+  parseSaved,
+  parseWorkerMessage,
+  type Expected,
+} from './sandbox-frame.ts';
 
 const expected: Expected = { next: 3, end: 6, resultItemBytesMax: 4 };
 const good = () => ({
@@ -113,4 +121,8 @@ test('a state comes only when the page has asked for it, of an item that runs, a
   const large = Object.defineProperty(new Blob([]), 'size', { value: stateBytesMax + 1 });
   for (const wrong of [{ state: large }, { state: Uint8Array.of(1) }, { state: {} }, { index: 6 }, { index: -1 }, { follows: 'x' }])
     expect(parseSaved({ ...saved, ...wrong }, expected, true)).toBe('wrong');
+});
+
+test('code that could compute on is not believed when it says that it stands still', () => {
+  expect((['wasi', 'js', 'python'] as const).map((runtime) => isStill({ t: 'still' }, { runtime }))).toEqual([true, false, false]);
 });

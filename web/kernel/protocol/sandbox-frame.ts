@@ -92,8 +92,14 @@ export interface Still {
 export const isStill = (data: unknown, job: Pick<SandboxJob, 'runtime'> | undefined): boolean =>
   job?.runtime === 'wasi' && record(data)?.['t'] === 'still';
 
-/** A span as it is sent: what its first item goes on from as Blobs. */
-export type SentSpan = Omit<SandboxSpan, 'restored'> & { readonly restored?: readonly FileLike[] };
+/** The state that the next span's first item goes on from: the first `keep` pieces that the Worker has already, then these Blobs. */
+export interface Restore {
+  readonly t: 'restore';
+  readonly keep: number;
+  readonly pieces: readonly FileLike[];
+}
+
+export type SentSpan = Omit<SandboxSpan, 'restored'>;
 
 export type HostToFrame =
   /** `engine`: for every runtime but JavaScript, which the page of the sandbox has in it. */
@@ -101,6 +107,7 @@ export type HostToFrame =
   | Answer
   | Save
   | SetLayers
+  | Restore
   | { readonly t: 'run'; readonly span: SentSpan }
   | { readonly t: 'taken'; readonly messages: number }
   | { readonly t: 'ping'; readonly n: number };
@@ -124,6 +131,7 @@ export type FrameToWorker =
   | Answer
   | Save
   | SetLayers
+  | Restore
   | { readonly t: 'run'; readonly span: SentSpan }
   | { readonly t: 'credits'; readonly messages: number };
 

@@ -1,4 +1,4 @@
-// Gets ready for an item that is moving here while it still runs elsewhere: its state is in memory and its programs are compiled before it
+// Gets ready for an item that is moving here while it still runs elsewhere: its programs and its state are in a sandbox before it
 // stops. One item at a time, which bounds the memory that another member can make this tab use.
 import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -33,7 +33,9 @@ export class Arrival {
       // Loading a compiled program runs none of it. Other code would run, and has to wait for a worker.
       if (manifest.runtime !== 'wasi') return;
       const taken = await needs.pool.take(job, loadableOf(job, manifest, code, needs), taking);
-      if (taken.ok && taken.value.state === 'ready' && !taking.killed) taken.value.sandbox.release();
+      if (!taken.ok || taken.value.state !== 'ready' || taking.killed) return;
+      taken.value.sandbox.preload([...this.#pieces.values()]);
+      taken.value.sandbox.release();
     } finally {
       if (this.#taking === taking) {
         this.#taking = undefined;

@@ -11,6 +11,7 @@ type Listener = (event: SandboxEvent) => void;
 /** A sandbox with its code loaded, in use by one run. */
 export interface LoadedSandbox {
   run(span: SandboxSpan, listen: Listener): void;
+  preload(pieces: readonly Uint8Array[]): void;
   save: SandboxInstance['save'];
   setLayers: SandboxInstance['setLayers'];
   /** Keeps it for the next run of the same job. It must have finished its span. */
@@ -97,6 +98,7 @@ export class SandboxPool {
           listen = next;
           instance?.run({ ...span, pace: this.pace() });
         },
+        preload: (pieces) => instance!.preload?.(pieces),
         save: (stay) => instance!.save(stay),
         setLayers: (layers) => instance!.setLayers(layers),
         release: () => {

@@ -1,0 +1,69 @@
+// What stands between a program and its files is changed from outside while the program runs, and while it moves.
+import { rewrite } from '../web/rewriter/rewrite.ts';
+import type { Layer } from '../web/kernel/lib/layer.ts';
+import type { CommandResult } from '../worker/engines/command-result.ts';
+import { compiled } from '../worker/machine/testing/programs.ts';
+import { expect, test } from './harness/cluster.ts';
+import { donate, seesMembers } from './harness/profile.ts';
+import { logged, watchSandboxes } from './harness/sandbox-watch.ts';
+
+test.use({ browsers: 'shared' });
+
+const declarations = `
+  @external("wasi_snapshot_preview1", "path_open")
+  declare function path_open(at: i32, how: i32, path: usize, length: i32, flags: i32, rights: i64, more: i64, mode: i32, fd: usize): i32;
+  @external("wasi_snapshot_preview1", "fd_close") declare function fd_close(fd: i32): i32;
+  @external("wasi_snapshot_preview1", "random_get") declare function random_get(to: usize, length: i32): i32;
+  const buffer = memory.data(64), path = String.UTF8.encode('table');
+  function open(): i32 { return path_open(3, 0, changetype<usize>(path), 5, 0, 2, 0, 0, buffer) ? -1 : load<i32>(buffer); }`;
+/** If it has input, it waits until its file is denied and then allowed again. It prints the file and a random number. */
+const main = `
+  store<usize>(piece, buffer); store<u32>(piece + 4, 4); fd_read(0, piece, 1, piece + 8);
+  if (load<u32>(piece + 8) == 4) {
+    write(2, 'allowed\\n');
+    while (fd_close(open()) == 0) for (let n = 0; n < 1_000; n++) store<i32>(buffer, n);
+    write(2, 'denied\\n');
+    while (fd_close(open()) != 0) for (let n = 0; n < 1_000; n++) store<i32>(buffer, n);
+  }
+  store<usize>(piece, buffer); store<u32>(piece + 4, 64); fd_read(open(), piece, 1, piece + 8);
+  write(1, String.UTF8.decodeUnsafe(buffer, load<u32>(piece + 8)));
+  random_get(buffer, 8);
+  write(1, ' ' + load<u64>(buffer).toString());`;
+
+const map: Layer = { kind: 'map', path: '/table', to: '/data/rows' };
+const recorded: Layer[] = [{ kind: 'record' }, map];
+
+test('a mapped file is denied and allowed again around a move, and the run is replayed', async ({ cluster }) => {
+  const [{ page }, other, program] = await Promise.all([cluster.join(), cluster.join(), compiled(main, declarations).then(rewrite)]);
+  await Promise.all([watchSandboxes(page), watchSandboxes(other.page), seesMembers(page, 2), donate(page)]);
+  const tool = await page.evaluateHandle((bytes) => new Uint8Array(bytes), [...program]);
+  const job = await tool.evaluateHandle(
+    (bytes, layers) =>
+      globalThis.lull.run('tool', { programs: { tool: bytes }, inputs: ['wait'], shared: { 'data/rows': 'late' }, layers }),
+    recorded,
+  );
+  await logged(page, 'allowed');
+  await job.evaluate((it, layers) => it.setLayers([{ kind: 'deny', path: '/table' }, ...layers]), recorded);
+  await logged(page, 'denied');
+  await donate(other.page);
+  expect(await job.evaluate((it) => it.move(0))).toBe(true);
+  await logged(other.page, 'denied');
+  // Only now the program reads the file, and waits until its bytes have come.
+  await job.evaluate((it, layers) => it.setLayers(layers), recorded);
+
+  const [first, replayed, fresh] = await job.evaluate(
+    async (it, [bytes, mapped]) => {
+      const [value] = (await it.values()) as CommandResult[];
+      const again = { programs: { tool: bytes }, inputs: [''], shared: { 'data/rows': 'late', before: value!.files['recording']! } };
+      const jobs = [[{ kind: 'replay', recording: 'before' } as const, mapped], [mapped]].map((layers) =>
+        globalThis.lull.run('tool', { ...again, layers }),
+      );
+      const values = (await Promise.all(jobs.map((one) => one.values()))).flat() as CommandResult[];
+      return [value!, ...values].map(({ stdout }) => stdout);
+    },
+    [tool, map] as const,
+  );
+  expect(first).toMatch(/^late \d+$/);
+  expect(replayed).toBe(first);
+  expect(fresh).not.toBe(first);
+});
