@@ -12,7 +12,7 @@ import {
 } from '../kernel/limits.ts';
 import { isPurpose } from '../kernel/lib/purpose.ts';
 import { closeMax, closeMin } from '../kernel/lib/rounded.ts';
-import { runtimes } from '../kernel/lib/runtimes.ts';
+import { mentionsCheckpoint, runtimes } from '../kernel/lib/runtimes.ts';
 import { badInput, LullError } from './errors.ts';
 import { givenFiles } from './given-files.ts';
 import type { JobSpec } from './types.ts';
@@ -79,8 +79,8 @@ function checkCompare({ redundancy = 1, compare }: { readonly redundancy?: unkno
 }
 
 /** Whether its code saves the state of items: as the job says, else if it mentions that. Stored code says nothing of itself. Of programs it depends on their form. */
-export const savesItems = ({ code, runtime, checkpoints }: Pick<JobSpec, 'code' | 'runtime' | 'checkpoints'>): boolean =>
-  runtime !== 'wasi' && (checkpoints ?? (typeof code === 'string' && /\bcheckpoint\b/.test(code)));
+export const savesItems = ({ code, runtime, checkpoints }: JobSpec): boolean =>
+  runtime !== 'wasi' && (checkpoints ?? (typeof code === 'string' && mentionsCheckpoint(code)));
 
 /** What a page's script may get wrong, and what it is told then. */
 function checkKinds({

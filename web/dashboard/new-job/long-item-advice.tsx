@@ -1,6 +1,6 @@
 // After a trial with long items: how to keep their work when a donor leaves.
 import { itemMsDefault, itemMsMax } from '../../kernel/limits.ts';
-import { savesItems } from '../../sdk/spec-checks.ts';
+import { mentionsCheckpoint } from '../../kernel/lib/runtimes.ts';
 import { codeOf, msOf, type Draft } from './draft.ts';
 import type { Tried } from './trials.ts';
 
@@ -9,8 +9,7 @@ const longMs = 10_000;
 
 export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: Tried }) {
   const { runtime } = draft;
-  const isSaved =
-    runtime === 'wasi' ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : savesItems({ runtime, code: codeOf(draft) });
+  const isSaved = runtime === 'wasi' ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : mentionsCheckpoint(codeOf(draft));
   if (isSaved || !tried.items.some(({ tookMs }) => tookMs >= longMs)) return null;
   return (
     <p className="sm">
