@@ -1,25 +1,32 @@
 /// <reference types="node" />
-// Compiles the programs that samples run, as commands for WASI preview 1: /samples/<name>.wasm.
-import { basename } from 'node:path';
+// The programs that samples run, under /samples: our own, compiled for WASI preview 1, and SQLite.
 import { fileURLToPath } from 'node:url';
 import asc from 'assemblyscript/asc';
 import type { Plugin } from 'vite';
+import { sqliteLibrary, sqliteWasm } from './apps/sqlite-files.ts';
 
 const folder = fileURLToPath(new URL('programs/', import.meta.url));
-const programs = ['nj'];
+const files = new Map<string, () => Promise<string | Uint8Array>>([
+  ['nj.wasm', () => compiledProgram('nj')],
+  ['sqlite3.wasm', sqliteWasm],
+  ['sqlite3.js', sqliteLibrary],
+]);
 
 /** Serves them during development and writes them in a build. */
 export const samplePrograms = (): Plugin => ({
   name: 'lull:sample-programs',
   configureServer(server) {
-    server.middlewares.use('/samples', (request, response, next) => {
-      const name = basename(request.url ?? '', '.wasm');
-      if (request.url !== `/${name}.wasm` || !programs.includes(name)) return next();
-      compiledProgram(name).then((wasm) => response.setHeader('Content-Type', 'application/wasm').end(wasm), next);
+    server.middlewares.use('/samples', ({ url = '' }, response, next) => {
+      const make = files.get(url.slice(1));
+      if (make === undefined) return next();
+      make().then(
+        (file) => response.setHeader('Content-Type', url.endsWith('.js') ? 'text/javascript' : 'application/wasm').end(file),
+        next,
+      );
     });
   },
   async generateBundle() {
-    for (const name of programs) this.emitFile({ type: 'asset', fileName: `samples/${name}.wasm`, source: await compiledProgram(name) });
+    for (const [name, make] of files) this.emitFile({ type: 'asset', fileName: `samples/${name}`, source: await make() });
   },
 });
 

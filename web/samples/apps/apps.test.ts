@@ -1,0 +1,47 @@
+import { runInNewContext } from 'node:vm';
+import { expect, test } from 'vitest';
+import { sql } from './sql.ts';
+import { sqliteLibrary, sqliteWasm } from './sqlite-files.ts';
+import { whiteboard } from './whiteboard.ts';
+
+type Exported = (...given: unknown[]) => unknown;
+
+/** One copy of an app, with globals of its own. */
+function copyOf(code: string, saved?: unknown) {
+  const globals = { TextDecoder, TextEncoder, URLSearchParams, Uint8Array, crypto, performance };
+  const exported = runInNewContext(`${code.replaceAll(/^export /gm, '')}\n;(name) => eval(name)`, globals) as (name: string) => Exported;
+  const state = saved === undefined ? {} : exported('restore')(saved);
+  const task = { caller: 'ab', now: () => Date.UTC(2030, 0, 2), random: () => 0.25, read: sqliteWasm };
+  return { call: async (call: unknown) => exported('onCall')(call, state, task), save: () => exported('save')(state) };
+}
+
+const database = sql.code + (await sqliteLibrary());
+
+test('a call to the database counts as a whole, and leaves nothing outside of the file', async () => {
+  const { call } = copyOf(database);
+  await call('create table notes (text unique); create temp table scratch (x)');
+  expect(await call({ sql: 'insert into notes values (?)', bind: ["it's"] })).toMatchObject({ changes: 1 });
+  await expect(call("insert into notes values ('b'); insert into notes values ('b')")).rejects.toThrow(/^UNIQUE constraint/);
+  expect(await call('select * from notes')).toEqual({ columns: ['text'], rows: [["it's"]], changes: 0 });
+  await expect(call('select * from scratch')).rejects.toThrow('no such table');
+  await expect(call("attach 'other.db' as other")).rejects.toThrow('attached');
+  await expect(call('with recursive n(i) as (select 1 union all select i from n) select * from n')).rejects.toThrow('add a LIMIT');
+  await expect(call(null)).rejects.toThrow('A call is SQL');
+});
+
+test('a copy that starts from a saved database stays equal to the first, with times and random numbers', async () => {
+  const write = "insert into log values (date('now'), random(), randomblob(4), caller())";
+  const first = copyOf(database);
+  await first.call(`create table log (day, number, bytes, who); ${write}`);
+  const second = copyOf(database, copyOf(database, first.save()).save());
+  for (const copy of [first, second]) await copy.call(write);
+  expect(second.save()).toEqual(first.save());
+  expect(await second.call('select count(*), day, who from log group by day')).toMatchObject({ rows: [[2, '2030-01-02', 'ab']] });
+});
+
+test('the whiteboard tells each caller what is new, and how much was wiped', async () => {
+  const { call } = copyOf(whiteboard.code);
+  await call({ stroke: { pen: 0 } });
+  expect(await call({ stroke: { pen: 1 }, seen: 1 })).toEqual({ strokes: [{ pen: 1, number: 2 }], wiped: 0 });
+  expect(await call({ wipe: true })).toEqual({ strokes: [], wiped: 2 });
+});

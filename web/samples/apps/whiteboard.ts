@@ -1,0 +1,21 @@
+import type { AppSample } from './app-sample.ts';
+
+const code = `// A call may add a stroke or wipe the board.
+// It is answered with the strokes that the caller has not seen.
+export function onCall({ stroke, wipe, seen = 0 }, board) {
+  board.strokes ??= [];
+  board.count ??= 0;
+  if (wipe) board.strokes = [];
+  if (stroke) board.strokes.push({ ...stroke, number: ++board.count });
+  if (board.strokes.length > 2000) board.strokes.shift();
+  const strokes = board.strokes.filter(({ number }) => number > seen).slice(0, 100);
+  return { strokes, wiped: board.count - board.strokes.length };
+}
+`;
+
+export const whiteboard: AppSample = {
+  id: 'whiteboard',
+  name: 'Whiteboard',
+  about: 'Everybody draws on the same board. The app is nine lines long',
+  code,
+};
