@@ -1,7 +1,9 @@
 // Serves the public API to one embedding page, through one port: what it may ask (requests.ts), how often (allowance.ts), and of which
-// jobs (own-jobs.ts). It never gives, changes no limits and sees nothing that is not its own identity's.
+// jobs (own-jobs.ts). It never gives, changes no limits and sees no job that is not its own identity's.
+import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
 import { TokenBucket } from '../kernel/lib/token-bucket.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
+import type { App, AppSource, HostOptions } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { JobMethod, ToPage, WireFault } from '../sdk/remote/port-protocol.ts';
 import { Turns } from '../sdk/turns.ts';
@@ -9,7 +11,7 @@ import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.
 import { allowances, type Allowances } from './allowance.ts';
 import { Mirror, snapshotOf } from './mirror.ts';
 import { OwnJobs } from './own-jobs.ts';
-import { parseArgs, parseFrame, type Frame, type WireInputs } from './requests.ts';
+import { parseArgs, parseFrame, type ArgsOf, type Frame, type WireInputs } from './requests.ts';
 import { ResultStream } from './result-stream.ts';
 
 /** What is used of a MessagePort. */
@@ -34,7 +36,8 @@ export interface EmbedHostOptions {
 
 /** Changes are told together, so often at most. */
 const tellEveryMs = 50;
-const costly = new Set<string>(['start', 'find', 'standing', 'findings', 'usage', 'put', 'get']);
+const costly = new Set<string>(['start', 'find', 'standing', 'findings', 'usage', 'put', 'get', 'host']);
+const appHandlesMax = 256;
 
 type Call = Extract<Frame, { t: 'call' }>;
 
@@ -55,6 +58,9 @@ export class EmbedHost {
   readonly #watched = new Map<string, Cancel>();
   readonly #lists = new Map<number, { readonly values: unknown[]; whole: boolean }>();
   #listValues = 0;
+  /** Kept, because a handle signs its credential once. */
+  readonly #apps = new Map<string, App>();
+  #admitted: Promise<unknown> = Promise.resolve();
   readonly #puts: Turns;
   #telling: Cancel | undefined;
   #unwatch: Cancel = () => undefined;
@@ -110,7 +116,14 @@ export class EmbedHost {
   #isUp(): void {
     if (this.#over) return;
     this.#up = true;
-    this.#unwatch = this.options.watch(() => this.#changed());
+    const watches = [
+      this.options.watch(() => this.#changed()),
+      this.#lull.onApps((apps) => {
+        this.#mirror.appsAre(apps);
+        this.#changed();
+      }),
+    ];
+    this.#unwatch = () => watches.forEach((cancel) => cancel());
     this.#send({ t: 'up', kept: this.options.kept, state: this.#mirror.changes(this.#jobs.all()) ?? {} });
   }
 
@@ -150,7 +163,9 @@ export class EmbedHost {
     this.#calls.set(id, new AbortController());
     let leave: (() => void) | undefined;
     try {
-      await this.#turn(this.#callRate);
+      // An app must get its calls in order, also where one had to wait and the next did not.
+      const turn = this.#turn(this.#callRate);
+      await (this.#admitted = this.#admitted.then(() => turn));
       if (costly.has(method)) await this.#turn(this.#costlyRate);
       if (method === 'put') leave = await this.#puts.enter();
       const value = await this.#do(call);
@@ -170,7 +185,14 @@ export class EmbedHost {
     const { id, method, args, job: key } = call;
     const signal = this.#calls.get(id)!.signal;
     const onProgress = (done: number, all: number) => this.#send({ t: 'progress', id, done, all });
+    const onStatus = (sentence: string) => this.#send({ t: 'status', id, sentence });
     switch (method) {
+      case 'host': {
+        const [code, options] = argsOf(method, args);
+        return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus })).id;
+      }
+      case 'app':
+        return this.#ofApp(argsOf(method, args), onStatus);
       case 'start': {
         const [number, spec] = argsOf(method, args);
         return this.#start(number, spec, signal);
@@ -220,6 +242,16 @@ export class EmbedHost {
         if (key === null) throw new LullError('malformed', `Of which job is ${method} asked?`);
         return this.#ofJob(method, key, args);
     }
+  }
+
+  async #ofApp([{ id, credential }, method, args]: ArgsOf<'app'>, onStatus: (sentence: string) => void): Promise<unknown> {
+    const key = `${id} ${credential}`;
+    const app = this.#apps.get(key) ?? this.#lull.app(id, credential === undefined ? {} : { credential });
+    forgetOldest(this.#apps.set(key, app), appHandlesMax);
+    if (method !== 'call') await this.#turn(this.#costlyRate);
+    if (method !== 'upgrade') return Reflect.apply(app[method], app, argsOf(`app.${method}`, args)) as unknown;
+    const [code, options] = argsOf('app.upgrade', args);
+    return app.upgrade(code as AppSource, { ...(options as HostOptions), onStatus });
   }
 
   async #ofJob(method: JobMethod, key: number | string, args: readonly unknown[]): Promise<unknown> {

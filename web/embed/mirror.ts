@@ -1,4 +1,5 @@
-// What an embedding page is told without asking: who it is, who is there, and how its own jobs stand. Only what has changed is said.
+// What an embedding page is told without asking: who it is, who is there, their apps, and how its own jobs stand. Only what has changed is said.
+import type { AppInfo } from '../sdk/app-types.ts';
 import type { Job, Lull } from '../sdk/types.ts';
 import type { JobSnapshot, State } from '../sdk/remote/port-protocol.ts';
 
@@ -20,8 +21,17 @@ export class Mirror {
   #groups = '';
   #metrics = '';
   #ids = '';
+  #apps: readonly AppInfo[] = [];
+  #appsChanged = false;
 
-  constructor(private readonly lull: Pick<Lull, 'self' | 'peers' | 'groups' | 'metrics'>) {}
+  constructor(private readonly lull: Pick<Lull, 'self' | 'peers' | 'groups' | 'metrics' | 'app'>) {}
+
+  /** Those that the page knows and that have ended stay, so that it sees their end. */
+  appsAre(alive: readonly AppInfo[]): void {
+    const ended = this.#apps.flatMap(({ id }) => this.lull.app(id).info ?? []).filter((info) => info.ended);
+    this.#appsChanged ||= alive.length + this.#apps.length > 0;
+    this.#apps = [...alive, ...ended];
+  }
 
   /** All that is not as it was told, or undefined. `jobs` are those of this page's identity, and nobody else's. */
   changes(jobs: readonly MirroredJob[]): State | undefined {
@@ -48,7 +58,9 @@ export class Mirror {
       ...(metricsText !== this.#metrics && { metrics }),
       ...(fresh.length > 0 && { jobs: fresh }),
       ...(idsText !== this.#ids && { ids }),
+      ...(this.#appsChanged && { apps: this.#apps }),
     };
+    this.#appsChanged = false;
     [this.#self, this.#peers, this.#groups, this.#metrics, this.#ids] = [selfText, peersText, groupsText, metricsText, idsText];
     return Object.keys(state).length === 0 ? undefined : state;
   }

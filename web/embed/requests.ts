@@ -3,9 +3,10 @@ import { layerSchema } from '../kernel/protocol/layers.ts';
 import * as v from 'valibot';
 import { jobItemsMax } from '../kernel/limits.ts';
 import { listOf, natural, objectIdSchema, positive, text } from '../kernel/protocol/schemas.ts';
+import type { AppSettings, HostOptions } from '../sdk/app-types.ts';
 import type { JobSpec } from '../sdk/types.ts';
 import { tableOptionsEntries } from '../sdk/table-input.ts';
-import { jobMethods, netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
+import { appMethods, jobMethods, netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
 
 const codeCharsMax = 4 * 1024 * 1024;
 const peekedMax = 2_000;
@@ -93,6 +94,22 @@ const nothing = v.strictTuple([]);
 const window = v.strictTuple([natural, v.pipe(natural, v.maxValue(peekedMax, `At most ${peekedMax} at once.`))]);
 const putOptions = v.strictObject({ name: v.optional(text(200)), type: v.optional(text(100)), expiresAt: v.optional(v.date()) });
 
+// The public API checks the values, and says what is wrong with them.
+const anyValue = v.optional(v.any());
+const appSettings = {
+  name: anyValue,
+  replicas: anyValue,
+  callMs: anyValue,
+  memoryMiB: anyValue,
+  args: anyValue,
+  access: anyValue,
+} satisfies Record<keyof AppSettings, v.GenericSchema>;
+const appOptions = { ...appSettings, programs: anyValue, shared: anyValue, expiresAt: v.optional(v.date()) } satisfies Record<
+  Exclude<keyof HostOptions, 'onStatus'>,
+  v.GenericSchema
+>;
+const appImage = v.strictTuple([codeSchema, v.strictObject(appOptions)]);
+
 /** The arguments of each method. What is not here cannot be called: giving, limits and the person's own things among it. */
 export const argsSchemas = {
   pause: nothing,
@@ -118,6 +135,18 @@ export const argsSchemas = {
   get: v.strictTuple([v.union([text(100), objectRefSchema], 'An object is named by its id, or by what put() gave.')]),
   /** The options are checked where they are used. */
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
+  host: appImage,
+  app: v.strictTuple([v.strictObject({ id: text(64), credential: v.optional(text(200)) }), v.picklist(appMethods), listOf(v.unknown(), 2)]),
+  'app.call': v.strictTuple([v.unknown()]),
+  'app.upgrade': appImage,
+  'app.configure': v.strictTuple([v.strictObject(appSettings)]),
+  'app.grant': v.strictTuple([v.string()]),
+  'app.allow': v.strictTuple([v.string(), v.string()]),
+  'app.revoke': v.strictTuple([v.string()]),
+  'app.move': v.strictTuple([v.optional(v.string())]),
+  'app.copies': nothing,
+  'app.restart': nothing,
+  'app.end': nothing,
   exportIdentity: nothing,
 } as const;
 export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<(typeof argsSchemas)[Method]>;

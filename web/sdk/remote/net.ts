@@ -1,5 +1,4 @@
 // What `connect` gives to a page of another origin: the public API, and what there is to a connection.
-import type { Apps } from '../app-types.ts';
 import type { Lull } from '../types.ts';
 
 export interface ConnectOptions {
@@ -13,9 +12,9 @@ export interface ConnectOptions {
 
 /**
  * A connection to the network of a site, from a page of any origin. `donate` rejects with code 'refused': a page that embeds Lull may
- * submit and read jobs of its own identity, and nothing else.
+ * submit and read jobs of its own identity, host and call apps, and nothing else.
  */
-export interface Net extends Omit<Lull, keyof Apps> {
+export interface Net extends Lull {
   /** The site's origin. */
   readonly site: string;
   /** The identity, and the jobs with it, are found again after a reload; false where the browser keeps nothing for embedded pages. */

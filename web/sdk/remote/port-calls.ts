@@ -35,12 +35,13 @@ export interface CallOptions {
   readonly job?: JobKey;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((done: number, all: number) => void) | undefined;
+  readonly onStatus?: ((sentence: string) => void) | undefined;
 }
 
 interface Waiting {
   resolve(value: unknown): void;
   reject(error: LullError): void;
-  readonly onProgress: CallOptions['onProgress'];
+  readonly options: CallOptions;
 }
 
 interface Batch {
@@ -71,7 +72,7 @@ export class PortCalls {
 
   /** @throws LullError as the far side answered, or 'unreachable' where it is gone; 'bad-input' where an argument cannot be cloned */
   async call(method: JobMethod | NetMethod, args: readonly unknown[], options: CallOptions = {}): Promise<unknown> {
-    const { job = null, signal, onProgress } = options;
+    const { job = null, signal } = options;
     throwIfAborted(signal);
     const leave = await this.#calls.enter();
     const id = this.#next++;
@@ -79,7 +80,7 @@ export class PortCalls {
     try {
       throwIfAborted(signal);
       signal?.addEventListener('abort', abort, { once: true });
-      return await this.#ask(id, { t: 'call', id, method, job, args }, onProgress);
+      return await this.#ask(id, { t: 'call', id, method, job, args }, options);
     } finally {
       signal?.removeEventListener('abort', abort);
       leave();
@@ -90,7 +91,7 @@ export class PortCalls {
   async *results(job: JobKey, order: 'input' | 'completed'): AsyncGenerator<Result, void> {
     const leave = await this.#streams.enter();
     const id = this.#next++;
-    const pull = () => this.#ask(id, { t: 'pull', id, max: resultsPerPullMax }, undefined) as Promise<Batch>;
+    const pull = () => this.#ask(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;
     try {
       this.#send({ t: 'open', id, job, order });
       let ahead = pull();
@@ -126,10 +127,10 @@ export class PortCalls {
     this.listener.ended(error);
   }
 
-  #ask(id: number, message: ToHost, onProgress: CallOptions['onProgress']): Promise<unknown> {
+  #ask(id: number, message: ToHost, options: CallOptions = {}): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (this.#over !== undefined) return reject(this.#over);
-      this.#waiting.set(id, { resolve, reject, onProgress });
+      this.#waiting.set(id, { resolve, reject, options });
       try {
         this.port.postMessage(message);
       } catch (error) {
@@ -162,7 +163,9 @@ export class PortCalls {
       case 'fault':
         return this.#take(message.id)?.reject(new LullError(message.fault.code, message.fault.message));
       case 'progress':
-        return this.#waiting.get(message.id)?.onProgress?.(message.done, message.all);
+        return this.#waiting.get(message.id)?.options.onProgress?.(message.done, message.all);
+      case 'status':
+        return this.#waiting.get(message.id)?.options.onStatus?.(message.sentence);
       case 'pong':
         return undefined;
     }

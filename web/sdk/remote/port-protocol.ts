@@ -8,6 +8,7 @@
 //    |  <== 'answer', 'fault', 'results', 'state', ...
 //
 // Structured clone carries the values. The page is a stranger to the site: web/embed/requests.ts checks every word of it.
+import type { AppInfo } from '../app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
 import type { GroupInfo, Lull, Metrics, PeerInfo, Progress, Result, JobState } from '../types.ts';
 
@@ -57,7 +58,10 @@ export const jobMethods = [
   'source',
 ] as const;
 export type JobMethod = (typeof jobMethods)[number];
-export const netMethods = ['start', 'values', 'find', 'put', 'get', 'usage', 'exportIdentity'] as const;
+/** Sent as the network's method 'app', with the app, one of these and its arguments. */
+export const appMethods = ['call', 'upgrade', 'configure', 'grant', 'allow', 'revoke', 'move', 'copies', 'restart', 'end'] as const;
+export type AppMethod = (typeof appMethods)[number];
+export const netMethods = ['start', 'values', 'find', 'put', 'get', 'usage', 'host', 'app', 'exportIdentity'] as const;
 export type NetMethod = (typeof netMethods)[number];
 
 export type ToHost =
@@ -107,6 +111,7 @@ export interface State {
   readonly peers?: readonly PeerInfo[];
   readonly groups?: readonly GroupInfo[];
   readonly metrics?: Metrics;
+  readonly apps?: readonly AppInfo[];
   readonly jobs?: readonly JobSnapshot[];
   /** Ids of all there are, in order. */
   readonly ids?: readonly string[];
@@ -120,5 +125,6 @@ export type ToPage =
   | { readonly t: 'fault'; readonly id: number; readonly fault: WireFault }
   | { readonly t: 'results'; readonly id: number; readonly results: readonly Result[]; readonly over: boolean }
   | { readonly t: 'progress'; readonly id: number; readonly done: number; readonly all: number }
+  | { readonly t: 'status'; readonly id: number; readonly sentence: string }
   | { readonly t: 'state'; readonly state: State }
   | { readonly t: 'pong'; readonly n: number };

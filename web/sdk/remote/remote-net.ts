@@ -14,6 +14,7 @@ import { wrap } from '../wrap.ts';
 import type { Net } from './net.ts';
 import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type JobSnapshot, type State } from './port-protocol.ts';
+import { remoteApps } from './remote-apps.ts';
 import { RemoteJob, type SentInputs } from './remote-job.ts';
 import type { Usage } from '../usage-types.ts';
 
@@ -56,6 +57,8 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
     },
   });
 
+  const { apps, take: takeApps } = remoteApps(calls);
+
   function take(state: State): void {
     self = state.self ?? self;
     peers = state.peers ?? peers;
@@ -63,6 +66,7 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
     metrics = state.metrics ?? metrics;
     for (const snapshot of state.jobs ?? []) jobOf(snapshot);
     ids = state.ids ?? ids;
+    if (state.apps !== undefined) takeApps(state.apps);
   }
 
   function jobOf(snapshot: JobSnapshot): RemoteJob {
@@ -140,6 +144,7 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
 
   const end = (error: LullError) => calls.end(error);
   const net: Net = {
+    ...apps,
     site,
     ready: up,
     get kept() {
