@@ -28,7 +28,7 @@ import time
 import urllib.parse
 from datetime import date, datetime, timezone
 
-__all__ = ["map", "submit", "run", "job", "put", "get", "Job", "Results", "File", "ItemError", "LullError"]
+__all__ = ["map", "submit", "run", "job", "put", "get", "host", "app", "apps", "App", "Job", "Results", "File", "ItemError", "LullError"]
 
 site = os.environ.get("LULL_URL", "http://localhost:8787")
 
@@ -314,6 +314,80 @@ def _line(status):
     elif status["state"] == "queued" and not done:
         parts.append("waiting for somebody idle")
     return "  ".join([*parts, *([status["reason"]] if status["reason"] else [])])
+
+
+# Apps
+
+
+def host(code, **options):
+    """Keeps a program alive in the tabs of donors, and returns it as an App.
+
+    `code` is JavaScript that exports onCall(call, state), as a text or a Path; with `programs`, it is a command line. `shared` and
+    `programs` are as for `run`, and the other options are those of the SDK: name, replicas, args, access and so on.
+    """
+    return App(_ask("POST", "/apps", _version(code, options))["id"])
+
+
+def app(id, credential=None):
+    """An app that somebody hosts."""
+    return App(id, credential)
+
+
+def apps():
+    """The apps of this group, a dict each."""
+    return _ask("GET", "/apps")
+
+
+class App:
+    """Everything but `call` and `info` is for its owner."""
+
+    def __init__(self, id, credential=None):
+        self.id = id
+        self._path = f"/apps/{urllib.parse.quote(id, safe='')}"
+        self._query = urllib.parse.urlencode({"form": "typed", **({"credential": credential} if credential else {})})
+
+    def __repr__(self):
+        return f"<App {self.id}>"
+
+    def call(self, value):
+        """The app's answer. Raises LullError with what it throws, or with why nobody answers."""
+        with _open("POST", f"{self._path}/call?{self._query}", json.dumps(_plain(value, "The call"))) as answer:
+            return _read(answer.read())
+
+    def info(self):
+        return _ask("GET", self._path)
+
+    def upgrade(self, code, **options):
+        """Replaces its code while it runs. Returns the number of the new version."""
+        return _ask("POST", f"{self._path}/upgrade", _version(code, options))["version"]
+
+    def configure(self, **settings):
+        _ask("POST", f"{self._path}/configure", _written(settings).encode())
+
+    def grant(self, name):
+        """A credential for a caller, where access is "invited"."""
+        return _ask("POST", f"{self._path}/grant", json.dumps(name))
+
+    def revoke(self, name):
+        _ask("POST", f"{self._path}/revoke", json.dumps(name))
+
+    def restart(self):
+        _ask("POST", f"{self._path}/restart")
+
+    def end(self):
+        _ask("POST", f"{self._path}/end")
+
+
+def _version(code, options):
+    if isinstance(code, os.PathLike):
+        code = pathlib.Path(code).read_text(encoding="utf-8-sig")
+    if not isinstance(code, str):
+        raise LullError("An app is JavaScript or a compiled program; Python cannot be hosted.")
+    if "shared" in options:
+        options["shared"] = _files(options["shared"])
+    if "programs" in options:
+        options["programs"] = _files(options["programs"], lambda path: path.stem)
+    return _written({**options, "code": code}).encode()
 
 
 # Inputs

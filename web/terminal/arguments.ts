@@ -1,10 +1,13 @@
 // What was asked for on the command line, as data. usage.txt tells people; `start` and `operator` are the server's (signaling/arguments.ts).
 import { parseArgs } from 'node:util';
-import { parseJson } from '../kernel/lib/exact-json.ts';
 import type { TableOptions } from '../text/table-options.ts';
 import type { UsageOptions } from '../sdk/usage-types.ts';
+import { appCommandOf, type AppCommand } from './app-arguments.ts';
+import { jsonOf, siteOf, UsageError, wholeOf } from './argument-values.ts';
 
-interface OfSite {
+export { UsageError };
+
+export interface OfSite {
   readonly url: string;
   /** undefined: the usual place. */
   readonly identityFile: string | undefined;
@@ -94,22 +97,19 @@ export interface PrepareCommand {
   readonly to: string;
 }
 
-/** The arguments make no sense; the message is one sentence. */
-export class UsageError extends Error {}
-
 const separators = [',', ';', '|', 'tab', '\t'] as const;
 /** Each is a browser. */
 const donorsMax = 64;
 
 const idForm = /^[0-9a-f]{64}$/;
 
-type Values = ReturnType<typeof parsed>['values'];
+export type Values = ReturnType<typeof parsed>['values'];
 
 /** @throws UsageError */
 export function commandOf(
   argv: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
-): StartCommand | JobCommand | UsageCommand | DonorsCommand | GatewayCommand | PrepareCommand {
+): AppCommand | StartCommand | JobCommand | UsageCommand | DonorsCommand | GatewayCommand | PrepareCommand {
   // What is behind them may look like an option.
   const lists = argv.findIndex((word) => /^:{3,4}$/.test(word));
   const { values, positionals } = parsed(lists < 0 ? argv : argv.slice(0, lists));
@@ -160,6 +160,10 @@ export function commandOf(
       const options = { of, by: by as UsageOptions['by'], month, teams, files: values.files };
       return { ...ofSite, kind, options, form: form === 'csv' || form === 'json' ? form : 'table' };
     }
+    case 'host':
+    case 'call':
+    case 'apps':
+      return appCommandOf(kind, rest, values, ofSite, env);
     case 'donors': {
       const [count = '3', more] = rest;
       if (more !== undefined) throw new UsageError(`How many donors? lull donors 3, not "${rest.join(' ')}".`);
@@ -308,6 +312,10 @@ function parsed(argv: readonly string[]) {
         redundancy: text,
         close: text,
         detach: flag,
+        replicas: text,
+        'call-seconds': text,
+        invited: flag,
+        upgrade: text,
         json: flag,
         full: flag,
         csv: flag,
@@ -332,34 +340,8 @@ function parsed(argv: readonly string[]) {
 
 const isOneOf = <T extends string>(all: readonly T[], text: string): text is T => (all as readonly string[]).includes(text);
 
-function siteOf(text: string): string {
-  try {
-    const url = new URL(text);
-    // An invite link says in its fragment which private network is meant.
-    if (url.protocol === 'http:' || url.protocol === 'https:') return url.origin + (url.hash === '' ? '' : `/${url.hash}`);
-  } catch {
-    // Said below.
-  }
-  throw new UsageError(`"${text}" is no address of a site.`);
-}
-
 function rangeOf(text: string): [number, number] {
   const [, first, end] = /^(-?\d+)\.\.(-?\d+)$/.exec(text) ?? [];
   if (first === undefined || end === undefined) throw new UsageError(`--range is written as 0..100, not "${text}".`);
   return [Number(first), Number(end)];
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return parseJson(text);
-  } catch {
-    throw new UsageError(`--args is JSON, as in '{"by":2}', not "${text}".`);
-  }
-}
-
-function wholeOf(name: string, text: string, min: number, max = Infinity): number {
-  const value = Number(text);
-  if (!Number.isSafeInteger(value) || value < min || value > max || text.trim() === '')
-    throw new UsageError(`${name} is a whole number${max < Infinity ? ` from ${min} to ${max}` : ''}, not "${text}".`);
-  return value;
 }

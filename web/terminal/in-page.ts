@@ -1,10 +1,13 @@
 // Runs in the terminal's page, beside /sdk.js: what the command line asks for.
 import { parseJson } from '../kernel/lib/exact-json.ts';
 import { hasEnded } from '../kernel/lib/job-ends.ts';
+import type { AppSettings } from '../sdk/app-types.ts';
 import type { Net } from '../sdk/remote/net.ts';
 import type { Inputs, Job, JobSpec } from '../sdk/types.ts';
+import type { CallCommand, OwnerAction } from './app-arguments.ts';
 import type { Form } from './arguments.ts';
 import type { FileRef } from './given-files.ts';
+import { allApps, callLines, type Answered } from './page-apps.ts';
 import { offer, sdkOf, statusOf, type Status } from './page-calls.ts';
 import { lineOf, Reading, type Output } from './page-results.ts';
 import type { Given } from './source.ts';
@@ -38,13 +41,11 @@ class TerminalPage {
 
   /** Answers when the job was handed over. */
   async begin({ shared, packages, programs, ...spec }: StartSpec, given: Given): Promise<string> {
-    const all = (named: Readonly<Record<string, FileRef>>) =>
-      Object.fromEntries(Object.entries(named).map(([name, ref]) => [name, this.#fileOf(ref)]));
     this.#job = this.#connected().map(spec.code, this.#inputsOf(given), {
       ...spec,
-      ...(shared && { shared: all(shared) }),
+      ...(shared && { shared: this.#filesOf(shared) }),
       ...(packages && { packages: packages.map((ref) => this.#fileOf(ref)) }),
-      ...(programs && { programs: all(programs) }),
+      ...(programs && { programs: this.#filesOf(programs) }),
     });
     if ('table' in given) this.#columns = given.columns;
     await this.#job.ready;
@@ -109,6 +110,43 @@ class TerminalPage {
     return statusOf(this.#begun(), this.#connected());
   }
 
+  /** With `upgrades`, as the next version of that app. */
+  async host(
+    code: string,
+    settings: AppSettings,
+    { shared, programs }: Pick<StartSpec, 'shared' | 'programs'>,
+    upgrades: string | undefined,
+  ): Promise<{ id: string; version: number }> {
+    const net = this.#connected();
+    const options = {
+      ...settings,
+      ...(shared && { shared: this.#filesOf(shared) }),
+      ...(programs && { programs: this.#filesOf(programs) }),
+    };
+    if (upgrades === undefined) return { id: (await net.host(code, options)).id, version: 1 };
+    return { id: upgrades, ...(await net.app(upgrades).upgrade(code, options)) };
+  }
+
+  async callLines(command: CallCommand, lines: readonly string[]): Promise<Answered[]> {
+    return callLines(this.#connected(), command, lines);
+  }
+
+  /** A line of JSON each. */
+  async apps(): Promise<string> {
+    const apps = await allApps(this.#connected());
+    return (await Promise.all(apps.map((info) => lineOf(info)))).join('');
+  }
+
+  /** Answers with what there is to print. */
+  async changeApp({ action, id, name }: OwnerAction): Promise<string> {
+    const credential = await this.#connected().app(id)[action](name);
+    return typeof credential === 'string' ? `${credential}\n` : '';
+  }
+
+  #filesOf(named: Readonly<Record<string, FileRef>>): Record<string, File> {
+    return Object.fromEntries(Object.entries(named).map(([name, ref]) => [name, this.#fileOf(ref)]));
+  }
+
   #fileOf({ file }: FileRef): File {
     return this.#files[file]!;
   }
@@ -143,22 +181,6 @@ class TerminalPage {
 
 const isRef = (item: object): item is FileRef => 'file' in item && typeof item.file === 'number';
 
-export type PageCalls = Pick<
-  TerminalPage,
-  | 'connect'
-  | 'takeFiles'
-  | 'begin'
-  | 'append'
-  | 'endInput'
-  | 'find'
-  | 'next'
-  | 'reduced'
-  | 'untilClosable'
-  | 'pause'
-  | 'resume'
-  | 'cancel'
-  | 'status'
-  | 'usage'
->;
+export type PageCalls = Pick<TerminalPage, keyof TerminalPage>;
 
 offer(new TerminalPage());

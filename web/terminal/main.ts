@@ -1,4 +1,5 @@
 // Jobs and donors from the command line, as a program of a pipe. Built to dist/terminal/main.js, and started by lull.mjs.
+import { runAppCommand } from './app-commands.ts';
 import { commandOf, UsageError } from './arguments.ts';
 import { Connection } from './connection.ts';
 import { Output, OutputError } from './output.ts';
@@ -47,6 +48,7 @@ async function main(): Promise<number> {
     if (env['npm_lifecycle_event'] === 'lull' && env['npm_config_loglevel'] !== 'silent' && !stdout.isTTY)
       console.error('lull: npm has written two lines of its own into the pipe: use "npx lull", or "npm run -s lull --".');
     const around = { stdin, stdout: new Output(stdout), stderr, env, signal: over.signal, connect: Connection.open };
+    if (command.kind === 'host' || command.kind === 'call' || command.kind === 'apps') return await runAppCommand(command, around);
     return await (command.kind === 'usage' ? printUsage(command, around) : run(command, around));
   } catch (error) {
     if (error instanceof UsageError) {

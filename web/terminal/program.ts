@@ -28,7 +28,7 @@ export interface Places {
 
 /** @throws UsageError for all that can be known to be wrong before anybody is troubled */
 export async function programOf(
-  command: StartCommand,
+  command: Pick<StartCommand, 'kind' | 'code' | 'reduce' | 'shared' | 'packages' | 'programs'>,
   files: GivenFiles,
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<Program> {

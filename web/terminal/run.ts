@@ -65,7 +65,7 @@ export async function run(command: StartCommand | JobCommand, around: Surroundin
 }
 
 /** Resolves with the exit code. */
-const calledOff = (signal: AbortSignal) =>
+export const calledOff = (signal: AbortSignal) =>
   new Promise<number>((resolve) => {
     const end = () => resolve(signal.reason as number);
     if (signal.aborted) end();

@@ -8,6 +8,7 @@ import { offer, sdkOf, statusOf, type Status } from '../page-calls.ts';
 import { inputsMax, lineOf, Reading, type Piece } from '../page-results.ts';
 import { typed } from '../../text/typed-json.ts';
 import { inputsOf, jobIn, valueIn } from './job-in-body.ts';
+import { answerAppRequest, type AppRequest } from './page-app-requests.ts';
 import { answerSoap, type SoapAnswer } from './soap.ts';
 
 export interface Network {
@@ -117,6 +118,13 @@ class GatewayPage {
   async prioritise(id: string, priority: number): Promise<Status> {
     await (await this.#find(id)).setPriority(priority);
     return this.status(id);
+  }
+
+  /** Answers with a line of JSON. */
+  async app(request: AppRequest, id: string, query: Readonly<Record<string, string>>, body: string | undefined): Promise<string> {
+    const sent = body === undefined ? undefined : await valueIn(await fetch(body), 'That');
+    const answer = await answerAppRequest(await this.#connect(), request, id, query['credential'], sent);
+    return lineOf(answer, query['form'] === 'typed' ? typed : undefined);
   }
 
   async put(body: string, options: { readonly name?: string; readonly type?: string }): Promise<ObjectRef> {

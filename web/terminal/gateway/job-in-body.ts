@@ -5,7 +5,7 @@ import { parseTyped } from '../../text/typed-json.ts';
 
 const nameCharsMax = 200;
 
-const badInput = (sentence: string) => Object.assign(new Error(sentence), { code: 'bad-input' });
+export const badInput = (sentence: string) => Object.assign(new Error(sentence), { code: 'bad-input' });
 
 /** @throws Error with code 'bad-input' for what is no job; what else can be wrong with it, the SDK says */
 export async function jobIn(request: Response): Promise<JobSpec> {

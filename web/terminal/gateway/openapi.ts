@@ -26,7 +26,11 @@ const operationOf = ({ method, path, summary, query = {}, body, bodyMayMiss, sta
 
 export const openApi = (url: string) => ({
   openapi: '3.1.0',
-  info: { title: 'Lull gateway', version: '1', description: 'Gives jobs to a Lull network, and brings their results.' },
+  info: {
+    title: 'Lull gateway',
+    version: '1',
+    description: 'Gives jobs to a Lull network, and brings their results. Hosts and calls apps.',
+  },
   servers: [{ url }],
   security: [{ basic: [] }, { bearer: [] }],
   paths: Object.fromEntries(

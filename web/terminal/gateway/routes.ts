@@ -1,5 +1,6 @@
 // Everything that can be asked of a gateway: what answers a request, and what /openapi.json says of it, side by side.
 import type { Connection } from '../connection.ts';
+import { appRoutes } from './app-routes.ts';
 import type { GatewayCalls, Read } from './in-page.ts';
 import { anything, list, schemaOf, text, whole, type Schema } from './schemas.ts';
 import { wsdl } from './wsdl.ts';
@@ -175,6 +176,7 @@ export const routes: readonly Route[] = [
     answers: status,
     answer: async ({ call, id, json: given }) => call('prioritise', id, (await given()) as number),
   },
+  ...appRoutes,
   {
     method: 'post',
     path: '/objects',

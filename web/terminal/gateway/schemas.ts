@@ -1,4 +1,5 @@
 // What goes in and out of the gateway, as JSON Schema for /openapi.json. The types of the SDK say which properties there are, so none can be missing.
+import type { AppInfo, AppSettings, UpgradeOptions } from '../../sdk/app-types.ts';
 import type { JobSpec, MemberStanding, ObjectRef, Progress, Result, Standing } from '../../sdk/types.ts';
 import type { TableOptions } from '../../text/table-options.ts';
 import type { Status } from '../page-calls.ts';
@@ -11,7 +12,7 @@ export interface Schema {
 /** An object with exactly the properties of `T`. */
 type PropertiesOf<T> = Readonly<Record<T extends unknown ? keyof T : never, Schema>>;
 
-const object = (properties: Readonly<Record<string, Schema>>, required: readonly string[], description?: string): Schema => ({
+export const object = (properties: Readonly<Record<string, Schema>>, required: readonly string[], description?: string): Schema => ({
   type: 'object',
   ...(description !== undefined && { description }),
   properties,
@@ -173,7 +174,46 @@ const network: PropertiesOf<Network> = {
   others: whole('Members of the network besides the gateway.'),
 };
 
+const appSettings: PropertiesOf<AppSettings> = {
+  name: spec.name,
+  replicas: whole('How many people are to keep it.'),
+  callMs: whole('How long one call may take.'),
+  memoryMiB: whole(),
+  args: anything('task.args for every call.'),
+  access: { enum: ['anybody', 'invited'], description: 'Who may call it.' },
+};
+const appVersion: PropertiesOf<Omit<UpgradeOptions, 'onStatus'> & { code: string }> = {
+  code: { ...spec.code, description: 'A module that exports onCall; with programs, a command line.' },
+  args: appSettings.args,
+  programs: spec.programs,
+  shared: { ...spec.shared, description: 'Files that it may read, by path.' },
+};
+const app: PropertiesOf<AppInfo> = {
+  id: id('The app.'),
+  ...appSettings,
+  owner: id('Who hosts it.'),
+  ended: flag('Its owner has ended it.'),
+  asleep: flag('The next call wakes it.'),
+  members: list(text(), 'The tabs that keep it; the first one answers.'),
+  runtime: { enum: ['js', 'wasi'] },
+  version: whole(),
+  code: id('The object with its code.'),
+  codeHash: text(),
+  createdAt: { type: 'number', description: 'In ms since 1970.' },
+  expiresAt: { type: 'number', description: 'In ms since 1970.' },
+  callers: list(text(), 'The names of those who are invited.'),
+  here: flag('False: a gateway keeps no apps.'),
+  problem: text('Why it does not answer; empty if all is well.'),
+};
+
 export const schemas = {
+  App: object(
+    app,
+    Object.keys(app).filter((name) => name !== 'args' && name !== 'memoryMiB'),
+  ),
+  NewApp: object({ ...appVersion, ...appSettings, expiresAt: { type: 'string', format: 'date-time' } }, ['code']),
+  AppVersion: object(appVersion, ['code']),
+  AppSettings: object(appSettings, []),
   Job: object(spec, ['code', 'inputs']),
   Form: form,
   Inputs: inputs,

@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import Ajv from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { AppInfo } from '../../sdk/app-types.ts';
 import { otherSite, type OtherSite } from '../other-site.ts';
 import type { Status } from '../page-calls.ts';
 import { Bodies } from './bodies.ts';
@@ -37,8 +38,37 @@ let url: string;
 /** What the page was asked last, and what it was sent. */
 let asked: { readonly name: string; readonly args: readonly unknown[]; readonly sent?: string };
 
+const app: AppInfo = {
+  id,
+  name: 'Poll',
+  owner: id,
+  ended: false,
+  asleep: false,
+  members: ['p'],
+  replicas: 3,
+  runtime: 'js',
+  version: 1,
+  code: id,
+  codeHash: id,
+  args: undefined,
+  callMs: 1,
+  memoryMiB: undefined,
+  createdAt: 1,
+  expiresAt: 2,
+  access: 'anybody',
+  callers: [],
+  here: false,
+  problem: '',
+};
+/** Where a request for apps is not answered with the app. */
+const appAnswers = new Map<unknown, unknown>([
+  ['list', [app]],
+  ['upgrade', { version: 2, from: 'state' }],
+  ['grant', 'secret'],
+]);
+
 /** As the page answers. */
-const answers: { [Name in keyof GatewayCalls]: Awaited<ReturnType<GatewayCalls[Name]>> } = {
+const answers: { [Name in Exclude<keyof GatewayCalls, 'app'>]: Awaited<ReturnType<GatewayCalls[Name]>> } = {
   connect: undefined,
   network: { site: 'http://localhost:8787', identity: id, name: 'calm-otter', others: 3 },
   submit: status,
@@ -78,7 +108,7 @@ beforeAll(async () => {
     if (name === 'get') await fetch(page.origin + at, { method: 'POST', body: 'data' });
     const sent = at === undefined || name === 'get' ? undefined : await (await fetch(page.origin + at)).text();
     if (name !== 'read') asked = { name, args, ...(sent !== undefined && { sent }) };
-    return answers[name];
+    return name === 'app' ? JSON.stringify(appAnswers.get(args[0]) ?? app) : answers[name];
   };
   server = createServer(gatewayServer({ call: call as never, bodies, token, url: () => url }));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -102,6 +132,12 @@ describe('/openapi.json', () => {
     '/jobs/{id}/inputs': [1, { $bytes: '' }],
     '/jobs/{id}/retry': [0],
     '/jobs/{id}/priority': 5,
+    '/apps': { code: 'export const onCall = () => 1', replicas: 3 },
+    '/apps/{id}/call': { vote: 'tea' },
+    '/apps/{id}/upgrade': { code: 'notes', programs: { notes: { $bytes: '' } } },
+    '/apps/{id}/configure': { access: 'invited' },
+    '/apps/{id}/grant': 'Guest',
+    '/apps/{id}/revoke': 'Guest',
   };
 
   test('all that it lists is there, takes what it says and answers what it says', async () => {

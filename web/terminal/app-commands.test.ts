@@ -1,0 +1,66 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterAll, expect, test } from 'vitest';
+import type { Apps } from '../sdk/app-types.ts';
+import { LullError } from '../sdk/errors.ts';
+import type { AppCommand, CallCommand } from './app-arguments.ts';
+import { runAppCommand } from './app-commands.ts';
+import { commandOf } from './arguments.ts';
+import { callLines } from './page-apps.ts';
+import type { Surroundings } from './run.ts';
+
+const id = 'a'.repeat(64);
+const folder = await mkdtemp(join(tmpdir(), 'lull-apps-'));
+afterAll(() => rm(folder, { recursive: true }));
+
+/** Against an app that answers each call with itself. */
+async function lull(words: string[], input = '') {
+  const call = async (value: unknown) => {
+    if (value === 'refused' || value === 'unreachable') throw new LullError(value, 'No.');
+    return value;
+  };
+  const net = { app: () => ({ info: { runtime: 'js' }, call }), onApps: (listener: () => void) => listener() } as unknown as Apps;
+  const said = { out: '', err: '' };
+  const page = { call: (_: string, command: CallCommand, lines: string[]) => callLines(net, command, lines), close: () => undefined };
+  const code = await runAppCommand(
+    commandOf(words, {}) as AppCommand,
+    {
+      stdin: Readable.from([Buffer.from(input)]),
+      stdout: { isTerminal: true, write: (text: string) => (said.out += text) },
+      stderr: { write: (text: string) => (said.err += text) },
+      env: { XDG_CONFIG_HOME: folder },
+      signal: new AbortController().signal,
+      connect: () => page,
+    } as unknown as Surroundings,
+  );
+  return { code, ...said };
+}
+
+test('a link names the site, the app and the credential; a private network of that site stays', () => {
+  const link = `https://lull.example/apps/${id}#credential=secret`;
+  expect(commandOf(['call', link], {})).toMatchObject({ url: 'https://lull.example', id, credential: 'secret' });
+  expect(commandOf(['call', link], { LULL_URL: 'https://lull.example/#invite' })).toMatchObject({ url: 'https://lull.example/#invite' });
+});
+
+test.each([
+  [['call', 'poll'], '64 hex digits'],
+  [['call', id, 'select', '1'], 'in quotes'],
+  [['apps', 'grant', id], 'grant <app> <name>'],
+  [['host', 'app.py'], 'Python cannot be hosted'],
+  [['host', 'absent.mjs'], 'no such file'],
+  [['host', 'absent app.js'], 'no absent.wasm'],
+])('%j is refused with what to do', async (words, message) => {
+  await expect(lull(words)).rejects.toThrow(message);
+});
+
+test('a stream goes on after a refused call, and stops where nobody answers', async () => {
+  expect(await lull(['call', id], '[1, 2]\nrefused\ntea\n')).toEqual({ code: 1, out: '[1,2]\ntea\n', err: 'lull: line 2: No.\n' });
+  expect((await lull(['call', id, '--json', '--lines'], '1\nrefused\n')).out).toBe('"1"\nnull\n');
+  await expect(lull(['call', id], '1\nunreachable\n')).rejects.toMatchObject({ code: 'unreachable', message: 'line 2: No.' });
+});
+
+test('an answer cannot steer the terminal', async () => {
+  expect((await lull(['call', id, 'a\u001B[2Jb'])).out).toBe('a[2Jb\n');
+});

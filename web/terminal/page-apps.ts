@@ -1,0 +1,53 @@
+// Apps in the hidden page of a terminal or a gateway.
+import type { App, AppInfo, Apps } from '../sdk/app-types.ts';
+import { typedCall } from '../text/typed-call.ts';
+import type { CallCommand } from './app-arguments.ts';
+import { lineOf } from './page-results.ts';
+
+/** A page hears of the apps shortly after it has joined; nobody says when that was all of them. */
+const listMs = 2_000;
+const findMs = 10_000;
+const listed = new WeakMap<Apps, Promise<unknown>>();
+
+export async function allApps(net: Apps): Promise<AppInfo[]> {
+  if (!listed.has(net)) listed.set(net, new Promise((resolve) => setTimeout(resolve, listMs)));
+  await listed.get(net);
+  return net.apps();
+}
+
+/** Waits until the page has heard of it. @throws Error with code 'not-found' */
+export async function infoOf(net: Apps, app: App): Promise<AppInfo> {
+  let stop: (() => void) | undefined;
+  await new Promise<void>((resolve) => {
+    setTimeout(resolve, findMs);
+    stop = net.onApps(() => app.info && resolve());
+  });
+  stop?.();
+  if (app.info === undefined) throw Object.assign(new Error('Nobody here knows that app.'), { code: 'not-found' });
+  return app.info;
+}
+
+export interface Answered {
+  /** For standard output. */
+  readonly text: string;
+  readonly fault?: { readonly code: string; readonly message: string };
+}
+
+/** Sends all lines at once, in order. */
+export async function callLines(
+  net: Apps,
+  { id, credential, sendsText, printsJson }: CallCommand,
+  lines: readonly string[],
+): Promise<Answered[]> {
+  const app = net.app(id, credential === undefined ? {} : { credential });
+  const { runtime } = await infoOf(net, app);
+  const textOf = (answer: unknown) => (typeof answer !== 'string' || printsJson ? lineOf(answer) : answer && `${answer}\n`);
+  return Promise.all(
+    lines.map((line) =>
+      app.call(sendsText ? line : typedCall(line, runtime)).then(
+        async (answer) => ({ text: await textOf(answer) }),
+        ({ code, message }: NonNullable<Answered['fault']>) => ({ text: printsJson ? 'null\n' : '', fault: { code, message } }),
+      ),
+    ),
+  );
+}
