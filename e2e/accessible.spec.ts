@@ -1,14 +1,9 @@
 // axe finds nothing on any page, by day and by night; no page is wider than a phone.
-import axe from 'axe-core';
 import type { Page } from 'playwright';
+import { accessibilityOf } from './harness/accessibility.ts';
+import { hostSample, typeCall } from './harness/app-pages.ts';
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
-
-declare global {
-  interface Window {
-    readonly axe: typeof axe;
-  }
-}
 
 test.use({ browsers: 'shared' });
 
@@ -29,36 +24,12 @@ const goTo = (page: Page, path: string) =>
     dispatchEvent(new PopStateEvent('popstate'));
   }, path);
 
-/** By night only what may differ from day: colours. The sandboxes' frames show nothing. */
-async function violations(page: Page, where: string, all: boolean): Promise<string[]> {
-  const found = await page.evaluate(
-    async (options) =>
-      (await window.axe.run({ exclude: ['iframe'] }, options)).violations.map(({ id, nodes }) => ({
-        id,
-        at: nodes.map(({ target }) => target.join(' ')),
-      })),
-    { iframes: false, resultTypes: ['violations' as const], ...(all ? {} : { runOnly: ['color-contrast', 'link-in-text-block'] }) },
-  );
-  return found.map(({ id, at }) => `${where}: ${id}: ${at.slice(0, 3).join(' ; ')}`);
-}
-
 // axe looks at every element of every page, and slow machines take long over that.
 test.setTimeout(180_000);
 
 test('axe finds nothing wrong on any page, light or dark, and nothing is wider than a phone', async ({ cluster }) => {
   const { page } = await cluster.join();
-  await page.evaluate(axe.source);
-  const wrong: string[] = [];
-  const look = async (where: string) => {
-    for (const colorScheme of ['light', 'dark'] as const) {
-      await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
-      wrong.push(...(await violations(page, `${where} (${colorScheme})`, colorScheme === 'light')));
-    }
-    await page.setViewportSize({ width: 390, height: 844 });
-    const over = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-    if (over > 0) wrong.push(`${where}: ${over} px wider than 390`);
-    await page.setViewportSize({ width: 1360, height: 860 });
-  };
+  const { look, wrong } = await accessibilityOf(page);
   // Before anybody said yes, and after.
   await expect(page.getByRole('button', { name: 'Start donating' })).toBeVisible();
   await look('/ for a newcomer');
@@ -107,5 +78,27 @@ test('axe finds nothing wrong on any page, light or dark, and nothing is wider t
   await page.getByRole('button', { name: 'Look at Some fail' }).click();
   await expect(page.getByRole('dialog').getByText('export default')).toBeVisible();
   await look('what runs here, looked at');
+  expect(wrong).toEqual([]);
+});
+
+test('nor on the pages of apps', async ({ cluster }) => {
+  const { page } = await cluster.join('/apps/new?from=program');
+  const { look, wrong } = await accessibilityOf(page);
+  await expect(page.getByText('No donor in this group is free')).toBeVisible();
+  await look('a new app');
+  await donate(page);
+  await hostSample(page, 'SQL database');
+  await typeCall(page, 'select nothing');
+  await expect(await typeCall(page, "select 1 as id, 'tea' as drink union select 2, null")).toContainText('2 rows');
+  await page.getByText('open to anybody').click();
+  await look('the SQL sample');
+  await hostSample(page, 'Whiteboard');
+  await page.getByRole('img', { name: 'A board' }).click();
+  await look('the whiteboard');
+  await goTo(page, '/apps');
+  await expect(page.getByRole('link', { name: 'Whiteboard' })).toBeVisible();
+  await look('/apps');
+  await page.setViewportSize({ width: 360, height: 740 });
+  await expect(page.getByRole('link', { name: 'Settings' })).toBeInViewport({ ratio: 1 });
   expect(wrong).toEqual([]);
 });

@@ -6,10 +6,10 @@ import { nameOf } from '../web/kernel/lib/names.ts';
 import {
   deniedKinds,
   reportReasons,
+  reportsByJob,
   type DeniedKind,
   type DenyEntry,
   type DenyList,
-  type Report,
 } from '../web/kernel/protocol/deny-list.ts';
 import { denyListKind } from '../web/kernel/protocol/operator-lists.ts';
 import {
@@ -137,12 +137,10 @@ function showList({ version, signedAt, entries }: DenyList, say: Surroundings['s
 async function showReports(directory: string, say: Surroundings['say']): Promise<void> {
   const text = (await textOf(join(directory, reportsFile))) ?? '';
   const reports = text.split('\n').flatMap((line) => openReport(line) ?? []);
-  const byJob = new Map<string, Report[]>();
-  for (const report of reports) byJob.set(report.job, [...(byJob.get(report.job) ?? []), report]);
-  if (byJob.size === 0) return say('Nobody has reported anything.');
+  if (reports.length === 0) return say('Nobody has reported anything.');
   const denied = new Set((await listIn(directory)).entries.map(({ id }) => id));
-  for (const [job, of] of [...byJob].toSorted(([, a], [, b]) => b.length - a.length)) {
-    const { name, submitter, codeHash } = of[0]!;
+  for (const of of reportsByJob(reports)) {
+    const { job, name, submitter, codeHash } = of[0]!;
     const mark = denied.has(job) || denied.has(codeHash) || denied.has(submitter) ? ' (denied)' : '';
     say(`"${plain(name)}", reported by ${of.length}${mark}`);
     say(`  job       ${job}`);

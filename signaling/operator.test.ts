@@ -3,6 +3,8 @@ import { appendFile, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/prom
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { OperatorClient } from '../web/adapters/operator-client.ts';
+import { accessListKind, denyListKind, proofHeader, requestStatement } from '../web/kernel/protocol/operator-lists.ts';
 import { encodeWire } from '../web/kernel/lib/wire-codec.ts';
 import { hexOf } from '../web/kernel/lib/bytes.ts';
 import { denyListStatement, parseSignedText, readDenyList, reportStatement, signedText } from '../web/kernel/protocol/deny-list.ts';
@@ -126,6 +128,49 @@ describe('the server', () => {
       )
       .toEqual(['deny-list.json is not signed by the key in operator.pub.']);
     expect(await versionOf()).toBe(1);
+  });
+
+  function consoleOf(server: ServerUnderTest, seed: string): OperatorClient {
+    const { identity, sign } = signingKey(seed);
+    return new OperatorClient(
+      {
+        identity,
+        sign: async (bytes) => new Uint8Array(sign(bytes)),
+        verify: async (by, bytes, signature) => provenBy(by, bytes, hexOf(signature)),
+      },
+      server.get,
+    );
+  }
+  const ownSeed = async () => (await readFile(join(directory, 'operator.key'), 'utf8')).trim();
+
+  test('takes lists from the console, and neither it nor the command line overwrites the other', async () => {
+    await operator('key');
+    const server = await serve();
+    const client = consoleOf(server, await ownSeed());
+    await post(server, reportBy(1));
+    expect(await client.reports()).toMatchObject([{ job, reason: 'mines' }]);
+    const deny = (id: string) =>
+      client.change(denyListKind, ({ entries }) => ({ entries: [...entries, { what: 'code' as const, id, reason: 'Mines.' }] }));
+    await deny(code);
+    await operator('deny', 'job', job, 'Spam.');
+    // The server may still hand out the version before.
+    await deny(submitter).catch(() => deny(submitter));
+    expect(await operator('list')).toMatch(/^Version 3, .*: 3 denied/);
+  });
+
+  test('gives reports to nobody else, and takes no list of theirs', async () => {
+    await operator('key');
+    const server = await serve();
+    const stranger = consoleOf(server, '1'.repeat(64));
+    await expect(stranger.reports()).rejects.toThrow('does not accept this key');
+    await expect(stranger.change(accessListKind, () => ({}))).rejects.toThrow('does not accept this key');
+    expect((await server.get('/reports')).status).toBe(403);
+    const key = signingKey(await ownSeed());
+    const statusAt = async (atMs: number) => {
+      const headers = { [proofHeader]: `${atMs} ${hexOf(key.sign(requestStatement('GET', '/reports', atMs)))}` };
+      return (await server.get('/reports', { headers })).status;
+    };
+    expect([await statusAt(Date.now()), await statusAt(Date.now() - 120_000)]).toEqual([200, 403]);
   });
 
   test('does not start where it is to have an operator and there is no key', async () => {

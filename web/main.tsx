@@ -76,6 +76,7 @@ async function run(): Promise<void> {
     keeping: keepingSource(() => host.bus()),
     network: networkSource(() => host.bus()),
     profile,
+    openOperator: async (...key) => (await import('./operator-session.ts')).operatorSession(() => host.bus(), profile)(...key),
     name,
     team,
     trials: trialSource(() => host.bus()),

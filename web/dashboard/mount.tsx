@@ -25,6 +25,10 @@ const NewJobPage = later(() => import('./new-job/new-job-page.tsx').then((module
 const SamplesPage = later(() => import('./samples/samples-page.tsx').then((module) => module.SamplesPage));
 const SettingsPage = later(() => import('./settings/settings-page.tsx').then((module) => module.SettingsPage));
 const UsagePage = later(() => import('./usage/usage-page.tsx').then((module) => module.UsagePage));
+const AppsPage = later(() => import('./apps/apps-page.tsx').then((module) => module.AppsPage));
+const AppPage = later(() => import('./apps/app-page.tsx').then((module) => module.AppPage));
+const NewAppPage = later(() => import('./apps/new-app-page.tsx').then((module) => module.NewAppPage));
+const OperatorPage = later(() => import('./operator/operator-page.tsx').then((module) => module.OperatorPage));
 
 /** Draws the pages into `root`. They read `snapshots` and send commands through the rest; none of it has to be ready yet. */
 export function mountDashboard(root: HTMLElement, deps: Deps): void {
@@ -74,6 +78,14 @@ function Page({ route }: { route: Route }) {
       return <ExamplesPage />;
     case 'job':
       return <JobPage key={route.id} id={route.id} />;
+    case 'apps':
+      return <AppsPage />;
+    case 'new-app':
+      return <NewAppPage />;
+    case 'app':
+      return <AppPage key={route.id} id={route.id} />;
+    case 'operator':
+      return <OperatorPage />;
     case 'network':
       return <NetworkPage />;
     case 'data':

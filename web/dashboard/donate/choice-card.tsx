@@ -8,13 +8,15 @@ import { without } from './choice.ts';
 import { deniedWords, refusedWords } from './denied-words.ts';
 
 export function ChoiceCard({ resources }: { resources: ResourceState }) {
-  const { donor } = useDeps();
+  const { donor, lull } = useDeps();
   const { run, problem } = useCommand();
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const { limits } = resources;
   const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
   const named = (id: string) =>
-    isHex32(id) ? `the group ${groupNameOf(id)}` : (jobs?.find((job) => job.id === id)?.manifest.name ?? nameOf(id));
+    isHex32(id)
+      ? `the group ${groupNameOf(id)}`
+      : (jobs?.find((job) => job.id === id)?.manifest.name ?? lull.app(id).info?.name ?? nameOf(id));
   const option = (value: Limits['jobs'], words: string) => (
     <label className="tick">
       <input type="radio" name="whose-jobs" checked={limits.jobs === value} onChange={() => change({ jobs: value })} /> {words}

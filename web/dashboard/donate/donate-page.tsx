@@ -2,6 +2,7 @@ import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { KeptApps } from '../apps/kept-apps.tsx';
 import { ComputeAnyway, ComputedAnyway } from '../job/compute-anyway.tsx';
 import { mayInsist } from '../job/situation-words.ts';
 import { Bar, Empty, Skeleton } from '../pieces/pieces.tsx';
@@ -101,6 +102,7 @@ export function DonatePage() {
         </div>
         <LastHour cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)} />
       </section>
+      <KeptApps />
       <section className="card stack" aria-label="Running now">
         <h2>Running now</h2>
         <div className="running">
@@ -186,7 +188,7 @@ function RunningTable() {
   const dialog = lookedAt === undefined ? null : <JobDialog key={lookedAt.id} job={lookedAt} onClose={() => setLooked(null)} />;
   if (running.value.length === 0 && dialog === null) {
     return (
-      <Empty title="Nothing runs in this tab.">
+      <Empty title="No job runs in this tab.">
         <p className="mute sm">
           Have work to do? <Link to="/jobs/new">Submit a job</Link> of your own.
         </p>

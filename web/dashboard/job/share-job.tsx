@@ -1,7 +1,7 @@
 import { useState, type MouseEvent } from 'react';
 import { createPortal } from 'react-dom';
 import type { Job } from '../../sdk/types.ts';
-import { JobLinkDialog } from '../share/share-dialog.tsx';
+import { PageLinkDialog } from '../share/share-dialog.tsx';
 
 /** In the menu of a job's page; what it opens outlasts the menu. */
 export function ShareJob({ job }: { job: Job }) {
@@ -16,7 +16,7 @@ export function ShareJob({ job }: { job: Job }) {
       <button type="button" className="menu-item" onClick={share}>
         Share this job
       </button>
-      {open ? createPortal(<JobLinkDialog id={job.id} name={job.name} onClose={() => setOpen(false)} />, document.body) : null}
+      {open ? createPortal(<PageLinkDialog what="job" id={job.id} name={job.name} onClose={() => setOpen(false)} />, document.body) : null}
     </>
   );
 }

@@ -7,7 +7,7 @@ import { EditorState } from '@codemirror/state';
 import { drawSelection, EditorView, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { useEffect, useRef } from 'react';
-import { javascriptLanguage } from './editor-javascript.ts';
+import { appLanguage, javascriptLanguage } from './editor-javascript.ts';
 import { jsonLanguage } from './editor-language.ts';
 import { pythonLanguage } from './editor-python.ts';
 
@@ -78,6 +78,7 @@ const languages = {
   reduce: javascriptLanguage('(values, task) => value'),
   python: pythonLanguage('run'),
   pythonReduce: pythonLanguage('reduce'),
+  app: appLanguage,
   json: jsonLanguage,
 } as const;
 export type CodeLanguage = keyof typeof languages;

@@ -69,3 +69,9 @@ export const javascriptLanguage = (shape: string): EditorLanguage => ({
   ],
   check: (view) => check(view, shape),
 });
+
+/** An app has no default export, and another task than a job. */
+export const appLanguage: EditorLanguage = {
+  extensions: [javascript(), autocompletion({ override: [localCompletionSource, completeGlobals], icons: false })],
+  check: (view) => syntaxErrors(view, 'JavaScript'),
+};

@@ -23,13 +23,13 @@ export function InviteDialog({ network, onClose }: { network: KnownNetwork; onCl
   );
 }
 
-/** The link of a job's page; in a private network one that lets people in, too, unless it is for those who are there. */
-export function JobLinkDialog({ id, name, onClose }: { id: string; name: string; onClose: () => void }) {
+/** The link of a job's or an app's page; in a private network one that lets people in, too, unless it is for those who are there. */
+export function PageLinkDialog({ what, id, name, onClose }: { what: 'job' | 'app'; id: string; name: string; onClose: () => void }) {
   const { profile } = useDeps();
   const { network } = profile;
   const [lets, setLets] = useState(true);
   const [inUse, setInUse] = useState(false);
-  const path = `/jobs/${id}`;
+  const path = `/${what}s/${id}`;
   const link = network === null || !lets ? location.origin + path : profile.linkOf(network, path, { inUse });
   return (
     <ShareDialog title={`Share “${name}”`} link={link} copy="Copy link" onClose={onClose}>
@@ -37,7 +37,7 @@ export function JobLinkDialog({ id, name, onClose }: { id: string; name: string;
         <>
           <Check
             label={`Also let people into ${titleOf(network)}`}
-            hint="Only who is in that network sees the job. Whoever has this link can join it, and invite others."
+            hint={`Only who is in that network sees the ${what}. Whoever has this link can join it, and invite others.`}
             on={lets}
             onChange={setLets}
           />

@@ -9,6 +9,7 @@ import type { DonorSource } from '../donate/donor-source.ts';
 import type { KeepingSource } from '../job/keeping.ts';
 import type { NetworkSource } from '../network/source.ts';
 import type { TrialSource } from '../new-job/trials.ts';
+import type { OpenOperator } from '../operator/source.ts';
 import type { NameSource } from '../settings/name-card.tsx';
 import type { ProfileSource } from '../settings/source.ts';
 import type { Snapshot, SnapshotStore } from '../snapshots.ts';
@@ -28,6 +29,7 @@ export interface Deps {
   readonly summarizeTable: (...asked: Parameters<typeof summarizeTable>) => Promise<ReturnType<typeof summarizeTable>>;
   readonly network: NetworkSource;
   readonly profile: ProfileSource;
+  readonly openOperator: OpenOperator;
   readonly name: NameSource;
   readonly team: TeamSource;
   readonly chooseRelayOnly: (on: boolean) => void;

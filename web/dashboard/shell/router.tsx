@@ -3,7 +3,8 @@ import { useEffect, useRef, useSyncExternalStore, type AnchorHTMLAttributes, typ
 
 export type Route =
   | { readonly page: 'donate' | 'jobs' | 'new-job' | 'samples' | 'examples' | 'usage' | 'network' | 'data' | 'settings' | 'not-found' }
-  | { readonly page: 'job' | 'object'; readonly id: string };
+  | { readonly page: 'apps' | 'new-app' | 'operator' }
+  | { readonly page: 'job' | 'object' | 'app'; readonly id: string };
 
 export function routeOf(path: string): Route {
   const parts = path.split('/').filter((part) => part !== '');
@@ -14,6 +15,9 @@ export function routeOf(path: string): Route {
   if (parts[0] === 'examples' && parts.length === 1) return { page: 'examples' };
   if (parts[0] === 'settings' && parts.length === 1) return { page: 'settings' };
   if (parts[0] === 'data' && parts.length <= 2) return parts.length === 1 ? { page: 'data' } : { page: 'object', id: parts[1]! };
+  if (parts[0] === 'operator' && parts.length === 1) return { page: 'operator' };
+  if (parts[0] === 'apps' && parts.length === 1) return { page: 'apps' };
+  if (parts[0] === 'apps' && parts.length === 2) return parts[1] === 'new' ? { page: 'new-app' } : { page: 'app', id: parts[1]! };
   if (parts[0] !== 'jobs' || parts.length > 2) return { page: 'not-found' };
   if (parts.length === 1) return { page: 'jobs' };
   return parts[1] === 'new' ? { page: 'new-job' } : { page: 'job', id: parts[1]! };

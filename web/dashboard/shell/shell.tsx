@@ -11,6 +11,12 @@ const entries = [
   { to: '/', label: 'Donate', pages: ['donate'], icon: 'M12 3a9 9 0 1 0 9 9M12 8v4l3 2' },
   { to: '/jobs', label: 'Jobs', pages: ['jobs', 'new-job', 'job', 'samples', 'examples'], icon: 'M4 6h16M4 12h16M4 18h10' },
   {
+    to: '/apps',
+    label: 'Apps',
+    pages: ['apps', 'new-app', 'app'],
+    icon: 'M4 4h6v6H4ZM14 4h6v6h-6ZM4 14h6v6H4ZM20 17a3 3 0 1 1-6 0 3 3 0 0 1 6 0Z',
+  },
+  {
     to: '/network',
     label: 'Network',
     pages: ['network'],

@@ -82,6 +82,13 @@ export function readReport(report: Uint8Array): Report | undefined {
   return parsed.success ? parsed.output : undefined;
 }
 
+/** The reports of each job; the most reported job first. */
+export function reportsByJob(reports: readonly Report[]): Report[][] {
+  const byJob = new Map<string, Report[]>(reports.map(({ job }) => [job, []]));
+  for (const report of reports) byJob.get(report.job)!.push(report);
+  return [...byJob.values()].toSorted((a, b) => b.length - a.length);
+}
+
 const hexText = (bytesMax: number) => v.pipe(v.string(), v.maxLength(2 * bytesMax), v.regex(/^(?:[0-9a-f]{2})*$/));
 const signedTextSchema = v.strictObject({
   bytes: hexText(Math.max(denyListBytesMax, reportBytesMax)),

@@ -1,0 +1,23 @@
+// What a person does on the pages of apps.
+import { expect, type Locator, type Page } from '@playwright/test';
+
+/** Hosts a sample by its tile, and answers with its id. */
+export async function hostSample(page: Page, name: string): Promise<string> {
+  await page.getByRole('navigation').getByRole('link', { name: 'Apps' }).click();
+  await page.getByRole('button', { name }).click();
+  return pressHost(page);
+}
+
+export async function pressHost(page: Page): Promise<string> {
+  await page.getByRole('button', { name: 'Host it' }).click();
+  await expect(page).toHaveURL(/\/apps\/[0-9a-f]{64}$/, { timeout: 90_000 });
+  return page.url().slice(-64);
+}
+
+/** Types a call, and answers with the place where its answer appears. */
+export async function typeCall(page: Page, line: string): Promise<Locator> {
+  const prompt = page.getByRole('region', { name: 'Calls' }).getByRole('textbox');
+  await prompt.fill(line);
+  await prompt.press('Enter');
+  return page.locator('.exchange > div').last();
+}

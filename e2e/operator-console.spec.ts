@@ -1,0 +1,106 @@
+// The operator's console, from unlocking it to what other tabs do about its decisions.
+import { execFileSync } from 'node:child_process';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { accessibilityOf } from './harness/accessibility.ts';
+import { expect, openCluster, submitRange, committed, test, waitingCode } from './harness/cluster.ts';
+import { writeCode } from './harness/code-field.ts';
+import { donate, seesMembers } from './harness/profile.ts';
+
+const entry = fileURLToPath(new URL('../dist/server/main.js', import.meta.url));
+
+test('the operator denies a reported job, upgrades an app under load, and decides who may host', { tag: '@soak' }, async () => {
+  test.setTimeout(360_000);
+  const directory = await mkdtemp(join(tmpdir(), 'lull-operator-'));
+  const env = { OPERATOR_DIRECTORY: directory };
+  const operator = (command: string) => String(execFileSync(process.execPath, [entry, 'operator', command], { env }));
+  operator('key');
+  const { cluster, close } = await openCluster(env, 'shared');
+  try {
+    const [{ page }, { page: donor }, { page: user }] = await Promise.all([cluster.join('/operator'), cluster.join(), cluster.join()]);
+    await Promise.all([donate(donor), seesMembers(user, 3)]);
+    const { look, wrong } = await accessibilityOf(page);
+    const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click({ timeout: 30_000 });
+    const sent: string[] = [];
+    page.on('request', (request) => sent.push(JSON.stringify([request.url(), request.headers(), request.postData()])));
+
+    await test.step('a donor reports a job', async () => {
+      await committed(user, await submitRange(user, 'Suspicious', waitingCode(50), 100_000), 2);
+      await donor.getByRole('button', { name: 'Look at Suspicious' }).click();
+      await donor.getByRole('button', { name: 'Report this job' }).click();
+      await donor.getByLabel('It makes money with my machine').check();
+      await donor.getByRole('button', { name: 'Send report' }).click();
+      await donor.getByRole('button', { name: 'Close' }).click();
+    });
+
+    await test.step('only the right key unlocks', async () => {
+      await page.getByLabel('Key file').setInputFiles({ name: 'other.key', mimeType: 'text/plain', buffer: Buffer.from('1'.repeat(64)) });
+      await expect(page.getByRole('alert')).toContainText('not the key of this site');
+      await look('locked');
+      await page.getByLabel('Key file').setInputFiles(join(directory, 'operator.key'));
+    });
+
+    await test.step('the job is denied', async () => {
+      await press('Deny Suspicious');
+      await page.getByRole('dialog').getByLabel('Reason').fill('It mines coins.');
+      await press('Deny it');
+      await expect.poll(() => user.evaluate(() => globalThis.lull.jobs()[0]!.reason)).toContain('It mines coins.');
+      expect(operator('list')).toContain('It mines coins.');
+      await look('reports');
+    });
+
+    await test.step('hosting needs a credential', async () => {
+      const host = () => user.evaluate(() => globalThis.lull.host(() => 1, { name: 'Mine' }).then(() => 'hosted', String));
+      await press('Access');
+      await press('Restrict');
+      await page.getByLabel('How to get a credential').fill('Ask in room 4.');
+      await press('Require it');
+      await expect.poll(host).toMatch(/need a credential.*Ask in room 4/);
+      await page.getByLabel('Public key').fill(await host());
+      await press('Give credential');
+      await expect.poll(host).toBe('hosted');
+      await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeVisible();
+      await look('access');
+      await page.getByRole('button', { name: 'Revoke' }).click();
+      await press('Revoke it');
+      await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeHidden();
+    });
+
+    await test.step('an app of the network is upgraded while it is called', async () => {
+      await press('Apps');
+      await page.getByRole('button', { name: 'Your own code' }).click();
+      await page.getByLabel('Name').fill('Poll');
+      await look('adding an app');
+      await press('Host it');
+      await page.getByText('Code and upgrades').click();
+      await writeCode(page, 'export const onCall = (vote, votes) => ({ tea: ++votes[vote], upgraded: true });');
+      await look('an app');
+      const calling = user.evaluate(async () => {
+        const app = globalThis.lull.app(globalThis.lull.apps().find(({ name }) => name === 'Poll')!.id);
+        const answers: { tea: number; upgraded?: true }[] = [];
+        while (answers.at(-1)?.upgraded !== true) answers.push((await app.call('tea')) as { tea: number });
+        return answers.map(({ tea }) => tea);
+      });
+      await press('Upgrade');
+      const counts = await calling;
+      expect(counts).toEqual(counts.map((_, at) => at + 1));
+      await press('All apps');
+      await look('apps');
+      await press('Manage Poll');
+      await press('End');
+      await press('End it');
+      await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeHidden();
+    });
+
+    await press('Lock');
+    await expect(page.locator('iframe')).toHaveCount(0);
+    expect(sent.join()).toContain('lull-operator');
+    expect(sent.join()).not.toContain((await readFile(join(directory, 'operator.key'), 'utf8')).trim());
+    expect(wrong).toEqual([]);
+  } finally {
+    await close();
+    await rm(directory, { recursive: true });
+  }
+});

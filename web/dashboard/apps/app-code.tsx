@@ -1,0 +1,72 @@
+// The code that an app runs: to read, and for its owner to replace.
+import { useEffect, useState, type FormEvent } from 'react';
+import { splitLibrary } from '../../samples/apps/app-sample.ts';
+import type { App, AppInfo } from '../../sdk/app-types.ts';
+import { Problem } from '../pieces/form-pieces.tsx';
+import { Skeleton } from '../pieces/pieces.tsx';
+import { sentenceOf, useCommand, useDeps } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { bytes } from '../view/format.ts';
+import { ProgramFields, type Program } from './program-fields.tsx';
+
+const shownCharsMax = 100_000;
+
+/** With `owned`, a form that upgrades it. */
+export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
+  const { lull } = useDeps();
+  const [text, setText] = useState<string>();
+  const [problem, setProblem] = useState('');
+  useEffect(() => {
+    lull
+      .get(info.code)
+      .then((blob) => blob.text())
+      .then(setText, (error: unknown) => setProblem(sentenceOf(error)));
+  }, [lull, info.code]);
+  if (text === undefined) return problem === '' ? <Skeleton label="Its code is being fetched" /> : <Problem>{problem}</Problem>;
+  if (owned !== undefined) return <UpgradeForm app={owned} compiled={info.runtime !== 'js'} text={text} />;
+  const shown = splitLibrary(text).code.slice(0, shownCharsMax);
+  return (
+    <>
+      <pre className="app-code">{shown}</pre>
+      {shown === text ? null : (
+        <p className="hint">
+          {bytes(text.length - shown.length)} more follow: <Link to={`/data/${info.code}`}>get the whole file</Link>.
+        </p>
+      )}
+    </>
+  );
+}
+
+function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; text: string }) {
+  const { code, library } = splitLibrary(text);
+  const [program, setProgram] = useState<Program>({ code });
+  const [status, setStatus] = useState('No call is lost. If the new version does not start, the old one goes on.');
+  const { run, busy, problem } = useCommand();
+  const upgrade = (event: FormEvent) => {
+    event.preventDefault();
+    run(async () => {
+      const { programs, shared } = program;
+      setStatus('Starting the new version.');
+      const { version, from } = await app.upgrade(program.code + library, {
+        ...(programs && { programs }),
+        ...(shared && { shared }),
+        onStatus: setStatus,
+      });
+      setStatus(`Version ${version} is running, with the ${from} of the one before.`);
+    });
+  };
+  return (
+    <form className="stack" onSubmit={upgrade}>
+      <ProgramFields upgrading compiled={compiled} program={program} onChange={setProgram} />
+      <div className="button-row">
+        <button type="submit" className="btn" disabled={busy}>
+          Upgrade
+        </button>
+        <span className="hint" role="status">
+          {problem === '' ? status : ''}
+        </span>
+      </div>
+      <Problem>{problem}</Problem>
+    </form>
+  );
+}

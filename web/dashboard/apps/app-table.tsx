@@ -1,0 +1,59 @@
+import type { ReactNode } from 'react';
+import type { AppInfo } from '../../sdk/app-types.ts';
+import { useWall } from '../data/use-wall.ts';
+import { PeerName, Pill } from '../pieces/pieces.tsx';
+import { TableHead } from '../pieces/table-head.tsx';
+import { useSnapshot } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { when } from '../view/when.ts';
+
+export function AppState({ info: { ended, problem, asleep } }: { info: AppInfo }) {
+  if (ended) return <Pill tone="mute">ended</Pill>;
+  if (problem !== '') return <Pill tone="dusk">not answering</Pill>;
+  return asleep ? <Pill tone="mute">asleep</Pill> : <Pill tone="tide">running</Pill>;
+}
+
+export function Owner({ info: { owner } }: { info: AppInfo }) {
+  const own = useSnapshot((snapshot) => snapshot.self?.identity);
+  const operator = useSnapshot((snapshot) => snapshot.denied?.operator);
+  return owner === own ? 'you' : owner === operator ? 'the operator' : <PeerName identity={owner} />;
+}
+
+/** The newest first. `action` ends each row. */
+export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: (info: AppInfo) => ReactNode }) {
+  const now = useWall();
+  return (
+    <table className="apps">
+      <TableHead
+        columns={['App', 'State', ['Hosted by', 'wide'], ['Copies', 'wide'], action ? { unseen: 'Actions' } : ['Started', 'wide']]}
+      />
+      <tbody>
+        {apps
+          .toSorted((a, b) => b.createdAt - a.createdAt)
+          .map((info) => (
+            <tr key={info.id}>
+              <td>
+                <Link to={`/apps/${info.id}`} className="job-name">
+                  {info.name}
+                </Link>
+              </td>
+              <td>
+                <AppState info={info} />
+              </td>
+              <td className="mute wide">
+                <Owner info={info} />
+              </td>
+              <td className="mute wide">
+                {info.members.length} of {info.replicas}
+              </td>
+              {action ? (
+                <td className="num">{action(info)}</td>
+              ) : (
+                <td className="mute wide">{when(info.createdAt, Math.max(now, info.createdAt))}</td>
+              )}
+            </tr>
+          ))}
+      </tbody>
+    </table>
+  );
+}

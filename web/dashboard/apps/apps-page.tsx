@@ -1,0 +1,39 @@
+import { Skeleton } from '../pieces/pieces.tsx';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
+import { Heading, navigate } from '../shell/router.tsx';
+import { plural } from '../view/format.ts';
+import { AppTable } from './app-table.tsx';
+import { StartTiles } from './start-tiles.tsx';
+import { useApps } from './use-apps.ts';
+
+export function AppsPage() {
+  const apps = useApps(useDeps().lull);
+  const joining = useSnapshot((snapshot) => snapshot.phase.kind === 'starting');
+  const heading =
+    apps.length > 0
+      ? `This group keeps ${plural(apps.length, 'app')} alive`
+      : joining
+        ? 'Looking for apps'
+        : 'Nobody here hosts an app yet';
+  return (
+    <>
+      <div className="page-head">
+        <div>
+          <Heading title="Apps">{heading}</Heading>
+          <p className="mute">
+            An app is a program that lives in several donors’ tabs at once. It needs no server, and goes on when you leave.
+          </p>
+        </div>
+      </div>
+      {apps.length === 0 && !joining ? null : (
+        <section className="card" aria-label="Apps in this group">
+          {apps.length === 0 ? <Skeleton lines={2} label="Joining the group" /> : <AppTable apps={apps} />}
+        </section>
+      )}
+      <section className="stack" aria-label="Host an app">
+        <h2>Host an app</h2>
+        <StartTiles onStart={({ id }) => navigate(`/apps/new?from=${id}`)} />
+      </section>
+    </>
+  );
+}

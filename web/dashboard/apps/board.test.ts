@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest';
+import { emptyBoard, withAnswer } from './board.ts';
+
+const stroke = (number: number) => ({ number, pen: 'Ink', points: [1, 2] });
+
+test('a stroke is drawn once, a malformed one is passed over, and wiped ones go', () => {
+  const first = withAnswer(emptyBoard, { strokes: [stroke(1)], wiped: 0 });
+  const second = withAnswer(first, { strokes: [stroke(1), stroke(2), { number: 3, points: 'none' }], wiped: 0 });
+  expect(second).toEqual({ seen: 3, strokes: [stroke(1), stroke(2)] });
+  expect(withAnswer(second, { strokes: [], wiped: 3 })).toEqual({ seen: 3, strokes: [] });
+  expect(() => withAnswer(second, 'hello')).toThrow('whiteboard');
+});

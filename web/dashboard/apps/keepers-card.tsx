@@ -1,0 +1,51 @@
+import type { App, AppInfo } from '../../sdk/app-types.ts';
+import { Problem } from '../pieces/form-pieces.tsx';
+import { PeerName } from '../pieces/pieces.tsx';
+import { useCommand, useSnapshot } from '../shell/deps.ts';
+
+export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
+  const people = useSnapshot((snapshot) => snapshot.group?.members);
+  const own = useSnapshot((snapshot) => snapshot.self?.identity);
+  const { run, busy, problem } = useCommand();
+  const { members, replicas } = info;
+  return (
+    <section className="card stack" aria-label="Who keeps it">
+      <h2>Who keeps it</h2>
+      <ul className="keepers">
+        {members.map((peer, place) => {
+          const person = people?.find((one) => one.peer === peer);
+          const [tone, role] =
+            person?.status !== 'alive'
+              ? ['coral', 'not reachable']
+              : (person.offer?.sandbox.workersAllowed ?? 0) === 0
+                ? ['dusk', 'not free now']
+                : ['tide', place === 0 && info.problem === '' ? 'answers' : 'has a copy'];
+          return (
+            <li key={peer} className="between">
+              <span>
+                <i className={`dot ${tone}`} />
+                {person === undefined ? 'A donor who left' : <PeerName identity={person.identity} self={own} />}
+              </span>
+              <span className="mute sm">{role}</span>
+            </li>
+          );
+        })}
+      </ul>
+      <p className="hint">
+        {members.length > 2
+          ? 'If one leaves, the others go on and find a replacement.'
+          : 'With fewer than three copies, it stops if a tab is lost.'}
+        {members.length < replicas ? ` It grows to ${replicas} as more people donate.` : ''}
+        {info.asleep ? ' It sleeps now; the next call wakes it.' : ''}
+      </p>
+      {info.owner === own && members.length > 1 ? (
+        <div>
+          <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => app.move())}>
+            Let another one answer
+          </button>
+        </div>
+      ) : null}
+      <Problem>{problem}</Problem>
+    </section>
+  );
+}

@@ -1,0 +1,38 @@
+import { neverMax } from '../../kernel/protocol/contracts/resources.ts';
+import { withOne } from '../donate/choice.ts';
+import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
+import { plural } from '../view/format.ts';
+import { AppTable } from './app-table.tsx';
+import { useApps } from './use-apps.ts';
+
+/** On the Donate page: the apps of which this tab has a copy. */
+export function KeptApps() {
+  const { lull, donor } = useDeps();
+  const kept = useApps(lull).filter(({ here }) => here);
+  const never = useSnapshot((snapshot) => snapshot.resources?.value.limits.never) ?? [];
+  const { run, problem } = useCommand();
+  if (kept.length === 0) return null;
+  return (
+    <section className="card stack" aria-label="Apps kept here">
+      <div className="between">
+        <h2>This tab keeps {plural(kept.length, 'app')} alive</h2>
+        <p className="hint">Like jobs, apps run only within your limits.</p>
+      </div>
+      <AppTable
+        apps={kept}
+        action={({ id, name }) => (
+          <button
+            type="button"
+            className="link sm"
+            aria-label={`Never keep ${name}`}
+            onClick={() => run(() => donor.limit({ never: withOne(never, id, neverMax) }))}
+          >
+            Never keep
+          </button>
+        )}
+      />
+      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+    </section>
+  );
+}

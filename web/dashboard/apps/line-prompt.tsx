@@ -1,0 +1,20 @@
+import type { App, AppInfo } from '../../sdk/app-types.ts';
+import { typedCall } from '../../text/typed-call.ts';
+import { pretty } from '../view/format.ts';
+import { CallsCard } from './calls-card.tsx';
+
+export const PlainAnswer = ({ answer }: { answer: unknown }) =>
+  answer === undefined || answer === '' ? <p className="mute">Done.</p> : <pre>{typeof answer === 'string' ? answer : pretty(answer)}</pre>;
+
+/** For any app that has no page of its own. */
+export const LinePrompt = ({ app, runtime }: { app: App; runtime: AppInfo['runtime'] }) => (
+  <CallsCard
+    label="Your call"
+    help={
+      runtime === 'js'
+        ? 'Type a call below. JSON is sent as its value, anything else as text.'
+        : 'Type a line below. The program reads it, and what it prints appears here.'
+    }
+    send={async (line) => <PlainAnswer answer={await app.call(typedCall(line, runtime))} />}
+  />
+);

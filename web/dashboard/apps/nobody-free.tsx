@@ -1,0 +1,39 @@
+import { Problem } from '../pieces/form-pieces.tsx';
+import { inUseLimits } from '../settings/in-use.ts';
+import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
+import { isSecondTab, membersMet } from '../snapshots.ts';
+import { bytes, plural } from '../view/format.ts';
+
+/** Whoever tries an app alone is at the keyboard, so not even their own tab would run it unless they allow that. */
+export function NobodyFree() {
+  const { lull } = useDeps();
+  const { run, busy, problem } = useCommand();
+  const nobody = useSnapshot((snapshot) => membersMet(snapshot)?.every(({ offer }) => (offer?.sandbox.workersAllowed ?? 0) === 0) === true);
+  const resources = useSnapshot((snapshot) => snapshot.resources?.value);
+  const secondTab = useSnapshot(isSecondTab);
+  if (!nobody || resources === undefined || resources.workersAllowed > 0) return null;
+  const { donating, limits, reason } = resources;
+  const sentence = 'No donor in this group is free to run an app.';
+  if (secondTab || (donating && limits.coresInUse > 0))
+    return (
+      <Notice tone="dusk">
+        {sentence} {secondTab ? '' : reason.sentence}
+      </Notice>
+    );
+  return (
+    <section className="card consent short" aria-label="Run it here">
+      <div>
+        <b>{sentence}</b>
+        <p className="hint">
+          This tab can. It then runs other people’s apps and jobs too, also on battery: on one core while you use the machine, and with at
+          most {plural(limits.cores, 'core')} and {bytes(limits.storageMiB * 2 ** 20)} of storage. Stop it on the Donate page.
+        </p>
+        <Problem>{problem}</Problem>
+      </div>
+      <button type="button" className="btn ghost" disabled={busy} onClick={() => run(() => lull.donate(true, inUseLimits(limits)))}>
+        Donate while I use this machine
+      </button>
+    </section>
+  );
+}

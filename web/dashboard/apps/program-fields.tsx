@@ -1,0 +1,118 @@
+// What an app runs: JavaScript, or a command line with its programs.
+import { CodeField } from '../new-job/code-field.tsx';
+import { ChooseFiles } from '../new-job/file-list.tsx';
+import { Field } from '../pieces/form-pieces.tsx';
+import { bytes } from '../view/format.ts';
+
+type Files = Readonly<Record<string, File>>;
+
+export interface Program {
+  readonly code: string;
+  readonly programs?: Files | undefined;
+  readonly shared?: Files | undefined;
+}
+
+export function ProgramFields({
+  compiled,
+  upgrading = false,
+  program,
+  onChange,
+}: {
+  compiled: boolean;
+  upgrading?: boolean;
+  program: Program;
+  onChange: (program: Program) => void;
+}) {
+  const { code } = program;
+  return (
+    <>
+      {compiled ? (
+        <>
+          <FilesField
+            label="Programs"
+            words={upgrading ? 'Replace its programs' : 'Choose a .wasm file'}
+            ending=".wasm"
+            files={program.programs}
+            onChange={(programs) => onChange({ ...program, programs, code: code || (Object.keys(programs ?? {})[0] ?? '') })}
+          />
+          <Field
+            label="Command line"
+            className="code"
+            required
+            spellCheck={false}
+            autoCapitalize="off"
+            placeholder="sqlite3 shared.db"
+            value={code}
+            onChange={({ target }) => onChange({ ...program, code: target.value })}
+            hint="Each call is a line of its standard input. What it prints until it reads again is the answer."
+          />
+        </>
+      ) : (
+        <CodeField
+          label="Code"
+          language="app"
+          rows={14}
+          value={code}
+          problem={undefined}
+          hint="Every copy runs every call, in the same order. The task has caller, args, now(), random(), read() and text()."
+          onChange={(edited) => onChange({ ...program, code: edited })}
+        />
+      )}
+      <FilesField
+        label="Files"
+        words={upgrading ? 'Replace the files that it reads' : 'Add files that it reads'}
+        files={program.shared}
+        onChange={(shared) => onChange({ ...program, shared })}
+      />
+    </>
+  );
+}
+
+/** `ending`: that of the files to choose from; it is no part of their names. */
+function FilesField({
+  label,
+  words,
+  ending = '',
+  files = {},
+  onChange,
+}: {
+  label: string;
+  words: string;
+  ending?: string;
+  files: Files | undefined;
+  onChange: (files: Files | undefined) => void;
+}) {
+  const entries = Object.entries(files);
+  const change = (to: (readonly [string, File])[]) => onChange(to.length === 0 ? undefined : Object.fromEntries(to));
+  return (
+    <>
+      {entries.length === 0 ? null : (
+        <ul className="file-list">
+          {entries.map(([name, { size }]) => (
+            <li key={name}>
+              <span className="file-name">
+                <b>{name}</b> <span className="mute sm">{bytes(size)}</span>
+              </span>
+              <button
+                type="button"
+                className="btn ghost small"
+                aria-label={`Remove ${name}`}
+                onClick={() => change(entries.filter(([other]) => other !== name))}
+              >
+                Remove
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+      <div>
+        <ChooseFiles
+          label={label}
+          words={words}
+          accept={ending}
+          onFiles={(chosen) => change([...entries, ...chosen.map(({ path, file }) => [path.replace(ending, ''), file] as const)])}
+        />
+      </div>
+    </>
+  );
+}

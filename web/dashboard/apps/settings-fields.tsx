@@ -1,0 +1,61 @@
+// What an owner sets when hosting an app, and may change later.
+import { appMembersMax, callMsMax } from '../../kernel/protocol/app.ts';
+import type { AppInfo } from '../../sdk/app-types.ts';
+import { plain } from '../../text/plain.ts';
+import { jsonOf } from '../new-job/json-of.ts';
+import { Field, type Entered } from '../pieces/form-pieces.tsx';
+
+type Settings = Pick<AppInfo, 'name' | 'replicas' | 'callMs' | 'access' | 'args'>;
+
+const argsText = (args: unknown) => (args === undefined || args === null ? '' : JSON.stringify(args, plain));
+
+export const SettingsFields = ({ settings, hasArgs }: { settings: Settings; hasArgs: boolean }) => (
+  <div className="app-settings">
+    <Field label="Name" name="name" required maxLength={200} defaultValue={settings.name} />
+    <Field
+      label="Copies"
+      name="replicas"
+      type="number"
+      required
+      min={1}
+      max={appMembersMax}
+      defaultValue={settings.replicas}
+      hint="More than half must be online."
+    />
+    <Field
+      label="Seconds a call may take"
+      name="seconds"
+      type="number"
+      required
+      min={0.001}
+      step="any"
+      max={callMsMax / 1_000}
+      defaultValue={settings.callMs / 1_000}
+    />
+    {hasArgs ? (
+      <Field
+        label="Arguments"
+        name="args"
+        className="code"
+        defaultValue={argsText(settings.args)}
+        hint="JSON. The code reads it as task.args."
+      />
+    ) : null}
+    <label className="tick">
+      <input type="checkbox" name="invited" defaultChecked={settings.access === 'invited'} /> Only people I invite may call it
+    </label>
+  </div>
+);
+
+/** Arguments that were not edited stay as they were: JSON cannot show every value. @throws Error with a sentence */
+export function settingsOf(entered: Entered, before: Settings): Settings {
+  const args = entered('args') === argsText(before.args) ? { value: before.args } : jsonOf(entered('args'));
+  if ('sentence' in args) throw new Error(`The arguments are not JSON: ${args.sentence}`);
+  return {
+    name: entered('name'),
+    replicas: Number(entered('replicas')),
+    callMs: Math.round(1_000 * Number(entered('seconds'))),
+    access: entered('invited') === '' ? 'anybody' : 'invited',
+    args: args.value,
+  };
+}

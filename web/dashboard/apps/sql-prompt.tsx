@@ -1,0 +1,66 @@
+// The page of the SQL sample. Anybody's app may ask for it, so answers are checked.
+import * as v from 'valibot';
+import type { App } from '../../sdk/app-types.ts';
+import { plural, short } from '../view/format.ts';
+import { CallsCard, type Suggestion } from './calls-card.tsx';
+import { PlainAnswer } from './line-prompt.tsx';
+
+const rowsShownMax = 200;
+const columnsShownMax = 100;
+const answerSchema = v.object({ columns: v.array(v.string()), rows: v.array(v.array(v.unknown())), changes: v.number() });
+
+const suggestions: readonly Suggestion[] = [
+  { label: 'Create a table', line: 'create table notes (id integer primary key, text, at default current_timestamp)' },
+  { label: 'Add a row', line: "insert into notes (text) values ('Hello, everybody')" },
+  { label: 'Read it', line: 'select * from notes' },
+  { label: 'List tables', line: "select name, sql from sqlite_schema where type = 'table'" },
+];
+
+export const SqlPrompt = ({ app }: { app: App }) => (
+  <CallsCard
+    label="SQL"
+    help="Everybody on this page works on the same database. Each call is one transaction."
+    suggestions={suggestions}
+    send={async (line) => <Rows answer={await app.call(line)} />}
+  />
+);
+
+function Rows({ answer }: { answer: unknown }) {
+  if (!v.is(answerSchema, answer)) return <PlainAnswer answer={answer} />;
+  const { rows, changes } = answer;
+  const columns = answer.columns.slice(0, columnsShownMax);
+  if (columns.length === 0) return <p className="mute">{changes === 0 ? 'Done.' : `${plural(changes, 'row')} changed.`}</p>;
+  return (
+    <>
+      <table className="compact">
+        <thead>
+          <tr>
+            {columns.map((name, at) => (
+              <th key={at} scope="col">
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.slice(0, rowsShownMax).map((row, number) => (
+            <tr key={number}>
+              {columns.map((_, at) => (
+                <Cell key={at} value={row[at]} />
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <p className="mute">
+        {rows.length > rowsShownMax ? `The first ${rowsShownMax} of ` : ''}
+        {plural(rows.length, 'row')}
+      </p>
+    </>
+  );
+}
+
+function Cell({ value }: { value: unknown }) {
+  if (value === null) return <td className="mute">NULL</td>;
+  return <td>{typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint' ? value : short(value)}</td>;
+}

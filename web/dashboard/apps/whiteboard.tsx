@@ -1,0 +1,107 @@
+// The page of the whiteboard sample.
+import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
+import type { App } from '../../sdk/app-types.ts';
+import { usePolled } from '../data/use-polled.ts';
+import { Confirm } from '../pieces/confirm.tsx';
+import { Problem } from '../pieces/form-pieces.tsx';
+import { useCommand } from '../shell/deps.ts';
+import { plural } from '../view/format.ts';
+import { coordinatesMax, emptyBoard, pens, withAnswer, type Stroke } from './board.ts';
+
+const askEveryMs = 400;
+
+export function Whiteboard({ app }: { app: App }) {
+  const latest = useRef(emptyBoard);
+  const [board, setBoard] = useState(emptyBoard);
+  const [pen, setPen] = useState<Stroke['pen']>('Green');
+  const [points, setPoints] = useState<number[]>([]);
+  /** Shown until the app has them. */
+  const [sent, setSent] = useState<readonly Stroke[]>([]);
+  const [wiping, setWiping] = useState(false);
+  const { run, problem } = useCommand();
+  const call = useCallback(
+    async (change?: { stroke: Stroke } | { wipe: true }) => {
+      const answer = await app.call({ ...change, seen: latest.current.seen });
+      setBoard((latest.current = withAnswer(latest.current, answer)));
+    },
+    [app],
+  );
+  const polled = usePolled(call, askEveryMs);
+
+  const begin = (event: PointerEvent<SVGSVGElement>) => {
+    if (event.button !== 0 || !event.isPrimary) return;
+    event.currentTarget.setPointerCapture(event.pointerId);
+    // Twice, so that a tap leaves a dot.
+    setPoints([...pointOf(event), ...pointOf(event)]);
+  };
+  const end = () => {
+    if (points.length === 0) return;
+    const stroke = { pen, points: points.slice(0, coordinatesMax) };
+    setPoints([]);
+    setSent((before) => [...before, stroke]);
+    run(() => call({ stroke }).finally(() => setSent((before) => before.filter((each) => each !== stroke))));
+  };
+  const extend = (event: PointerEvent<SVGSVGElement>) => {
+    if (points.length === 0 || !event.isPrimary) return;
+    const isFull = points.length >= coordinatesMax;
+    if (isFull) end();
+    setPoints([...(isFull ? points.slice(-2) : points), ...pointOf(event)]);
+  };
+
+  return (
+    <section className="card stack" aria-label="Whiteboard">
+      <div className="between">
+        <div className="pens" role="radiogroup" aria-label="Pen">
+          {pens.map((each) => (
+            <input
+              key={each}
+              type="radio"
+              name="pen"
+              data-pen={each}
+              aria-label={each}
+              checked={each === pen}
+              onChange={() => setPen(each)}
+            />
+          ))}
+        </div>
+        <button type="button" className="btn ghost small" onClick={() => setWiping(true)}>
+          Wipe
+        </button>
+      </div>
+      <svg
+        className="board"
+        viewBox="0 0 1500 1000"
+        role="img"
+        aria-label={`A board with ${plural(board.strokes.length, 'stroke')}`}
+        onPointerDown={begin}
+        onPointerMove={extend}
+        onPointerUp={end}
+        onPointerCancel={end}
+      >
+        {[...board.strokes, ...sent, { pen, points }].map((stroke, at) => (
+          <Line key={at} stroke={stroke} />
+        ))}
+      </svg>
+      <Problem>{problem || polled.problem}</Problem>
+      {wiping ? (
+        <Confirm
+          title="Wipe the board?"
+          action="Wipe it"
+          yes={() => call({ wipe: true }).then(() => setWiping(false))}
+          onNo={() => setWiping(false)}
+        >
+          <p>The drawing is gone for everybody.</p>
+        </Confirm>
+      ) : null}
+    </section>
+  );
+}
+
+const Line = memo(function Line({ stroke }: { stroke: Stroke }) {
+  return <polyline data-pen={stroke.pen} points={stroke.points.join(' ')} />;
+});
+
+function pointOf({ currentTarget, clientX, clientY }: PointerEvent<SVGSVGElement>): number[] {
+  const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(currentTarget.getScreenCTM()!.inverse());
+  return [Math.round(x), Math.round(y)];
+}

@@ -1,0 +1,156 @@
+// Who may submit jobs and host apps.
+import { useId, useState } from 'react';
+import { identityId } from '../../kernel/lib/ids.ts';
+import { nameOf } from '../../kernel/lib/names.ts';
+import { contactCharsMax, rights, rightWords, type AccessList, type Right } from '../../kernel/protocol/access-list.ts';
+import { accessListKind } from '../../kernel/protocol/operator-lists.ts';
+import { without } from '../donate/choice.ts';
+import { Confirm } from '../pieces/confirm.tsx';
+import { AddForm, Field, pastedId, Problem, type Entered } from '../pieces/form-pieces.tsx';
+import { PeerName } from '../pieces/pieces.tsx';
+import { useCommand, useSnapshot } from '../shell/deps.ts';
+import type { OperatorSession } from './source.ts';
+
+interface Props {
+  readonly list: AccessList;
+  readonly change: (change: (list: AccessList) => Partial<AccessList>) => Promise<void>;
+}
+
+export function AccessPart({ session, access }: { session: OperatorSession; access: AccessList | null }) {
+  const props: Props = { list: access ?? accessListKind.empty, change: (change) => session.change(accessListKind, change) };
+  return (
+    <>
+      <Rules {...props} />
+      <Credentials {...props} />
+    </>
+  );
+}
+
+function Rules({ list, change }: Props) {
+  const { run, busy, problem } = useCommand();
+  const [asked, setAsked] = useState<Right>();
+  const [contact, setContact] = useState(list.contact);
+  const close = () => setAsked(undefined);
+  const open = (right: Right) => change(({ restricted }) => ({ restricted: without(restricted, right) }));
+  const restrict = (right: Right) =>
+    change(({ restricted }) => ({ restricted: [...without(restricted, right), right], contact: contact.trim() }));
+  return (
+    <section className="card stack" aria-label="Rules">
+      <h2>Who may use this site</h2>
+      <ul className="file-list">
+        {rights.map((right) => {
+          const isOpen = !list.restricted.includes(right);
+          return (
+            <li key={right}>
+              <span>
+                <b>{isOpen ? 'Anybody' : 'Only people with a credential'}</b> may {rightWords[right]}.
+              </span>
+              <button
+                type="button"
+                className="btn ghost small"
+                disabled={busy}
+                onClick={() => (isOpen ? setAsked(right) : run(() => open(right)))}
+              >
+                {isOpen ? 'Restrict' : 'Open to all'}
+              </button>
+            </li>
+          );
+        })}
+      </ul>
+      <Problem>{problem}</Problem>
+      <p className="hint">Anybody may donate. Who may call an app is up to its owner.</p>
+      {asked === undefined ? null : (
+        <Confirm
+          title={`Require a credential to ${rightWords[asked]}?`}
+          action="Require it"
+          yes={() => restrict(asked).then(close)}
+          onNo={close}
+        >
+          <p>
+            Tabs also delete the {asked === 'host' ? 'apps' : 'jobs and results'} they already hold for people without one, so give out
+            credentials first.
+          </p>
+          <Field
+            label="How to get a credential"
+            hint="People read this when they are refused."
+            placeholder="Send it to …"
+            maxLength={contactCharsMax}
+            value={contact}
+            onChange={({ target }) => setContact(target.value)}
+          />
+        </Confirm>
+      )}
+    </section>
+  );
+}
+
+const wordsOf = (may: readonly Right[]) => may.map((right) => rightWords[right]).join(' and ');
+const choices: readonly Right[][] = [[...rights], ...rights.map((right) => [right])];
+
+function Credentials({ list, change }: Props) {
+  const id = useId();
+  const members = useSnapshot((snapshot) => snapshot.group?.members);
+  const [revoking, setRevoking] = useState<string>();
+  const close = () => setRevoking(undefined);
+  const others = ({ credentials }: AccessList, identity: string) => credentials.filter((given) => given.identity !== identity);
+  const give = (entered: Entered) => {
+    const identity = identityId(pastedId(entered('key'), 'A public key'));
+    return change((before) => ({ credentials: [...others(before, identity), { identity, may: choices[Number(entered('may'))]! }] }));
+  };
+  return (
+    <section className="card stack" aria-label="Credentials">
+      <h2>Credentials</h2>
+      {list.credentials.length === 0 ? (
+        <p className="mute">Nobody has one yet. People find their public key in Settings, and in the refusal.</p>
+      ) : (
+        <ul className="file-list">
+          {list.credentials.map(({ identity, may }) => (
+            <li key={identity}>
+              <span>
+                <PeerName identity={identity} /> <span className="mute sm">may {wordsOf(may)}</span>
+              </span>
+              <button
+                type="button"
+                className="btn ghost small"
+                aria-label={`Revoke ${nameOf(identity)}`}
+                onClick={() => setRevoking(identity)}
+              >
+                Revoke
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+      <AddForm action="Give credential" add={give}>
+        <Field label="Public key" name="key" required list={`${id}-here`} placeholder="paste it, or pick somebody here" />
+        <datalist id={`${id}-here`}>
+          {[...new Set(members?.map(({ identity }) => identity))].map((identity) => (
+            <option key={identity} value={identity}>
+              {nameOf(identity)}
+            </option>
+          ))}
+        </datalist>
+        <div className="field">
+          <label htmlFor={id}>May</label>
+          <select id={id} name="may">
+            {choices.map((may, at) => (
+              <option key={may.join()} value={at}>
+                {may.join(' and ')}
+              </option>
+            ))}
+          </select>
+        </div>
+      </AddForm>
+      {revoking === undefined ? null : (
+        <Confirm
+          title={`Revoke the credential of ${nameOf(revoking)}?`}
+          action="Revoke it"
+          yes={() => change((before) => ({ credentials: others(before, revoking) })).then(close)}
+          onNo={close}
+        >
+          <p>Tabs stop the jobs and apps that needed it, and delete their data.</p>
+        </Confirm>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,96 @@
+// The network's own apps, which belong to the operator's key, and those that others host.
+import { useEffect, useState } from 'react';
+import type { DeniedState } from '../../kernel/protocol/contracts/abuse.ts';
+import type { AppInfo, Apps } from '../../sdk/app-types.ts';
+import { AppState, AppTable } from '../apps/app-table.tsx';
+import { HostForm } from '../apps/host-form.tsx';
+import { OwnerButtons, OwnerFolds } from '../apps/owner-folds.tsx';
+import { StartTiles } from '../apps/start-tiles.tsx';
+import type { Start } from '../apps/starts.ts';
+import { useApps } from '../apps/use-apps.ts';
+import { Problem } from '../pieces/form-pieces.tsx';
+import { Pill, Skeleton } from '../pieces/pieces.tsx';
+import { sentenceOf } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { Notice } from '../shell/shell.tsx';
+import { DenyDialog, isDenied, type Suspect } from './deny-dialog.tsx';
+import type { OperatorSession } from './source.ts';
+
+interface Props {
+  readonly session: OperatorSession;
+  readonly denied: DeniedState;
+}
+
+export function AppsPart({ session, denied }: Props) {
+  const [apps, setApps] = useState<Apps>();
+  const [problem, setProblem] = useState('');
+  useEffect(() => {
+    session.apps().then(setApps, (error: unknown) => setProblem(sentenceOf(error)));
+  }, [session]);
+  if (apps !== undefined) return <Joined session={session} denied={denied} apps={apps} />;
+  return <div className="card">{problem === '' ? <Skeleton label="Joining as the operator" /> : <Problem>{problem}</Problem>}</div>;
+}
+
+function Joined({ session, denied, apps }: Props & { apps: Apps }) {
+  const all = useApps(apps);
+  const [view, setView] = useState<{ start?: Start; manage?: string; suspect?: Suspect }>({});
+  const managed = all.find(({ id }) => id === view.manage);
+  const back = (
+    <span className="mute">
+      <button type="button" className="link" onClick={() => setView({})}>
+        All apps
+      </button>{' '}
+      /
+    </span>
+  );
+  if (view.start !== undefined)
+    return (
+      <>
+        <p className="button-row">
+          {back} <b>New app</b>
+        </p>
+        <HostForm apps={apps} start={view.start} onHosted={(manage) => setView({ manage })} />
+      </>
+    );
+  if (managed !== undefined)
+    return (
+      <>
+        <div className="between">
+          <p className="button-row">
+            {back} <b className="file-name">{managed.name}</b> <AppState info={managed} />
+          </p>
+          <div className="actions">
+            <OwnerButtons app={apps.app(managed.id)} info={managed} />
+            <Link to={`/apps/${managed.id}`} className="btn ghost">
+              Open its page
+            </Link>
+          </div>
+        </div>
+        {managed.problem === '' ? null : <Notice tone="dusk">{managed.problem}</Notice>}
+        <OwnerFolds app={apps.app(managed.id)} info={managed} />
+      </>
+    );
+  const action = ({ id, name, owner, codeHash }: AppInfo) => {
+    const suspect = { name, job: id, code: codeHash, identity: owner };
+    if (isDenied(suspect, denied.entries)) return <Pill tone="coral">denied</Pill>;
+    const [verb, next] = owner === denied.operator ? ['Manage', { manage: id }] : ['Deny', { suspect }];
+    return (
+      <button type="button" className="btn ghost small" aria-label={`${verb} ${name}`} onClick={() => setView(next)}>
+        {verb}
+      </button>
+    );
+  };
+  return (
+    <>
+      <section className="card" aria-label="Apps in this group">
+        {all.length === 0 ? <p className="mute">Nobody in this group hosts an app.</p> : <AppTable apps={all} action={action} />}
+      </section>
+      <section className="stack" aria-label="Add an app">
+        <h2>Add an app of the network</h2>
+        <StartTiles onStart={(start) => setView({ start })} />
+        <p className="hint">It belongs to the operator’s key, so you can configure and upgrade it from any browser.</p>
+      </section>
+      {view.suspect === undefined ? null : <DenyDialog session={session} suspect={view.suspect} onClose={() => setView({})} />}
+    </>
+  );
+}

@@ -1,0 +1,92 @@
+import { useState } from 'react';
+import { create } from 'zustand';
+import { ChooseFiles } from '../new-job/file-list.tsx';
+import { Problem } from '../pieces/form-pieces.tsx';
+import { Skeleton } from '../pieces/pieces.tsx';
+import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { Heading } from '../shell/router.tsx';
+import { AccessPart } from './access-part.tsx';
+import { AppsPart } from './apps-part.tsx';
+import { ReportsPart } from './reports-part.tsx';
+import type { OperatorSession } from './source.ts';
+
+/** Outlasts a look at another page of the site, but not a reload. */
+const useUnlocked = create<{ readonly session: OperatorSession | null }>(() => ({ session: null }));
+
+const parts = ['Reports', 'Apps', 'Access'] as const;
+const keyFileBytesMax = 1_024;
+
+export function OperatorPage() {
+  const denied = useSnapshot((snapshot) => snapshot.denied);
+  const { session } = useUnlocked();
+  const [part, setPart] = useState<(typeof parts)[number]>('Reports');
+  if (denied === null || session === null)
+    return (
+      <>
+        <div className="page-head">
+          <div>
+            <Heading title="Operator">
+              {denied?.operator === null ? 'This site has no operator' : 'The operator’s console is locked'}
+            </Heading>
+            <p className="mute">Whoever runs this site reads reports here, manages its apps, and decides who may use it.</p>
+          </div>
+        </div>
+        <div className="card stack console-key">
+          {denied === null ? <Skeleton /> : denied.operator === null ? <SetUp /> : <Unlock operator={denied.operator} />}
+        </div>
+      </>
+    );
+  const lock = () => {
+    session.close();
+    useUnlocked.setState({ session: null });
+  };
+  return (
+    <>
+      <div className="page-head">
+        <div>
+          <Heading title="Operator">{`You operate ${location.hostname}`}</Heading>
+          <p className="mute">Changes are signed in this browser, and tabs pass them on to each other.</p>
+        </div>
+        <button type="button" className="btn ghost" onClick={lock}>
+          Lock
+        </button>
+      </div>
+      <nav className="console-parts" aria-label="Console">
+        {parts.map((each) => (
+          <button key={each} type="button" aria-current={each === part} onClick={() => setPart(each)}>
+            {each}
+          </button>
+        ))}
+      </nav>
+      {part === 'Reports' ? <ReportsPart session={session} entries={denied.entries} /> : null}
+      {part === 'Apps' ? <AppsPart session={session} denied={denied} /> : null}
+      {part === 'Access' ? <AccessPart session={session} access={denied.access} /> : null}
+    </>
+  );
+}
+
+const SetUp = () => (
+  <>
+    <p>If it is your site, make a key and start the server with it:</p>
+    <pre>{'export OPERATOR_DIRECTORY=/var/lib/lull\nnpx lull operator key\nnpx lull start'}</pre>
+  </>
+);
+
+function Unlock({ operator }: { operator: string }) {
+  const { openOperator } = useDeps();
+  const { run, problem } = useCommand();
+  const unlock = async (file: File) =>
+    useUnlocked.setState({ session: await openOperator(await file.slice(0, keyFileBytesMax).text(), operator) });
+  return (
+    <>
+      <p>
+        Unlock it with <code>operator.key</code>, the file that <code className="nowrap">npx lull operator key</code> made.
+      </p>
+      <div>
+        <ChooseFiles words="Choose the key file" label="Key file" onFiles={([chosen]) => run(() => unlock(chosen!.file))} />
+      </div>
+      <Problem>{problem}</Problem>
+      <p className="hint">The key is not uploaded and not stored. This page forgets it when you lock, reload or close it.</p>
+    </>
+  );
+}

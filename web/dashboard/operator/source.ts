@@ -1,0 +1,16 @@
+// What the console can do once it has the operator's key. Everything rejects with a sentence.
+import type { Report } from '../../kernel/protocol/deny-list.ts';
+import type { ListKind, Versioned } from '../../kernel/protocol/operator-lists.ts';
+import type { Apps } from '../../sdk/app-types.ts';
+
+export interface OperatorSession {
+  reports(): Promise<Report[]>;
+  /** Signs the next version of the list, gives it to the server and passes it on to other tabs. */
+  change<List extends Versioned>(kind: ListKind<List>, change: (list: List) => Partial<List>): Promise<void>;
+  /** Joins the network with the key as identity, so that its apps belong to the key and not to one browser. */
+  apps(): Promise<Apps>;
+  close(): void;
+}
+
+/** `secret`: the text of operator.key. `operator`: the public key that the site names. */
+export type OpenOperator = (secret: string, operator: string) => Promise<OperatorSession>;

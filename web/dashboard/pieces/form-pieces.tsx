@@ -1,0 +1,65 @@
+// For short forms whose fields the browser keeps and checks.
+import { useId, type InputHTMLAttributes, type ReactNode } from 'react';
+import { useCommand } from '../shell/deps.ts';
+
+export function Field({ label, hint, ...input }: { label: string; hint?: string } & InputHTMLAttributes<HTMLInputElement>) {
+  const id = useId();
+  return (
+    <div className="field">
+      <label htmlFor={id}>{label}</label>
+      <input id={id} type="text" autoComplete="off" aria-describedby={hint && `${id}-hint`} {...input} />
+      {hint === undefined ? null : (
+        <span id={`${id}-hint`} className="hint">
+          {hint}
+        </span>
+      )}
+    </div>
+  );
+}
+
+export const Problem = ({ children }: { children: string }) =>
+  children === '' ? null : (
+    <p className="sm wrong problem-line" role="alert">
+      {children}
+    </p>
+  );
+
+/** What was entered in the field of that name; '' for a box that is not ticked. */
+export type Entered = (name: string) => string;
+
+export function enteredIn(form: HTMLFormElement): Entered {
+  const data = new FormData(form);
+  return (name) => ((data.get(name) as string | null) ?? '').trim();
+}
+
+/** Fields in a row that add something to a list. They are emptied when that has worked. */
+export function AddForm({ action, add, children }: { action: string; add: (entered: Entered) => Promise<unknown>; children: ReactNode }) {
+  const { run, busy, problem } = useCommand();
+  return (
+    <form
+      className="add-form"
+      onSubmit={(event) => {
+        event.preventDefault();
+        const form = event.currentTarget;
+        run(async () => {
+          await add(enteredIn(form));
+          form.reset();
+        });
+      }}
+    >
+      {children}
+      <button type="submit" className="btn ghost" disabled={busy}>
+        {action}
+      </button>
+      <Problem>{problem}</Problem>
+    </form>
+  );
+}
+
+/** The id in what somebody has pasted: a link, or a key in groups of digits. @throws Error that names `what` */
+export function pastedId(text: string, what: string): string {
+  const form = /(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/i;
+  const id = (form.exec(text) ?? form.exec(text.replaceAll(/\s/g, '')))?.[0];
+  if (id === undefined) throw new Error(`${what} has 64 hex digits.`);
+  return id.toLowerCase();
+}
