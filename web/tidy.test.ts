@@ -236,15 +236,15 @@ const recorded = {
     frame: '8c93e7250dfad2cb',
     groups: '177ad5f4628c8c33',
     hello: '6a5894b741da523d',
-    ledger: '697c093be9f6727a',
+    ledger: '0ca50de6dbbaad33',
     lending: '9a92c66d10ab326d',
     membership: '75eee461507335fd',
     names: 'f74c82aefbbfbe8d',
     network: 'c36fda607a2a732e',
-    queue: 'bade48efe10d7ef7',
+    queue: 'e72c7ff2e457497f',
     resources: '774f5484fac3f9ac',
     scheduler: '53a4949b014cc815',
-    signed: '0ae91c8a9d84db28',
+    signed: '19c757f9ba98668b',
   },
 };
 

@@ -26,6 +26,7 @@ import { describeThrown, LoadError } from './item-errors.ts';
 import { encodeResult, inputOf } from './item-values.ts';
 import { itemRandom, type ItemRandom } from './item-random.ts';
 import { Questions } from './questions.ts';
+import { runCheck } from './run-check.ts';
 import { openState, savedHeadBytes, sealState } from './saved-state.ts';
 import { SharedFiles } from './shared-files.ts';
 import { quietConsole, TaskLog } from './task-log.ts';
@@ -203,7 +204,10 @@ async function runSpan(span: SentSpan): Promise<void> {
       const from = index === span.first && saved.length > 0 ? saved : undefined;
       // What a program saves by itself is one value; the rest is its engine's business.
       const context = itemContext(index, job, program.save ? undefined : from?.at(-1));
-      let result = program.run(inputOf(span, index), context.task, program.save && from);
+      const input = inputOf(span, index);
+      let result = span.check
+        ? runCheck(span.check, program, input, context.task, saved)
+        : program.run(input, context.task, program.save && from);
       if (isThenable(result)) {
         timer = later(context.timeUp, job.itemMs);
         result = await result;

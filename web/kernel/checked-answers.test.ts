@@ -1,15 +1,17 @@
 // Whole kernels: a job whose answers are checked against each other, among people who lie, copy nothing and vanish.
 import { describe, expect, it } from 'vitest';
-import type { JobId } from './lib/ids.ts';
+import { objectId, type JobId } from './lib/ids.ts';
 import { unwrap } from './lib/outcome.ts';
 import { decodeValue } from './lib/value-codec.ts';
 import { ledgerContract } from './protocol/contracts/ledger.ts';
+import { chained, type Chain, type Scripted } from './testing/scripted-sandbox.ts';
 import { TestGroup, type TestPeer } from './testing/test-group.ts';
+import { resourcesContract } from './protocol/contracts/resources.ts';
 
 const right = (index: number) => ({ ms: 200, value: index * index });
 const wrong = (index: number) => ({ ms: 200, value: -index });
 
-async function groupOf(seed: string, donors: Readonly<Record<string, typeof right>>) {
+async function groupOf(seed: string, donors: Readonly<Record<string, (index: number) => Scripted>>) {
   const group = new TestGroup({ seed, script: right });
   const submitter = await group.start('submitter');
   const peers: TestPeer[] = [submitter];
@@ -32,7 +34,7 @@ async function values(group: TestGroup, peer: TestPeer, job: JobId) {
 describe('a job with redundancy', () => {
   it('has each item computed by two different people, and the right results though one of three lies', async () => {
     const { group, submitter, donors, peers } = await groupOf('liar', { a: right, b: right, liar: wrong });
-    const job = await group.submit(submitter, 60, undefined, true, { v: 2, redundancy: 2 });
+    const job = await group.submit(submitter, 60, undefined, true, { v: 2, votes: 2, redundancy: 2 });
     await group.ended(submitter, job, 120_000);
     expect(await values(group, submitter, job)).toEqual(Array.from({ length: 60 }, (_, i) => i * i));
     const { spans } = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 100 })).body;
@@ -44,7 +46,7 @@ describe('a job with redundancy', () => {
 
   it('goes on when somebody vanishes between the hash and the answer', async () => {
     const { group, submitter, donors } = await groupOf('vanishes', { a: right, b: right });
-    const job = await group.submit(submitter, 30, undefined, true, { v: 2, redundancy: 2 });
+    const job = await group.submit(submitter, 30, undefined, true, { v: 2, votes: 2, redundancy: 2 });
     await group.clock.advance(700);
     await group.crash(donors[0]!);
     const third = await group.start('third');
@@ -69,7 +71,7 @@ it('an adaptive job finds out who lies after a hundred right answers, and comput
     d: counted(turns),
   });
   const items = 1_000;
-  const job = await group.submit(submitter, items, undefined, true, { v: 2, redundancy: 'adaptive' });
+  const job = await group.submit(submitter, items, undefined, true, { v: 2, votes: 2, redundancy: 'adaptive' });
   await group.ended(submitter, job, 600_000);
   const people = await peopleOf(group, submitter, job);
   expect(await values(group, submitter, job)).toEqual(Array.from({ length: items }, (_, i) => i * i));
@@ -77,4 +79,67 @@ it('an adaptive job finds out who lies after a hundred right answers, and comput
   expect(caught.map(({ identity }) => identity)).toEqual([donors[3]!.kernel.self.identity]);
   expect(computed / items).toBeLessThan(2);
   for (const peer of peers) expect(peer.bugs).toEqual([]);
+});
+
+describe('a long item of a program that can be stopped', () => {
+  const work = { steps: 120, stepMs: 500, seed: 7 };
+  const program = { role: 'stoppable', path: 'program.wasm', object: objectId('7'.repeat(64)), bytes: 1 } as const;
+
+  /** The first donor has the item before anybody else comes. */
+  async function begun(redundancy: 2 | 'intervals', first: Partial<Chain> = {}) {
+    let steps = 0;
+    const chain = { ...work, onStep: () => void steps++ };
+    const { group, submitter, donors } = await groupOf('long', { first: () => ({ ...chain, ...first }) });
+    const job = await group.submit(submitter, 1, [[0, 1]], true, { v: 2, votes: 2, redundancy, shared: [program], itemMs: 600_000 });
+    await group.clock.advance(30_000);
+    const others: TestPeer[] = [];
+    for (const name of ['second', 'third']) {
+      others.push(await group.start(name, { script: () => chain }));
+      await group.donate(others.at(-1)!);
+      await group.clock.advance(1_000);
+    }
+    const end = async () => {
+      await group.ended(submitter, job, 300_000);
+      expect(await values(group, submitter, job)).toEqual([chained(work)]);
+      const { people, findings } = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'people', 'query', { job })).body;
+      return { ...findings!, computed: steps / work.steps, caught: people.filter(({ caught }) => caught).map(({ identity }) => identity) };
+    };
+    return { group, others, steps: () => steps, donor: donors[0]!, identity: donors[0]!.kernel.self.identity, end };
+  }
+
+  it('is not continued from the false state of another donor', async () => {
+    const { identity, end } = await begun(2, { flips: (step) => step === 5 });
+    expect(await end()).toMatchObject({ caught: [identity], computed: 3 });
+  });
+
+  it('costs one interval and its end more when it is checked by intervals', async () => {
+    const { intervals, faults, computed, price } = await (await begun('intervals')).end();
+    expect([intervals, faults]).toEqual([1, []]);
+    expect(computed).toBeLessThan(1.15);
+    expect(price).toBeCloseTo(computed, 2);
+  });
+
+  it('stops a check with its donor, and loses nothing else', async () => {
+    const { group, others, steps, end } = await begun('intervals');
+    await group.clock.until(() => steps() > work.steps, 90_000, 'the check');
+    const before = steps();
+    for (const { kernel } of others) await group.clock.finish(kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }));
+    await group.clock.advance(5_000);
+    expect(steps()).toBe(before);
+    await group.donate(others[0]!);
+    expect((await end()).computed).toBeLessThan(1.2);
+  });
+
+  it('goes on when its donor dies, with a sample of each donor', async () => {
+    const { group, donor, end } = await begun('intervals');
+    await group.crash(donor);
+    const { intervals, faults, computed } = await end();
+    expect([intervals, faults]).toEqual([2, []]);
+    expect(computed).toBeLessThan(1.3);
+  });
+
+  it('is computed in full by others when an interval ends in another state', async () => {
+    const { identity, end } = await begun('intervals', { flips: (step) => step % 7 === 0 });
+    expect(await end()).toMatchObject({ caught: [identity], faults: [{ item: 0, by: identity }] });
+  });
 });

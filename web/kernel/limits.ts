@@ -240,6 +240,12 @@ export const agreedWithOneMax = 5;
 export const checkedShare = 0.1;
 /** How many sealed answers a tab keeps while it waits for others. With more, it computes nothing further of such jobs. */
 export const sealedAheadMax = 256;
+/** One person's work on an item is cut into at most this many intervals, and at least half as many if it has enough checkpoints. */
+export const intervalsMax = 48;
+/** How often such an item is saved: of two minutes, one interval and the rest after the last checkpoint are then 5 %. */
+export const intervalMs = 4_000;
+/** A submitter's module that compares results. It is part of the manifest. */
+export const comparatorCharsMax = 16_000;
 /** How many people a manifest may name as known. */
 export const knownPeopleMax = 64;
 

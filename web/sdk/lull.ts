@@ -35,6 +35,7 @@ import { Turns } from './turns.ts';
 import { wrap } from './wrap.ts';
 import { catchUpAll } from './catch-up-all.ts';
 import type { Rates } from '../kernel/protocol/rates.ts';
+import { checkingFields, redundancyOf } from './checking.ts';
 
 /** The kernel of the page, which may be another one later. */
 export interface KernelHost {
@@ -291,7 +292,7 @@ export function createLull(host: KernelHost): Lull {
       input,
       ...(open && { open }),
       runtime: spec.runtime ?? 'js',
-      redundancy: spec.redundancy ?? 1,
+      redundancy: redundancyOf(spec, shared.files),
       priority: spec.priority ?? 0,
       failuresMax: spec.failuresMax ?? (open ? jobItemsMax : input.items),
       itemMs: spec.limits?.itemMs ?? itemMsDefault,
@@ -306,8 +307,7 @@ export function createLull(host: KernelHost): Lull {
       ...(files.length > 0 && { shared: [...files] }),
       ...(columns && { columns: [...columns] }),
       ...((savesItems(spec) || files.some(({ role }) => role === 'stoppable')) && { checkpoints: true as const }),
-      ...(spec.compare && { close: spec.compare.close }),
-      ...(redundancy === 'adaptive' && (await knownPeople())),
+      ...(await checkingFields(bus(), spec)),
       ...(spec.layers && { layers: [...spec.layers] }),
     };
     // Tabs of the last release compute only jobs of version 1, so a job is written as one unless it needs more.
@@ -317,12 +317,6 @@ export function createLull(host: KernelHost): Lull {
         : { v: 2, ...described, ...needed };
     const known = [code.copies, reduce?.copies, copies, shared.copies].filter((count) => typeof count === 'number');
     return { manifest, acknowledgedCopies: Math.min(...known) };
-  };
-
-  /** Whom one's earlier jobs have shown to be reliable is believed from the start. */
-  const knownPeople = async () => {
-    const reply = await bus().ask(ledgerContract, 'people', 'lookup', {});
-    return reply.ok && reply.value.body.known.length > 0 ? { known: reply.value.body.known } : {};
   };
 
   const storedCode = async (code: string | ObjectRef, name: string, expires: number, signal: AbortSignal): Promise<StoredObject> => {

@@ -2,6 +2,7 @@
 import type { IdentityId, JobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
+import type { Findings } from '../kernel/protocol/votes.ts';
 import { queueContract } from '../kernel/protocol/contracts/queue.ts';
 import type { Bus } from '../kernel/service.ts';
 import { valueOf } from './errors.ts';
@@ -28,11 +29,11 @@ export async function overviewOf(
     .map((record) => ({ range: record.range, state: 'claimed', by: record.owner === null ? '' : identityOf(record.owner) }));
   const detail = valueOf(await bus.ask(ledgerContract, 'decisions', 'get', { job }), 'The ledger did not answer').body;
   const checks = await bus.ask(ledgerContract, 'people', 'query', { job });
-  const { people, nearly } = checks.ok ? checks.value.body : { people: [], nearly: 0 };
+  const { people, findings } = checks.ok ? checks.value.body : { people: [], findings: null };
   const caught = people.filter((person) => person.caught);
   return {
     ...(caught.length > 0 && { caught: caught.map(({ identity, again }) => ({ identity, name: nameOf(identity), items: again })) }),
-    ...(nearly > 0 && { nearlyEqual: nearly }),
+    ...(findings && found(findings)),
     spans: joinNeighbours(
       layOver(
         decided,
@@ -44,6 +45,11 @@ export async function overviewOf(
       .toSorted((a, b) => b.items - a.items),
   };
 }
+
+const found = ({ nearly, ...checks }: Findings): Pick<Overview, 'checks' | 'nearlyEqual'> => ({
+  checks,
+  ...(nearly > 0 && { nearlyEqual: nearly }),
+});
 
 /** `upper`, and whatever of `lower` is not covered by it. Both are in ascending order, and so is the result. */
 export function layOver(upper: readonly Span[], lower: readonly Span[]): Span[] {

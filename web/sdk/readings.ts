@@ -45,7 +45,7 @@ export class Readings {
           continue;
         }
         const end = Math.min(items, at + resultsPerRead);
-        const { results } = await job.reader().read(at, end);
+        const { results } = await job.reader().read(at, end, 'final');
         for (const result of results) {
           if (result.index !== at) break;
           at++;
@@ -74,7 +74,7 @@ export class Readings {
     const fresh = async function* (ranges: Iterable<Span>): AsyncGenerator<Result, void> {
       for (const range of ranges) {
         for (const [first, end] of [...given.gaps(...range)]) {
-          for (const result of (await job.reader().read(first, end)).results) {
+          for (const result of (await job.reader().read(first, end, 'final')).results) {
             given.add(result.index, result.index + 1);
             yield result;
           }
@@ -91,7 +91,7 @@ export class Readings {
         // announced.
         if (!begun || over || given.size < decided) {
           const spans = await job.reader().spans(0, items);
-          yield* fresh(spans.map(({ range }) => range));
+          yield* fresh(spans.filter(({ checked, accepted }) => accepted || !checked?.provisional).map(({ range }) => range));
         }
         if (over && given.size === before) return;
         if (given.size < items || open) await job.nextChange(news.any());

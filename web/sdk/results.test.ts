@@ -1,4 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { pack, unpack } from '../kernel/lib/packed.ts';
+import { hashOfPacked } from '../kernel/lib/packed-hash.ts';
+import { rounded } from '../kernel/lib/rounded.ts';
 import { encodeValue } from '../kernel/lib/value-codec.ts';
 import { someEvent, someIdentity, someJob } from '../kernel/testing/made-up-jobs.ts';
 import { ResultReader } from './results.ts';
@@ -110,5 +113,37 @@ describe('reading results', () => {
     const shown = (await Promise.all([slow, quick])).map(({ results }) => (results[0] as { value: unknown }).value);
     expect(shown).toEqual(['first', 'first']);
     expect(new Set(world.accepted.map(({ event }) => event))).toEqual(new Set([someEvent(9)]));
+  });
+});
+
+describe('reading checked results', () => {
+  const packed = (value: number) => unpack(pack([encodeValue(value)]))!;
+  const stored = (world: MadeUpResults, value: number) => ({ result: world.blob(0, [value]), resultHash: hashOfPacked(packed(value)) });
+
+  it('shows a provisional one only to those who peek', async () => {
+    const world = new MadeUpResults(1);
+    const checked = { how: 'alone', provisional: true, range: [0, 1], others: [] };
+    world.decide([0, 1], 1, world.blob(0, []));
+    Object.assign(world.spans[0]!, stored(world, 5), { checked });
+    const reader = new ResultReader(
+      () => world.bus,
+      someJob,
+      world.manifest,
+      () => false,
+    );
+    expect((await reader.read(0, 1)).results).toMatchObject([{ value: 5, checked: 'pending' }]);
+    expect((await reader.read(0, 1, 'final')).results).toEqual([]);
+    checked.provisional = false;
+    expect((await reader.read(0, 1, 'final')).results).toMatchObject([{ value: 5, checked: 'trusted' }]);
+  });
+
+  it('passes over values that are not within the tolerance that their author has claimed', async () => {
+    const world = new MadeUpResults(1);
+    const others = [{ by: someIdentity(2), ...stored(world, 0.1 + 0.2) }];
+    const checked = { how: 'agreed', near: hashOfPacked(rounded(packed(0.3), 1e-9)), range: [0, 1], others };
+    world.decide([0, 1], 1, world.blob(0, []));
+    Object.assign(world.spans[0]!, stored(world, 666), { checked });
+    const reader = new ResultReader(() => world.bus, someJob, { ...world.manifest, v: 2, close: 1e-9 });
+    expect((await reader.read(0, 1)).results).toMatchObject([{ value: 0.1 + 0.2, checked: 'agreed' }]);
   });
 });

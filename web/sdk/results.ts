@@ -3,16 +3,16 @@
 import { concatBytes } from '../kernel/lib/bytes.ts';
 import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
 import type { JobId, ObjectId } from '../kernel/lib/ids.ts';
-import { slicePacked } from '../kernel/lib/packed.ts';
-import { hashOfPacked } from '../kernel/lib/packed-hash.ts';
+import { announcedIn, hashOfPacked } from '../kernel/lib/packed-hash.ts';
 import { RangeMap } from '../kernel/lib/ranges.ts';
 import { decodeResultBlob, type ResultBlob } from '../kernel/lib/result-blob.ts';
+import { rounded } from '../kernel/lib/rounded.ts';
 import { decodeValue } from '../kernel/lib/value-codec.ts';
 import { bufferBytesMax, slowLineMsMax } from '../kernel/limits.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../kernel/protocol/event.ts';
-import type { JobManifest } from '../kernel/protocol/job-manifest.ts';
+import { checkingOf, type JobManifest } from '../kernel/protocol/job-manifest.ts';
 import type { Bus } from '../kernel/service.ts';
 import { valueOf } from './errors.ts';
 import { itemInput } from './item-input.ts';
@@ -65,13 +65,15 @@ export class ResultReader {
 
   /**
    * The results of decided items in [from, end), in order. If a blob cannot be fetched now, its items are left out, and `missing` says why.
-   * If it cannot be read at all, its items have errors, because waiting would not change that.
+   * If it cannot be read at all, its items have errors, because waiting would not change that. `final` leaves out results that
+   * checks may still replace.
    */
-  async read(from: number, end: number): Promise<{ results: Result[]; missing: string | null }> {
+  async read(from: number, end: number, which: 'all' | 'final' = 'all'): Promise<{ results: Result[]; missing: string | null }> {
     const results: Result[] = [];
     const taken: DecidedSpan[] = [];
     let missing: string | null = null;
-    const shown = this.#shown(await this.spans(from, end), from, end);
+    const isWanted = ({ checked, accepted }: DecidedSpan) => which === 'all' || accepted || checked?.provisional !== true;
+    const shown = this.#shown((await this.spans(from, end)).filter(isWanted), from, end).filter(isWanted);
     for (const [i, span] of shown.entries()) {
       for (const { result } of shown.slice(i, i + blobsAhead)) void this.#blob(result);
       let blob: ResultBlob | undefined;
@@ -106,7 +108,7 @@ export class ResultReader {
   async #result(blob: ResultBlob, index: number, span: DecidedSpan): Promise<Result | undefined> {
     const at = index - blob.first;
     if (at < 0 || at >= blob.values.ends.length) return undefined;
-    const by = peopleOf(span);
+    const origin = { by: peopleOf(span), ...checkOf(span) };
     // The time was sent with about half as many digits as a number has here. The rest would be noise.
     const tookMs = Math.round(1_000 * amountOf(blob.tookMs[at]!)) / 1_000;
     const error = blob.errors.find((entry) => entry.index === index);
@@ -120,14 +122,14 @@ export class ResultReader {
       return {
         index,
         error: { name, message, stack, input: await itemInput(this.bus(), this.job, this.manifest, index) },
-        by,
+        ...origin,
         tookMs,
         ...logs,
       };
     }
     const bytes = blob.values.bytes.subarray(at === 0 ? 0 : blob.values.ends[at - 1]!, blob.values.ends[at]!);
     try {
-      return { index, value: decodeValue(bytes), by, tookMs, ...logs };
+      return { index, value: decodeValue(bytes), ...origin, tookMs, ...logs };
     } catch {
       return undefined;
     }
@@ -140,14 +142,15 @@ export class ResultReader {
   async #blobFor(span: DecidedSpan): Promise<ResultBlob | undefined> {
     const { result, resultHash, checked } = span;
     if (checked === undefined || checked.unsteady) return this.#blob(result);
-    const [first, end] = checked.range;
+    const { close } = checkingOf(this.manifest);
     let missing: unknown;
     for (const answer of [{ result, resultHash }, ...checked.others]) {
       try {
         const blob = await this.#blob(answer.result);
-        if (blob === undefined || first < blob.first || end > blob.first + blob.values.ends.length) continue;
-        const values = slicePacked(blob.values, first - blob.first, end - blob.first);
-        if (hashOfPacked(values) === answer.resultHash) return blob;
+        const values = announcedIn(blob, checked.range, checked.near === undefined ? resultHash : answer.resultHash);
+        if (values === undefined || (checked.near !== undefined && hashOfPacked(rounded(values, close!)) !== checked.near)) continue;
+        // The hash does not cover errors, so one could be slipped in beside the agreed values.
+        if (span.outcome === 'failed' || !blob!.errors.some(({ index }) => index >= span.range[0] && index < span.range[1])) return blob;
       } catch (error) {
         missing ??= error;
       }
@@ -195,7 +198,7 @@ export class ResultReader {
 
   /** Whoever said this alone may still be caught while the job runs. */
   #mayChange({ checked }: DecidedSpan): boolean {
-    return checked?.others.length === 0 && !checked.unsteady && !this.hasEnded();
+    return checked !== undefined && checked.how !== 'agreed' && !checked.unsteady && !this.hasEnded();
   }
 
   /** Only the submitter accepts results. If that is refused, nothing is lost: the fold stays as it is, and the next reading asks again. */
@@ -211,6 +214,13 @@ export class ResultReader {
       if (!outcome.ok) for (const span of some) this.#accepting.delete(acceptanceKey(span));
     }
   }
+}
+
+function checkOf({ checked, accepted }: DecidedSpan): Pick<Result, 'checked'> {
+  if (checked === undefined) return {};
+  if (checked.unsteady) return { checked: 'disputed' };
+  if (checked.provisional && !accepted) return { checked: 'pending' };
+  return { checked: checked.how === 'alone' ? 'trusted' : checked.how };
 }
 
 /** Who says so: several where answers are checked. */

@@ -11,11 +11,11 @@ import {
   redundancyMax,
 } from '../kernel/limits.ts';
 import { isPurpose } from '../kernel/lib/purpose.ts';
-import { closeMax, closeMin } from '../kernel/lib/rounded.ts';
 import { mentionsCheckpoint, runtimes } from '../kernel/lib/runtimes.ts';
 import { badInput, LullError } from './errors.ts';
 import { givenFiles } from './given-files.ts';
 import type { JobSpec } from './types.ts';
+import { checkChecking } from './checking.ts';
 
 export const nameCharsMax = 200;
 
@@ -47,15 +47,16 @@ const limits: Readonly<Record<keyof NonNullable<JobSpec['limits']>, true>> = { i
 export function checkSpec(spec: JobSpec): void {
   if (!isObject(spec)) throw badInput('A job is asked for with one object: { name, code, inputs }.');
   if ('comparator' in spec && spec.comparator !== undefined)
-    throw new LullError('not-built', 'There is no comparator. compare: { close: 1e-9 } allows for differences in the last digits.');
+    throw new LullError('not-built', 'There is no comparator option: write compare: { module }, or compare: { close: 1e-9 }.');
   checkNames(spec, options, 'option');
   checkKinds(spec);
   if (spec.limits !== undefined) checkNames(spec.limits, limits, 'limit');
   const { name, redundancy, runtime, priority, failuresMax } = spec;
   if (typeof name !== 'string' || name.trim() === '' || name.trim().length > nameCharsMax)
     throw badInput(`A job has a name of 1 to ${nameCharsMax} characters.`);
-  if (redundancy !== 'adaptive') checkWhole("redundancy is 'adaptive' or how many people must agree; that", redundancy, 1, redundancyMax);
-  checkCompare(spec);
+  if (redundancy !== 'adaptive' && redundancy !== 'intervals')
+    checkWhole("redundancy is 'adaptive', 'intervals' or how many people must agree; that", redundancy, 1, redundancyMax);
+  checkChecking(spec);
   if (runtime !== undefined && !runtimes.includes(runtime))
     throw badInput(`There is no runtime "${String(runtime).slice(0, 40)}": it is one of ${runtimes.join(', ')}.`);
   if (spec.packages !== undefined && runtime !== 'python') throw badInput("packages are for runtime: 'python'.");
@@ -68,14 +69,6 @@ export function checkSpec(spec: JobSpec): void {
   checkWhole('limits.memoryMiB', spec.limits?.memoryMiB, 1, memoryMiBMax);
   if (spec.purpose !== undefined && !isPurpose(spec.purpose))
     throw badInput(`purpose is { text, link? }: up to ${purposeCharsMax} characters, and a link that begins with https://.`);
-}
-
-function checkCompare({ redundancy = 1, compare }: { readonly redundancy?: unknown; readonly compare?: unknown }): void {
-  if (compare === undefined) return;
-  if (redundancy === 1) throw badInput("compare is for jobs whose results are checked: add redundancy: 'adaptive'.");
-  const { close, ...rest } = isObject(compare) ? (compare as { close?: unknown }) : {};
-  if (typeof close !== 'number' || !(close >= closeMin && close <= closeMax) || Object.keys(rest).length > 0)
-    throw badInput(`compare is { close }, a number from ${closeMin} to ${closeMax}, such as { close: 1e-9 }.`);
 }
 
 /** Whether its code saves the state of items: as the job says, else if it mentions that. Stored code says nothing of itself. Of programs it depends on their form. */

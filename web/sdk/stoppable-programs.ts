@@ -27,10 +27,10 @@ interface Surroundings {
  */
 export async function withStoppablePrograms(
   files: readonly GivenFile[],
-  { checkpoints, limits }: Pick<JobSpec, 'checkpoints' | 'limits'>,
+  { checkpoints, limits, redundancy }: Pick<JobSpec, 'checkpoints' | 'limits' | 'redundancy'>,
   { rewrite, read, say, signal }: Surroundings,
 ): Promise<readonly GivenFile[]> {
-  const isWanted = checkpoints ?? (limits?.itemMs ?? 0) > itemMsDefault;
+  const isWanted = checkpoints ?? (redundancy === 'intervals' || (limits?.itemMs ?? 0) > itemMsDefault);
   const programs = new Map<GivenFile, Uint8Array>();
   // What is stored already is read only if it has to be.
   for (const file of files)

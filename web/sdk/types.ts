@@ -44,6 +44,11 @@ export interface ItemFailure {
 interface Outcome {
   readonly index: number;
   readonly by: readonly string[];
+  /**
+   * Only in jobs with `redundancy`. 'agreed': everybody in `by` got this result. 'trusted': one donor with a good record did. 'intervals':
+   * another donor repeated samples of it. 'pending': checks that may replace it are still to come. 'disputed': all got different ones.
+   */
+  readonly checked?: 'agreed' | 'trusted' | 'intervals' | 'pending' | 'disputed';
   readonly tookMs: number;
   /** What `task.log` and `console` wrote while the item ran, one entry per line. Absent if nothing was written. */
   readonly logs?: readonly string[];
@@ -80,6 +85,18 @@ export interface Overview {
   readonly caught?: readonly { readonly identity: IdentityId; readonly name: string; readonly items: number }[];
   /** Parts whose answers differ only in the last digits, as browsers do: `compare` allows for that. */
   readonly nearlyEqual?: number;
+  /** Only in jobs with `redundancy`. */
+  readonly checks?: {
+    /** Processor time spent, over that of computing everything once; 0 while it is not known. */
+    readonly price: number;
+    /** Parts whose answers differ, and wait for another donor. */
+    readonly disputed: number;
+    /** How many intervals were repeated, and the first that ended in another state. */
+    readonly intervals: number;
+    readonly faults: readonly { item: number; interval: number; intervals: number; by: IdentityId; foundBy: IdentityId }[];
+    /** What `compare.module` has thrown, or ''. */
+    readonly problem: string;
+  };
 }
 
 /** What one member of the group is doing for a job. */
@@ -185,14 +202,14 @@ export interface JobSpec {
   readonly expiresAt?: Date;
   /**
    * How many different people must agree on each result, up to 5. 'adaptive': two, and later on one whose answers have agreed with others'
-   * often enough, with checks by chance. Default: 1, and nothing is checked.
+   * often enough, with spot checks. 'intervals': samples of a long compiled program are repeated. Default: 1, and nothing is checked.
    */
-  readonly redundancy?: number | 'adaptive';
+  readonly redundancy?: number | 'adaptive' | 'intervals';
   /**
-   * How results are compared. `close`: numbers that differ by less than this part of their size count as equal, such as 1e-9, because
-   * browsers differ in the last digits of `Math.sin`. Default: byte by byte.
+   * How results are compared, by one of these. `close`: numbers agree within this relative tolerance. `module`: an ES module,
+   * `export default (a, b, task) => boolean`. `sameEngine`: only browsers whose `Math` equals this one's compute. Default: byte by byte.
    */
-  readonly compare?: { readonly close: number };
+  readonly compare?: { readonly close?: number; readonly module?: string; readonly sameEngine?: true };
   readonly priority?: number;
   /** What the job is for: a sentence or two, and an https link. It is shown to the people whose machines compute it. */
   readonly purpose?: { readonly text: string; readonly link?: string };

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
 import { bundled } from './bundle.ts';
 import { liars } from './liars/liars.ts';
-import { runLiars } from './liars/liars-run.ts';
+import { runLiars, type LiarsResult } from './liars/liars-run.ts';
 import { run, type RunResult } from './run.ts';
 import { heapMiBMax, runShard, semiMiB, tellAtScale } from './scale/scale-main.ts';
 import { hunt, lineOf } from './testing/hunt.ts';
@@ -186,12 +186,16 @@ async function hunted(seedsMax: number): Promise<number> {
 }
 
 function tellLiars(): void {
-  const [people, parts, share] = [30, 5_000, 0.2];
-  process.stdout.write(`${'one in five'.padEnd(36)}   wrong of ${parts}   computed   caught   innocent\n`);
+  const [people, parts, share, jobs] = [30, 5_000, 0.2, 4];
+  const tell = (name: string, cells: readonly (string | number)[]) =>
+    process.stdout.write(`${name.padEnd(36)}${cells.map((cell) => String(cell).padStart(16)).join('')}\n`);
+  tell('one in five', [`wrong of ${jobs * parts}`, 'price', 'liars caught', 'honest caught', 'jobs ended']);
   for (const [name, some] of Object.entries(liars)) {
-    const result = runLiars({ seed: name, people, parts, share, liars: some, redundancy: 'adaptive' });
-    const cells = [String(result.wrong).padStart(13), (result.computed / parts).toFixed(2).padStart(10), String(result.caught).padStart(8)];
-    process.stdout.write(`${name.padEnd(36)} ${cells.join(' ')} ${String(result.innocent).padStart(10)}\n`);
+    const results = Array.from({ length: jobs }, (_, job) =>
+      runLiars({ seed: `${name} ${job}`, people, parts, share, liars: some, redundancy: 'adaptive' }),
+    );
+    const sum = (field: keyof LiarsResult) => results.reduce((total, result) => total + Number(result[field]), 0);
+    tell(name, [sum('wrong'), (sum('computed') / jobs / parts).toFixed(2), sum('caught'), sum('innocent'), sum('ended')]);
   }
 }
 

@@ -12,6 +12,8 @@ export interface Program {
    * itself (`task.checkpoint`).
    */
   save?(stay: boolean): Promise<SavedPiece | undefined>;
+  /** Of programs that can be stopped: whether the item gets from one saved state to the other. An empty `from` is its beginning. */
+  reaches?(item: unknown, task: object, from: readonly Uint8Array[], to: readonly Uint8Array[]): Promise<boolean>;
   /** Of compiled programs: what stands between them and their machine from now on. */
   setLayers?(layers: readonly Layer[]): void;
   /** Absent: only what `task.read` and `task.text` give is counted. */

@@ -1,5 +1,6 @@
 // One item on its way through its machine. The machine never waits; this lets the page's messages in between its turns, and fetches what its programs read.
 import { itemRandom, type ChanceState, type ItemRandom } from '../item-random.ts';
+import { canonicalBytes } from '../machine/canonical.ts';
 import type { Machine, Process } from '../machine/machine.ts';
 import { Scheduler, type Program, type RunEnd } from '../machine/scheduler.ts';
 import { restored, Snapshots } from '../machine/snapshot.ts';
@@ -75,18 +76,24 @@ export class ItemRun {
     for (const [id, text] of beside?.said ?? []) this.#textOf(id).add(encoder.encode(text));
   }
 
-  /** The program that has not ended well; undefined if all have. */
-  async toItsEnd(): Promise<Process | undefined> {
+  /** The program that has not ended well; undefined if all have, or the machine has reached `polls`. */
+  async toItsEnd(polls = Infinity): Promise<Process | undefined> {
     const { around, bytes } = this.needs;
     for (;;) {
-      const end = this.#turn();
-      if (end === 'done') return undefined;
+      const end = this.#turn(polls);
+      if (end === 'done' || (end === 'paused' && this.machine.polls >= polls)) return undefined;
       if (end === 'failed') return this.machine.processes.find(({ ended }) => ended !== undefined && ended.exitCode !== 0);
       if (end === 'stuck') throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
       await (end === 'outside' ? bytes.bring() : around.pause());
       // Whoever has taken its state ends this Worker.
       if (this.#stays) await new Promise(() => undefined);
     }
+  }
+
+  /** Runs until `polls`, and answers with everything that decides what the machine does next: equal states have equal bytes. */
+  async stateAt(polls: number): Promise<Uint8Array> {
+    await this.toItsEnd(polls);
+    return canonicalBytes(this.machine, this.#scheduler.memories(), [this.#ticks, this.#chance.state()]);
   }
 
   /** Called while the machine rests, as everything is that comes from the page. */
@@ -106,12 +113,12 @@ export class ItemRun {
     for (const text of this.#said.values()) text.end(0);
   }
 
-  #turn(): RunEnd {
+  #turn(polls: number): RunEnd {
     const { around, meter } = this.needs;
     const { processes, room, sideBySide } = this.machine;
     const live = processes.filter(({ ended }) => ended === undefined);
     const began = around.elapsed();
-    const end = this.#scheduler.run({ mayGoOn: () => around.elapsed() < began + turnMs });
+    const end = this.#scheduler.run({ polls, mayGoOn: () => around.elapsed() < began + turnMs });
     const sizes = live.map((process) => this.#scheduler.memoryBytes(process));
     meter.held(room.held + sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0), around.elapsed() - began);
     return end;

@@ -1,5 +1,6 @@
 // A command line: its programs, compiled for WASI preview 1, run once for each item, every time from their beginning and with files of their own. Where all of them can be
 // stopped (web/rewriter) they run side by side, and an item can go on elsewhere at any instant; else they run one after the other, and nothing that they see tells them so.
+import { equalBytes } from '../../web/kernel/lib/bytes.ts';
 import { commandProblem } from '../../web/kernel/lib/command-check.ts';
 import { parseCommandLine, type CommandLine } from '../../web/kernel/lib/command-line.ts';
 import { factsIn, stoppableSection, stoppableVersion } from '../../web/kernel/lib/stoppable.ts';
@@ -72,25 +73,8 @@ class CommandProgram implements Program {
   }
 
   async run(item: unknown, task: object, from?: readonly Uint8Array[]): Promise<CommandResult> {
-    const { around, line } = this;
-    // A program that cannot wait finds all files in place.
-    if (!this.#sideBySide) await this.#bytes.all(this.shared.map(({ file }) => file));
-    const fresh = async () => {
-      const recording = await this.#recording();
-      return machineFor(line, await givenTo(line, item), this.shared, {
-        ...{ outputMax, filesMax: around.memoryMiB * 2 ** 20, sideBySide: this.#sideBySide, layers: this.#layers },
-        ...(recording && { recording }),
-      });
-    };
-    const run = await ItemRun.begin({
-      around,
-      programs: this.programs,
-      bytes: this.#bytes,
-      meter: this.meter,
-      task: task as ItemTask,
-      fresh,
-      from,
-    });
+    const { around } = this;
+    const run = await this.#begin(item, task, from);
     this.#runs = run;
     // They may have changed since its state was saved.
     run.machine.layers = this.#layers;
@@ -107,6 +91,15 @@ class CommandProgram implements Program {
     }
   }
 
+  async reaches(item: unknown, task: object, from: readonly Uint8Array[], to: readonly Uint8Array[]): Promise<boolean> {
+    const claimed = await this.#begin(item, task, to);
+    // A state may have been saved in a system call, between two polls. The next poll is an instant that both machines can stop at.
+    const polls = claimed.machine.polls + 1;
+    const expected = await claimed.stateAt(polls);
+    const repeated = await this.#begin(item, task, from.length > 0 ? from : undefined);
+    return equalBytes(await repeated.stateAt(polls), expected);
+  }
+
   async save(stay: boolean): Promise<SavedPiece | undefined> {
     return this.#sideBySide ? this.#runs?.save(stay) : undefined;
   }
@@ -114,6 +107,20 @@ class CommandProgram implements Program {
   setLayers(layers: readonly Layer[]): void {
     this.#layers = layers;
     if (this.#runs !== undefined) this.#runs.machine.layers = layers;
+  }
+
+  async #begin(item: unknown, task: object, from: readonly Uint8Array[] | undefined): Promise<ItemRun> {
+    const { around, line } = this;
+    // A program that cannot wait finds all files in place.
+    if (!this.#sideBySide) await this.#bytes.all(this.shared.map(({ file }) => file));
+    const fresh = async () => {
+      const recording = await this.#recording();
+      return machineFor(line, await givenTo(line, item), this.shared, {
+        ...{ outputMax, filesMax: around.memoryMiB * 2 ** 20, sideBySide: this.#sideBySide, layers: this.#layers },
+        ...(recording && { recording }),
+      });
+    };
+    return ItemRun.begin({ around, programs: this.programs, bytes: this.#bytes, meter: this.meter, task: task as ItemTask, fresh, from });
   }
 
   /** What the layer `replay` goes by. */

@@ -18,6 +18,8 @@ const fields = {
   object: objectIdSchema,
   /** A whole state, and what has changed since, in order. Only for programs that can be stopped: tabs that do not know them refuse it. */
   before: v.optional(v.pipe(listOf(objectIdSchema, statePiecesMax), v.minLength(1))),
+  /** Only in jobs checked by intervals: the step at which its author took over somebody else's state; 0 if they began the item. */
+  since: v.optional(natural),
 };
 export const checkpointSchema = v.strictObject({ ...fields, by: identityIdSchema, signature: bytes(64) });
 export type Checkpoint = v.InferOutput<typeof checkpointSchema>;
@@ -32,8 +34,8 @@ export function stretchesOf<One extends Pick<Checkpoint, 'step' | 'by'>>(
   return sorted.map(({ by, step }, place) => ({ by, ms: step - (sorted[place - 1]?.step ?? 0) }));
 }
 
-export const checkpointStatement = ({ job, item, round, step, object, before, by }: Omit<Checkpoint, 'signature'>): Uint8Array =>
-  encodeWire(['lull checkpoint v1', job, item, round, step, object, by, ...(before === undefined ? [] : [before])]);
+export const checkpointStatement = ({ job, item, round, step, object, before, since, by }: Omit<Checkpoint, 'signature'>): Uint8Array =>
+  encodeWire(['lull checkpoint v1', job, item, round, step, object, by, ...[before, since].filter((field) => field !== undefined)]);
 
 /** All that the item's state is made of, in order. */
 export const objectsOf = ({ before, object }: Pick<Checkpoint, 'before' | 'object'>): ObjectId[] => [...(before ?? []), object];

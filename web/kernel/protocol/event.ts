@@ -41,6 +41,10 @@ export const sealSaltBytes = 16;
 /** How many hashes of others an answer may name. */
 export const sealsNamedMax = 16;
 
+export const problemCharsMax = 300;
+
+export const aboutPart = { part: v.optional(eventIdSchema), range: rangeSchema, round: natural };
+
 export const eventBodySchema = v.variant('kind', [
   /**
    * The items in `range` were run. `failed` lists those that threw or exceeded their limits. Values and errors are in the result object.
@@ -70,16 +74,31 @@ export const eventBodySchema = v.variant('kind', [
     near: v.optional(hashSchema),
     /** Opens the author's own `sealed` event. `seals`: those that the author knew when it named its answer, its own among them. */
     opens: v.optional(v.strictObject({ salt: bytes(sealSaltBytes), seals: listOf(eventIdSchema, sealsNamedMax) })),
+    /** With 'intervals': the author went on from states of somebody else, and has checked only samples of them. */
+    resumed: v.optional(v.literal(true)),
   }),
   /**
    * The author has computed these items, and keeps the answer until enough others have as well. So nobody can copy it. `seal`: lib/seal.ts.
    */
+  v.strictObject({ kind: v.literal('sealed'), ...aboutPart, seal: hashSchema }),
+  /** What the job's comparator says of the author's own answer and the one with `resultHash`. `problem`: it failed to say anything. */
   v.strictObject({
-    kind: v.literal('sealed'),
-    part: v.optional(eventIdSchema),
-    range: rangeSchema,
-    round: natural,
-    seal: hashSchema,
+    kind: v.literal('compared'),
+    ...aboutPart,
+    resultHash: hashSchema,
+    same: v.boolean(),
+    problem: v.optional(text(problemCharsMax)),
+  }),
+  /** The author has repeated one of the `intervals` (counted from 1) that `by` computed of an item, and reached the `same` state or not. */
+  v.strictObject({
+    kind: v.literal('repeated'),
+    ...aboutPart,
+    item: natural,
+    by: identityIdSchema,
+    interval: positive,
+    intervals: positive,
+    same: v.boolean(),
+    tookMs: amount,
   }),
   /**
    * The code could not be loaded here. `itemAttemptsMax` of these fail the job, but each stranger counts for at most one less than that.

@@ -4,6 +4,7 @@ import { reasonOfMany, reasonThere } from './reasons.ts';
 
 const said = {
   'job-memory': { there: 'Its person allows less memory than the job asks for.', many: 'not enough memory' },
+  'other-math': { there: 'The job is for one engine only, and its browser computes other last digits.', many: 'another browser engine' },
   'not-chosen': { there: 'Its person chose not to run such jobs.', many: 'their owner chose not to run it' },
   unloadable: { there: 'The code of the job cannot be loaded there.', many: 'cannot load its code' },
   'no-engine': {

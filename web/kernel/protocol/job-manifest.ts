@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { purposeLinkCharsMax, purposeLinkForm } from '../lib/purpose.ts';
 import {
+  comparatorCharsMax,
   itemMsMax,
   memoryMiBMax,
   jobItemsMax,
@@ -80,10 +81,13 @@ export const sharedFileSchema = v.strictObject({
 });
 export type SharedFile = v.InferOutput<typeof sharedFileSchema>;
 
-/** How many people must agree on an item (rule 14). 'adaptive': two, and later on one whose answers have agreed with others', with checks. */
-const redundancySchema = v.union([v.pipe(positive, v.maxValue(redundancyMax)), v.literal('adaptive')]);
+/**
+ * How many people must agree on an item (rule 14). 'adaptive': two, and later one with a good record, with spot checks. 'intervals': two, of
+ * whom the second repeats only samples of the first one's work.
+ */
+const redundancySchema = v.union([v.pipe(positive, v.maxValue(redundancyMax)), v.picklist(['adaptive', 'intervals'])]);
 
-const fieldsWith = <R extends v.GenericSchema<unknown, string>, N extends v.GenericSchema<unknown, number | 'adaptive'>>(
+const fieldsWith = <R extends v.GenericSchema<unknown, string>, N extends v.GenericSchema<unknown, number | string>>(
   runtime: R,
   redundancy: N,
 ) => ({
@@ -136,6 +140,12 @@ export const jobManifestSchema = v.variant('v', [
     checkpoints: v.optional(v.literal(true)),
     /** Numbers that differ by less than this part of their size count as equal. Absent: answers are compared byte by byte. */
     close: v.optional(v.pipe(v.number(), v.minValue(closeMin), v.maxValue(closeMax))),
+    /** An ES module that says whether two results agree: `export default (a, b, task) => boolean`. */
+    comparator: v.optional(text(comparatorCharsMax)),
+    /** Only tabs with this `mathFingerprint` compute the job. */
+    math: v.optional(natural),
+    /** The version of rule 14. Jobs without it have no closing checks, and their seals do not cover `near`. */
+    votes: v.optional(v.literal(2)),
     /** With 'adaptive': people whom the submitter knows from earlier jobs. They are believed alone. */
     known: v.optional(listOf(identityIdSchema, knownPeopleMax)),
     layers: v.optional(listOf(layerSchema, layersMax)),
@@ -150,6 +160,15 @@ export const isStoppableWith = (shared: readonly Pick<SharedFile, 'role'>[] = []
 
 /** Whether answers are checked against each other. */
 export const isChecked = ({ redundancy }: Pick<JobManifest, 'redundancy'>): boolean => redundancy !== 1;
+
+export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): number => (typeof redundancy === 'number' ? redundancy : 2);
+
+export type Checking = Pick<Extract<JobManifest, { v: 2 }>, 'close' | 'comparator' | 'math' | 'votes' | 'known'>;
+export const checkingOf = (manifest: JobManifest): Checking => (manifest.v === 2 ? manifest : {});
+
+/** What a seal commits to. It covers the rounded hash too, or that could be copied from the first answer that is opened. */
+export const sealedHashOf = (manifest: JobManifest, answer: { readonly resultHash: string; readonly near?: string | undefined }): string =>
+  checkingOf(manifest).votes === 2 ? answer.resultHash + (answer.near ?? '') : answer.resultHash;
 
 /** Whether the state of its items can be had at any time, without their help. */
 export const isStoppable = (manifest: JobManifest): boolean => isStoppableWith(sharedFilesOf(manifest));

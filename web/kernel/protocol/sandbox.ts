@@ -66,7 +66,15 @@ export interface SandboxSpan {
   readonly pace?: Pace;
   /** What the first item goes on from: a whole state, and what has changed since, in order. Absent: it begins anew. */
   readonly restored?: readonly Uint8Array[];
+  /** Each result says whether this check holds. */
+  readonly check?: SpanCheck;
 }
+
+export type SpanCheck =
+  /** The pieces of `restored` from place `to` on are the state that the item has to reach. */
+  | { readonly kind: 'interval'; readonly to: number }
+  /** The code is a comparator. Each input is a pair of results, or the verdict where that is clear without it. */
+  | { readonly kind: 'comparison' };
 
 /** Where an item could go on from in another sandbox. */
 export interface SavedPiece {

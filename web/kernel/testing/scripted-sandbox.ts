@@ -26,6 +26,8 @@ export interface Chain {
   readonly seed: number;
   /** Called for each step that is computed. */
   readonly onStep?: () => void;
+  /** Whether this machine flips a bit in that step. */
+  readonly flips?: (step: number) => boolean;
 }
 /** How many steps, and the value after them. */
 type Reached = [done: number, value: number];
@@ -185,15 +187,17 @@ function runSpan(
       // A flush may have stopped this sandbox.
       stage.live(() => item(index + 1))();
     };
-    if ('steps' in end) return chain(index, end, (value) => ended(end.steps * end.stepMs, { value }));
+    const beganAt = clock.now();
+    if ('steps' in end) return chain(index, end, (value) => ended(clock.now() - beganAt, { value }));
     clock.after(
       end.ms,
       stage.live(() => ended(end.ms, end)),
     );
   };
-  const chain = (index: number, { steps, stepMs, seed, onStep }: Chain, end: (value: number) => void) => {
+  const chain = (index: number, { steps, stepMs, seed, onStep, flips }: Chain, end: (value: number | boolean) => void) => {
     const stoppable = isStoppableWith(job.shared);
-    const restored = (index === span.first && span.restored) || [];
+    const restored = [...((index === span.first && span.restored) || [])];
+    const goal = span.check?.kind === 'interval' ? together(restored.splice(span.check.to), seed) : undefined;
     let [done, value] = stoppable ? together(restored, seed) : restored.length > 0 ? (decodeValue(restored.at(-1)!) as Reached) : [0, seed];
     let still = false;
     let [pieces, savedAt]: [number, Reached] = [restored.length, [done, value]];
@@ -204,9 +208,10 @@ function runSpan(
       savedAt = [done, value];
       return { index, state, follows };
     };
-    if (stoppable) stage.save = save;
+    if (stoppable && goal === undefined) stage.save = save;
     const step = () => {
       if (still) return undefined;
+      if (goal !== undefined && done >= goal[0]) return end(done === goal[0] && value === goal[1]);
       if (done === steps) {
         stage.save = undefined;
         return end(value);
@@ -217,6 +222,7 @@ function runSpan(
           if (still) return;
           done++;
           value = following(value);
+          if (flips?.(done)) value ^= 1 << 20;
           onStep?.();
           if (job.checkpoints === true && !stoppable)
             stage.onEvent({ type: 'checkpoint', index, state: encodeValue([done, value]), follows: false });

@@ -3,9 +3,9 @@
 import { isHex64, type EventId, type IdentityId } from '../../kernel/lib/ids.ts';
 import { sealOf } from '../../kernel/lib/seal.ts';
 import { checkedShare } from '../../kernel/limits.ts';
-import type { Said } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Said } from '../../kernel/protocol/votes.ts';
 import type { EventBody } from '../../kernel/protocol/event.ts';
-import type { JobManifest } from '../../kernel/protocol/job-manifest.ts';
+import { quorumOf, type JobManifest } from '../../kernel/protocol/job-manifest.ts';
 import { JobFold } from '../../kernel/services/ledger/fold.ts';
 import { computed, eventOf, hexNumber, manifestOf, someEvent, someIdentity, someJob } from '../../kernel/testing/made-up-jobs.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
@@ -19,13 +19,12 @@ export interface LiarsOptions {
   readonly liars: readonly Liar[];
   readonly parts: number;
   readonly redundancy: JobManifest['redundancy'];
-  /** A planted bug: each vote counts twice, or nobody's record suffers from what others say. */
-  readonly plant?: 'votes count twice' | 'no record is lost';
 }
 
 export interface LiarsResult {
   /** Parts that ended with a wrong result. */
   readonly wrong: number;
+  readonly ended: boolean;
   readonly computed: number;
   readonly caught: number;
   readonly innocent: number;
@@ -46,10 +45,9 @@ interface Sealed {
 }
 
 const salt = new Uint8Array(16);
-const needed = (redundancy: JobManifest['redundancy']) => (redundancy === 'adaptive' ? 2 : redundancy);
 
 export function runLiars(options: LiarsOptions): LiarsResult {
-  const { people: count, share, parts, redundancy, plant } = options;
+  const { people: count, share, parts, redundancy } = options;
   const random = seededRandom(options.seed);
   const chance = () => random.fraction();
   let identities = 0;
@@ -57,7 +55,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   let computations = 0;
   let innocent = 0;
   let caught = 0;
-  const fold = new JobFold({ ...manifestOf(parts), v: 2, redundancy } as JobManifest);
+  const fold = new JobFold({ ...manifestOf(parts), v: 2, votes: 2, redundancy } as JobManifest);
   const friends = new Set<string>();
   const arrive = (number: number, liar: Liar | undefined, lives = liar?.comesBack ?? 0): Person => {
     const identity = someIdentity(++identities);
@@ -79,12 +77,11 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   const write = (body: EventBody, identity: IdentityId): EventId => {
     // Ids are hashes: their order says nothing.
     const id = someEvent(Math.floor(chance() * 2 ** 32) * 2 ** 20 + ++events);
-    fold.add(id, eventOf(body, identity, events));
+    fold.add(id, { ...eventOf(body, identity, events), at: events });
     return id;
   };
   const name = (part: number, identity: IdentityId, resultHash: string, seals?: EventId[]) => {
     const known = namedOf.get(part) ?? [];
-    if (plant === 'no record is lost' && known.length > 0 && !known.includes(resultHash)) return;
     namedOf.set(part, [...known, resultHash]);
     const body = computed([part, part + 1], { resultHash, ...(seals !== undefined && { opens: { salt, seals } }) });
     write(body, identity);
@@ -100,15 +97,10 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   const seal = (person: Person, part: number, resultHash: string) => {
     const { identity } = person;
     const range: [number, number] = [part, part + 1];
-    const again = someIdentity(1_000_000 + Number.parseInt(identity.slice(0, 8), 16));
-    const by = plant === 'votes count twice' ? [identity, again] : [identity];
-    const sealed = sealedOf.get(part) ?? [];
-    for (const each of by) {
-      const id = write({ kind: 'sealed', range, round: 0, seal: sealOf(someJob, each, salt, { range, round: 0, resultHash }) }, each);
-      sealed.push({ identity: each, seal: id, resultHash });
-    }
+    const id = write({ kind: 'sealed', range, round: 0, seal: sealOf(someJob, identity, salt, { range, round: 0, resultHash }) }, identity);
+    const sealed = [...(sealedOf.get(part) ?? []), { identity, seal: id, resultHash }];
     sealedOf.set(part, sealed);
-    if (sealed.length < needed(redundancy)) return;
+    if (sealed.length < quorumOf(options)) return;
     sealedOf.delete(part);
     for (const one of sealed)
       name(
@@ -128,9 +120,18 @@ export function runLiars(options: LiarsOptions): LiarsResult {
       for (let part = range[0]; part < range[1] && !taken && mine.length < 2 * count; part++) mine.push({ part, said });
     }
     const next = mine[Math.floor(chance() * mine.length)];
-    if (next === undefined) return false;
+    if (next === undefined) {
+      const due = fold.closingChecks().find(({ answered }) => !answered.includes(person.identity));
+      if (due !== undefined) name(due.range[0], person.identity, answer(person, due.range[0], undefined));
+      return due !== undefined;
+    }
     const { part, said } = next;
     const resultHash = answer(person, part, said);
+    const partner = person.liar?.picksPartner && said === undefined && people.find((one) => one !== person && friends.has(one.identity));
+    if (partner) {
+      for (const one of [person, partner]) seal(one, part, resultHash);
+      return true;
+    }
     const known = fold.votes!.standing(person.identity).known;
     const waiting = said?.seals.some(({ identity }) => !said.answered.includes(identity)) === true;
     if (said?.disputed !== true && (!known || waiting)) {
@@ -159,5 +160,5 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   }
   let wrong = 0;
   for (const { range, resultHash } of fold.decidedSpans(0, parts)) if (resultHash !== truth(range[0])) wrong += range[1] - range[0];
-  return { wrong, computed: computations, caught, innocent };
+  return { wrong, ended: fold.ended, computed: computations, caught, innocent };
 }

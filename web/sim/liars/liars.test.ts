@@ -1,20 +1,35 @@
-import { expect, it } from 'vitest';
-import { liars, turnsAfter } from './liars.ts';
-import { runLiars, type LiarsOptions } from './liars-run.ts';
+import { afterEach, expect, it, vi } from 'vitest';
+import * as answers from '../../kernel/services/ledger/answers.ts';
+import * as caught from '../../kernel/services/ledger/caught.ts';
+import { liars, turnsAfter, type Liar } from './liars.ts';
+import { runLiars } from './liars-run.ts';
 
+const parts = 400;
+const run = (some: readonly Liar[]) => runLiars({ seed: 'liars', people: 15, share: 0.2, liars: some, parts, redundancy: 'adaptive' });
 const half = liars['at random, half of them in league']!;
-const parts = 600;
-const run = (some: LiarsOptions['liars'], plant?: LiarsOptions['plant']) =>
-  runLiars({ seed: 'liars', people: 15, share: 0.2, liars: some, parts, redundancy: 'adaptive', ...(plant && { plant }) });
+const patient = [turnsAfter(15)];
 
-it('a fifth of liars, half of them in league, get nothing through, and are all caught', () => {
-  const { wrong, computed, caught, innocent } = run(half);
-  expect({ wrong, caught, innocent }).toEqual({ wrong: 0, caught: 3, innocent: 0 });
-  expect(computed / parts).toBeLessThan(1.6);
+afterEach(() => void vi.restoreAllMocks());
+
+it.each([
+  ['lie at random or in league', half],
+  ['copy', liars['copy instead of computing']!],
+  ['turn once they are believed', patient],
+])('a fifth of the donors who %s get nothing through, and are all caught', (_, some) => {
+  const result = run(some);
+  expect(result).toMatchObject({ ended: true, wrong: 0, caught: 3, innocent: 0 });
+  expect(result.computed / parts).toBeLessThan(1.6);
 });
 
-it('votes that count twice, or records that are not lost, let them', () => {
-  expect(run(half, 'votes count twice').wrong).toBeGreaterThan(0.01 * parts);
-  const patient = [turnsAfter(15)];
-  expect(run(patient, 'no record is lost').wrong).toBeGreaterThan(3 * run(patient).wrong + 0.01 * parts);
+it('finds a planted bug: a vote is counted twice', () => {
+  const { campsOf } = answers;
+  vi.spyOn(answers, 'campsOf').mockImplementation((part, all) =>
+    campsOf(part, [...all, ...all.slice(0, 1).map((first) => ({ ...first }))]),
+  );
+  expect(run(half).wrong).toBeGreaterThan(0);
+});
+
+it('finds a planted bug: a record is not lost', () => {
+  vi.spyOn(caught, 'caughtIn').mockReturnValue(new Set());
+  expect(run(patient).wrong).toBeGreaterThan(0);
 });

@@ -1,5 +1,5 @@
 // Who lies, and how. A liar gets parts like everybody else; what they do with them is here.
-import type { Said } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Said } from '../../kernel/protocol/votes.ts';
 
 /** What a liar sees of a part before they answer. */
 export interface Sight {
@@ -20,6 +20,8 @@ export interface Liar {
   readonly isLazy?: true;
   /** Whoever is caught comes back as somebody else, so many times. */
   readonly comesBack?: number;
+  /** Ignores the queue, and has a friend confirm each answer at once. Votes cannot stop that while identities are free. */
+  readonly picksPartner?: true;
 }
 
 const lieShare = 0.5;
@@ -42,6 +44,13 @@ const copier: Liar = {
 export const turnsAfter = (answers: number): Liar => ({
   lie: (sight, self) => (sight.given < answers ? undefined : inLeague(sight, self)),
 });
+/** Lies about ten times where nobody else looks, the number that pays best, and then tells the truth again to pass the closing check. */
+const sly: Liar = {
+  lie: (sight, self) =>
+    sight.said === undefined && sight.named.length === 0 && sight.given >= 100 && sight.given < 110
+      ? `${self} says of ${sight.part}`
+      : undefined,
+};
 const many: Liar = { lie: inLeague, comesBack: 5 };
 
 /** For each row of the table: the liars, who take turns. */
@@ -52,5 +61,7 @@ export const liars: Readonly<Record<string, readonly Liar[]>> = {
   'at random, half of them in league': [alone, league],
   'copy instead of computing': [copier],
   'turn after 100 right answers': [turnsAfter(100)],
+  'lie ten times, then stop': [sly],
   'one person with many identities': [many],
+  'the same, confirming itself': [{ ...many, picksPartner: true }],
 };

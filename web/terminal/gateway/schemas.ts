@@ -113,10 +113,17 @@ const spec: PropertiesOf<Omit<JobSpec, 'signal'>> = {
   limits: object({ itemMs: whole(), totalMs: whole(), memoryMiB: whole() }, []),
   expiresAt: { type: 'string', format: 'date-time', description: 'When the job and its results are deleted.' },
   redundancy: {
-    anyOf: [{ type: 'integer', minimum: 1, maximum: 5 }, { const: 'adaptive' }],
+    anyOf: [{ type: 'integer', minimum: 1, maximum: 5 }, { const: 'adaptive' }, { const: 'intervals' }],
     description: 'How many different people must agree on each result.',
   },
-  compare: object({ close: { type: 'number', description: 'Numbers that differ by less than this part of their size agree.' } }, ['close']),
+  compare: object(
+    {
+      close: { type: 'number', description: 'Numbers that differ by less than this part of their size agree.' },
+      module: text('An ES module: export default (a, b) => boolean.'),
+      sameEngine: { const: true, description: 'Only browsers whose Math equals that of the gateway compute the job.' },
+    },
+    [],
+  ),
 };
 
 const error = object({ message: text(), name: text(), stack: text(), input: anything('The item.') }, ['message', 'name', 'stack', 'input']);
@@ -125,6 +132,7 @@ const result: PropertiesOf<Result> = {
   value: anything('What the code returned.'),
   error,
   by: list(text(), 'Who computed it.'),
+  checked: text('With redundancy: agreed, trusted, intervals, pending or disputed.'),
   tookMs: { type: 'number' },
   logs: list(text(), 'What the item wrote.'),
 };

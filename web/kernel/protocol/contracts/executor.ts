@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { sharedFilesMax, statePiecesMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { runtimes } from '../../lib/runtimes.ts';
+import { storedAnswerSchema } from '../votes.ts';
 import { checkpointsPerAnswerMax } from './queue.ts';
 import { sharedFileSchema } from '../job-manifest.ts';
 import {
@@ -94,6 +95,15 @@ export const runOutcomeSchema = v.strictObject({
 });
 export type RunOutcome = v.InferOutput<typeof runOutcomeSchema>;
 
+/** A run that checks work instead of computing items. Each item's result is `true` if the check holds. */
+const checkSchema = v.variant('kind', [
+  /** Whether the item gets from one state to the other. An empty `from` is its beginning. */
+  v.strictObject({ kind: v.literal('interval'), from: listOf(objectIdSchema, statePiecesMax), to: listOf(objectIdSchema, statePiecesMax) }),
+  /** Whether the job's comparator takes the values of two answers for the same. */
+  v.strictObject({ kind: v.literal('comparison'), own: storedAnswerSchema, other: storedAnswerSchema }),
+]);
+export type Check = v.InferOutput<typeof checkSchema>;
+
 /** Code that is no job yet, or the last step of one. */
 const ownProgram = {
   code: text(4_000_000),
@@ -123,6 +133,7 @@ export const executorContract = contract({
           record: recordIdSchema,
           /** The ranges of items to compute, in ascending order. */
           ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)),
+          check: v.optional(checkSchema),
           /** What the items can go on from, of each the furthest first. */
           saved: v.optional(
             listOf(

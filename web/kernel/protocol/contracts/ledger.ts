@@ -10,7 +10,7 @@ import {
   knownPeopleMax,
 } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { clockSchema, eventBodySchema, signedEventSchema } from '../event.ts';
+import { aboutPart, clockSchema, eventBodySchema, signedEventSchema } from '../event.ts';
 import { layerSchema, layersMax } from '../layers.ts';
 import { inputBatchSchema, jobManifestSchema, signedJobSchema } from '../job-manifest.ts';
 import {
@@ -31,14 +31,21 @@ import {
   teamMarkSchema,
   text,
 } from '../schemas.ts';
+import {
+  checksPerAnswerMax,
+  closingCheckSchema,
+  comparisonSchema,
+  findingsSchema,
+  peopleMax,
+  personSchema,
+  saidMax,
+  saidSchema,
+} from '../votes.ts';
 
 /** How many event numbers one search for forks compares. */
 export const forkNumbersMax = 1_024;
 /** How many batches one answer may have. That is far more than a part, or a page of results, touches. */
 export const batchesPerAnswerMax = 512;
-
-/** How many people one answer lists for a part. */
-const saidMax = 10_000;
 
 export const jobStates = ['queued', 'running', 'paused', 'done', 'failed', 'cancelled'] as const;
 
@@ -89,6 +96,11 @@ export const decidedSpanSchema = v.strictObject({
     v.strictObject({
       /** Everybody got another answer. */
       unsteady: v.boolean(),
+      how: v.picklist(['agreed', 'alone', 'intervals']),
+      /** It rests on one person's work, and checks of that person are still to come. */
+      provisional: v.boolean(),
+      /** With a tolerance: the hash of the rounded values, which is what people have agreed on. */
+      near: v.optional(hashSchema),
       /** The items that `resultHash` is of. */
       range: rangeSchema,
       /** Who else says the same, and where. */
@@ -97,30 +109,6 @@ export const decidedSpanSchema = v.strictObject({
   ),
 });
 export type DecidedSpan = v.InferOutput<typeof decidedSpanSchema>;
-
-/** Who has computed an undecided part, in a job whose answers are checked against each other (rule 14). */
-const saidSchema = v.strictObject({
-  seals: listOf(v.strictObject({ event: eventIdSchema, identity: identityIdSchema }), saidMax),
-  /** Those who have named their answers. */
-  answered: listOf(identityIdSchema, saidMax),
-  /** Their answers differ, so that every further one counts, however it comes. */
-  disputed: v.boolean(),
-});
-export type Said = v.InferOutput<typeof saidSchema>;
-
-/** What is known of somebody from one job whose answers are checked. */
-export const personSchema = v.strictObject({
-  identity: identityIdSchema,
-  /** In how many parts they agreed with others, of whom none counts for more than a few. */
-  agreed: natural,
-  /** Whether their word alone is believed. */
-  known: v.boolean(),
-  caught: v.boolean(),
-  /** Items that would have their answer, had they not been caught. */
-  again: natural,
-});
-export type Person = v.InferOutput<typeof personSchema>;
-export const peopleMax = 10_000;
 
 /** An item that donors had to interrupt again and again, and the longest that it ran. */
 export const longItemSchema = v.strictObject({ item: natural, times: positive, ranMs: amount });
@@ -294,15 +282,32 @@ export const ledgerContract = contract({
     },
     /** Only for jobs whose answers are checked against each other; nobody and nothing for others. */
     people: {
-      /** Who has taken part. `nearly`: undecided parts whose answers differ only in the last digits. */
+      /** Who has taken part. */
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ people: listOf(personSchema, peopleMax), nearly: natural }),
+        v.strictObject({ people: listOf(personSchema, peopleMax), findings: v.nullable(findingsSchema) }),
       ),
       get: operation('local', v.strictObject({ job: jobIdSchema, identity: identityIdSchema }), personSchema),
       /** Whom this tab's own jobs have shown to be reliable, for as long as those are kept: the most reliable first. */
       lookup: operation('local', empty, v.strictObject({ known: listOf(identityIdSchema, knownPeopleMax) })),
+    },
+    votes: {
+      /** What was said about exactly this part; null if nothing. */
+      get: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, ...aboutPart }),
+        v.strictObject({ said: v.nullable(saidSchema), decided: v.boolean() }),
+      ),
+      /** The checks that the job waits for, and the answers that this tab's person has yet to compare with their own. */
+      query: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema }),
+        v.strictObject({
+          closing: listOf(closingCheckSchema, checksPerAnswerMax),
+          comparisons: listOf(comparisonSchema, checksPerAnswerMax),
+        }),
+      ),
     },
     /** A part that is decided by the word of one person, other than this tab's: which one, `share` (0 to 1) says. */
     lone: {

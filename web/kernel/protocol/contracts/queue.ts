@@ -155,6 +155,8 @@ export const queueContract = contract({
       /** What all members have of them: of each item the furthest first. */
       lookup: operation('local', itemsOfJob, checkpoints),
     },
+    /** In a job checked by intervals: the checkpoints that lead to this one, in order. Of one member, and of all. */
+    trails: { query: operation('member', checkpointSchema, checkpoints), lookup: operation('local', checkpointSchema, checkpoints) },
     /** This tab's own claims. The queue renews them until they are deleted. */
     claims: {
       /**

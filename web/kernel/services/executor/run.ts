@@ -34,7 +34,7 @@ export const deathsPerRunMax = 8;
 
 export interface RunNeeds extends Pick<SeatNeeds, 'clock' | 'pool'> {
   manifest(job: JobId): Promise<JobManifest>;
-  code(manifest: JobManifest): Promise<Uint8Array>;
+  code(manifest: JobManifest): Promise<Uint8Array | string>;
   /** The batches of input that hold the range. */
   batches(job: JobId, manifest: JobManifest, range: Range): Promise<readonly InputBatch[]>;
   reader(input: JobInput): SegmentReader;
@@ -46,6 +46,8 @@ export interface RunNeeds extends Pick<SeatNeeds, 'clock' | 'pool'> {
   layers(job: JobId): readonly Layer[] | undefined;
   /** The state of an item that somebody has saved. */
   state(object: ObjectId): Promise<Uint8Array>;
+  /** Changes what the sandbox is given (check-needs.ts). */
+  amend?(span: SandboxSpan): SandboxSpan;
   /** Resolves when the run may use a worker; the slot is given back by `leave`. Never settles once the run was stopped. */
   enter(run: Run, alone: boolean): Promise<void>;
   leave(run: Run): void;
@@ -272,7 +274,7 @@ export class Run {
       const layers = this.needs.layers(this.request.job);
       if (layers !== undefined) sandbox.setLayers(layers);
       const end = await this.#seat.unlessStopped(
-        new Promise<SpanEnd>((resolve) => sandbox.run(span, (event) => this.#on(event, span, resolve))),
+        new Promise<SpanEnd>((resolve) => sandbox.run(this.needs.amend?.(span) ?? span, (event) => this.#on(event, span, resolve))),
       );
       this.#itemSince = this.#stoppable = undefined;
       // What it had to give comes, and then it is killed.
@@ -341,7 +343,7 @@ export class Run {
   }
 }
 
-export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array, needs: Pick<RunNeeds, 'shared'>): Loadable {
+export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | string, needs: Pick<RunNeeds, 'shared'>): Loadable {
   const shared = sharedFilesOf(manifest);
   const job: Loadable['job'] = {
     runtime: manifest.runtime,

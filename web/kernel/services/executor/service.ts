@@ -13,6 +13,7 @@ import type { Pace } from '../../protocol/sandbox.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { Arrival } from './arrival.ts';
+import { needsOfCheck } from './check-needs.ts';
 import type { CollectedBlob } from './result-collector.ts';
 import { Run, type RunNeeds } from './run.ts';
 import { SandboxPool, Taking } from './sandbox-pool.ts';
@@ -37,12 +38,14 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const { platform } = context;
   const { clock } = platform;
   let pace: Pace = { shareOfTime: 100, probe: false };
-  const pool = new SandboxPool(
-    platform.sandbox,
-    clock,
-    () => pace,
-    (reading) => context.publish('probe', reading),
-  );
+  const newPool = () =>
+    new SandboxPool(
+      platform.sandbox,
+      clock,
+      () => pace,
+      (reading) => context.publish('probe', reading),
+    );
+  const [pool, comparators] = [newPool(), newPool()];
   const source = new Source(context);
   const entries = new Map<number, Entry>();
   /** Sandboxes that run the person's own code outside of the queue. */
@@ -98,6 +101,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     if (less) {
       arrival.drop();
       pool.killIdle();
+      comparators.killIdle();
     }
     // The warm frame goes with the others: as long as one lives, their common process may go on computing.
     platform.sandbox.warm(allowed > 0);
@@ -167,11 +171,15 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     contract: executorContract,
     handlers: {
       runs: {
-        submit: async ({ job, record, ranges, saved }) => {
+        submit: async ({ job, record, ranges, saved, check }) => {
           if (entries.size >= runsMax) throw new FaultError('overloaded', `This tab already has ${runsMax} parts to run.`);
           if (allowed === 0 || finishes)
             return { ended: 'stopped', message: 'No worker may run here now.', workerMs: 0, interrupted: null, blobs: [], saved: null };
-          const run = new Run(nextId++, { job, record, ranges, ...(saved && { saved }) }, needs);
+          const run = new Run(
+            nextId++,
+            { job, record, ranges, ...(saved && { saved }) },
+            check ? needsOfCheck(check, ranges[0]!, needs, comparators) : needs,
+          );
           entries.set(run.id, { run, admit: undefined });
           changed(true);
           try {

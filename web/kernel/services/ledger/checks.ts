@@ -4,7 +4,7 @@
 import { peerBelongsTo, type JobId } from '../../lib/ids.ts';
 import { afterLifeMs, jobItemsMax, jobLifeMsMax } from '../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
-import { isChecked, layersOf, type JobInput, type JobManifest } from '../../protocol/job-manifest.ts';
+import { checkingOf, isChecked, layersOf, type JobInput, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
 /** How many times longer than its limit an item may have run: a worker that rests now and then still computes a tenth of the time. */
@@ -14,6 +14,7 @@ const clockSkewMsMax = 24 * 3_600_000;
 
 /** Tabs that know nothing of such events may take part in the job, and would refuse them. */
 const notChecked = 'Answers of this job are not checked against each other.';
+const otherChecks = 'Answers of this job are not checked in that way.';
 
 export const expiredWhy = 'The job has expired.';
 
@@ -59,9 +60,14 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
       if (outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true))
         return 'The event is about items the job does not have.';
       if (!isChecked(manifest) && (body.near !== undefined || body.opens !== undefined)) return notChecked;
+      if (body.resumed && manifest.redundancy !== 'intervals') return otherChecks;
       return ascendingWithin(body.failed, body.range) ? undefined : 'The failed items are not in order, or not in the range.';
     case 'sealed':
+    case 'compared':
+    case 'repeated':
       if (!isChecked(manifest)) return notChecked;
+      if (body.kind === 'compared' && checkingOf(manifest).comparator === undefined) return otherChecks;
+      if (body.kind === 'repeated' && manifest.redundancy !== 'intervals') return otherChecks;
       return outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true)
         ? 'The event is about items the job does not have.'
         : undefined;

@@ -1,56 +1,28 @@
 // A job's state as a pure fold of its set of events (rules 6, 10). It does not depend on the order in which they arrive, or on repetitions.
 // Each batch of input has a fold of its own, and those in the chain, one after the other, make up the job.
-import type { EventId, GroupId, IdentityId, PeerId } from '../../lib/ids.ts';
+import type { EventId, GroupId, IdentityId } from '../../lib/ids.ts';
 import { durationWords } from '../../lib/duration-words.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
 import type { RangeSet } from '../../lib/ranges.ts';
 import { unreachable } from '../../lib/unreachable.ts';
 import { itemAttemptsMax } from '../../limits.ts';
-import { loanRunsMax, type DecidedSpan, type LongItem, type Said } from '../../protocol/contracts/ledger.ts';
+import { loanRunsMax, type DecidedSpan, type LongItem } from '../../protocol/contracts/ledger.ts';
+import type { ClosingCheck } from '../../protocol/votes.ts';
 import type { EventBody, LedgerEvent, SignedEvent } from '../../protocol/event.ts';
 import { isChecked, type InputBatch, type JobManifest } from '../../protocol/job-manifest.ts';
 import { failedBy } from './cell.ts';
 import { Chain } from './chain.ts';
 import { Changes, netOf, setOf, type Added } from './changes.ts';
 import { EventTable } from './event-table.ts';
+import type { Contribution, Loan, UndecidedSpan } from './fold-views.ts';
 import { Interruptions, longWords } from './interruptions.ts';
 import type { Computed } from './packed-events.ts';
 import { giverFrom, giverOf, BatchFold, type DecidedRun, type Taking } from './batch-fold.ts';
 import { SettingsFold, type Setting } from './settings.ts';
 import { Takings } from './takings.ts';
-import { Votes, type Sealed, type Turn } from './votes.ts';
+import { Votes, type Remark, type Turn } from './votes.ts';
 
 export type JobState = 'queued' | 'running' | 'paused' | 'done' | 'failed' | 'cancelled';
-
-export interface UndecidedSpan {
-  range: [number, number];
-  round: number;
-  failedBy: IdentityId[];
-  said?: Said;
-}
-
-export interface Contribution {
-  readonly identity: IdentityId;
-  /** Items that got their outcome from this identity. Over all identities this adds up to the decided items. */
-  items: number;
-  /**
-   * How many parts it ran and how long they took. This includes those for which another's outcome was used: they were computed all the
-   * same.
-   */
-  parts: number;
-  tookMs: number;
-}
-
-/** Undecided items that one group has given to another to run. */
-export interface Loan {
-  readonly event: EventId;
-  /** The member who lent them. */
-  readonly actor: PeerId;
-  readonly to: GroupId;
-  readonly round: number;
-  /** In ascending order, without overlaps: items of this round that have no outcome. */
-  readonly open: [number, number][];
-}
 
 type Lent = LedgerEvent & { readonly body: Extract<EventBody, { kind: 'lent' }> };
 
@@ -77,6 +49,7 @@ export class JobFold {
   readonly #interruptions = new Interruptions();
   /** Undefined if each item is computed once, and whatever was computed counts. */
   readonly votes: Votes | undefined;
+  #closing: ClosingCheck[] | undefined;
   #okEvents = 0;
   #spentMs = 0;
 
@@ -108,7 +81,9 @@ export class JobFold {
         this.#addComputed(row, event as Computed, changes);
         break;
       case 'sealed':
-        this.#turn(this.votes?.seal(id, event as Sealed) ?? [], changes);
+      case 'compared':
+      case 'repeated':
+        this.#turn(this.votes?.remark(id, event as Remark) ?? [], changes);
         break;
       case 'accepted':
         for (const { range, event: of } of body.spans) this.#addTaking(of, row, { by: id, range }, changes);
@@ -130,6 +105,7 @@ export class JobFold {
         unreachable(body);
     }
     this.#follow(changes);
+    this.#closing = undefined;
     return changes.decided.length + changes.reopened.length === 0 ? unchanged : netOf(changes);
   }
 
@@ -224,6 +200,7 @@ export class JobFold {
   decidedSpans(from: number, max: number): DecidedSpan[] {
     const spans: DecidedSpan[] = [];
     let last: DecidedRun | undefined;
+    const job = { ended: this.votes !== undefined && this.ended, open: this.open };
     for (const batch of this.#live) {
       if (batch.end <= from) continue;
       for (const run of batch.decidedRuns(Math.max(from, batch.first), batch.end)) {
@@ -244,7 +221,7 @@ export class JobFold {
           actor,
           tookMs: body.tookMs,
           accepted: run.accepted,
-          ...(this.votes !== undefined && { checked: this.votes.checkOf(run.row) }),
+          ...(this.votes !== undefined && { checked: this.votes.checkOf(run.row, job) }),
         });
         last = run;
       }
@@ -298,6 +275,14 @@ export class JobFold {
     joins = false;
     if (this.open && Math.max(from, this.items) < end) put(Math.max(from, this.items), end, 0, []);
     return spans;
+  }
+
+  /** Once every item is decided, a job whose donors are believed alone still waits for these (rule 14). */
+  closingChecks(): ClosingCheck[] {
+    if (this.votes === undefined || this.#decided < this.items) return [];
+    return (this.#closing ??= this.votes.closingChecks((row, range) =>
+      this.#live.some((batch) => [...batch.decidedRuns(...range)].some((run) => run.row === row)),
+    ));
   }
 
   /** Whether anything was ever lent to that group. */
@@ -474,15 +459,17 @@ export class JobFold {
     }
     const decided = this.#decided;
     const waits = decided >= this.items;
-    if (waits && !this.open) return { state: 'done', reason: '' };
+    const closing = this.closingChecks().length > 0;
+    if (waits && !closing && !this.open) return { state: 'done', reason: '' };
     const { totalMs } = this.manifest;
     if (totalMs !== undefined && this.#spentMs >= totalMs)
       return { state: 'failed', reason: `It has used the ${durationWords(totalMs)} of processor time that it was given.` };
     if (this.settings.paused) return { state: 'paused', reason: '' };
     const state = decided > 0 ? 'running' : 'queued';
+    if (closing) return { state, reason: 'The last results wait for another donor to check them.' };
     if (waits) return { state, reason: 'Waits for more input.' };
     const long = this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0);
-    return { state, reason: long === undefined ? '' : longWords(long) };
+    return { state, reason: long === undefined ? (this.votes?.reason ?? '') : longWords(long) };
   }
 }
 

@@ -1,7 +1,7 @@
 // The record of a person over several jobs of one submitter (rule 14): won slowly, and lost at once.
 import type { IdentityId } from '../../lib/ids.ts';
 import { agreedMin, knownPeopleMax } from '../../limits.ts';
-import type { Person } from '../../protocol/contracts/ledger.ts';
+import type { Person } from '../../protocol/votes.ts';
 
 /** `people`: as each of the jobs knows them. Whoever was caught in one of these is not among the reliable, whatever they did in the others. */
 export function reliableIn(people: readonly Person[]): IdentityId[] {

@@ -14,10 +14,10 @@ import {
   loansMax,
   longItemsPerAnswerMax,
   batchesPerAnswerMax,
-  peopleMax,
   teamGiftsMax,
   type TeamGift,
 } from '../../protocol/contracts/ledger.ts';
+import { peopleMax } from '../../protocol/votes.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { Denied } from '../../protocol/deny-list.ts';
 import type { VectorClock } from '../../protocol/event.ts';
@@ -203,7 +203,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     people: {
       query: async ({ job }) => {
         const { votes } = (await logOf(job)).fold;
-        return { people: votes?.people().slice(0, peopleMax) ?? [], nearly: votes?.nearly ?? 0 };
+        return { people: votes?.people().slice(0, peopleMax) ?? [], findings: votes?.findings() ?? null };
       },
       get: async ({ job, identity }) =>
         (await logOf(job)).fold.votes?.standing(identity) ?? { identity, agreed: 0, known: false, caught: false, again: 0 },
@@ -211,6 +211,16 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         await read();
         const own = [...book.logs()].filter(({ manifest }) => manifest.submitter === self.identity);
         return { known: reliableIn(own.flatMap(({ fold }) => fold.votes?.people() ?? [])) };
+      },
+    },
+    votes: {
+      get: async ({ job, ...part }) => {
+        const { fold } = await logOf(job);
+        return { said: fold.votes?.saidOf(part) ?? null, decided: fold.isDecided(...part.range) };
+      },
+      query: async ({ job }) => {
+        const { fold } = await logOf(job);
+        return { closing: fold.closingChecks(), comparisons: fold.votes?.comparisonsOf(self.identity) ?? [] };
       },
     },
     lone: { get: async ({ job, share }) => ({ part: (await logOf(job)).fold.votes?.aloneAt(share, self.identity) ?? null }) },

@@ -113,7 +113,7 @@ describe('answers that are checked against each other', () => {
       named(computed(part(0), { resultHash: hexNumber(by), near, opens: { salt, seals: seals.map(([id]) => id) } }), by),
     );
     const exact = foldFor(2, [...seals, ...opened]);
-    expect([outcomes(exact), exact.votes!.nearly]).toEqual([[], 1]);
+    expect([outcomes(exact), exact.votes!.findings().nearly]).toEqual([[], 1]);
     exact.add(...answer(3, hexNumber(1)));
     expect([outcomes(exact).length, caught(exact)]).toEqual([1, []]);
     expect(outcomes(foldFor(2, [...seals, ...opened], { close: 1e-9 }))).toHaveLength(1);
@@ -178,6 +178,98 @@ describe('with people who are known', () => {
   });
 });
 
+const answer = (by: number, n: number, resultHash = right, more: { resumed?: true } = {}): Named => {
+  const [id, event] = named(computed(part(n), { resultHash, ...more }), by);
+  return [id, { ...event, at: event.n }];
+};
+const compared = (by: number, n: number, resultHash: string, same: boolean) =>
+  named({ kind: 'compared', range: part(n), round: 0, resultHash, same }, by);
+const repeated = (by: number, n: number, of: number, same: boolean) =>
+  named({ kind: 'repeated', range: part(n), round: 0, item: n, by: someIdentity(of), interval: 3, intervals: 9, same, tookMs: 1 }, by);
+
+describe('closing checks', () => {
+  const job = { votes: 2 as const, known: [someIdentity(1)], input: manifestOf(2).input };
+
+  it('keep a job from ending until the latest lone answer is confirmed', () => {
+    const lone = [answer(1, 1), answer(1, 0)];
+    const fold = foldFor('adaptive', [...lone, answer(2, 1)], job);
+    expect([fold.state, fold.closingChecks()]).toMatchObject(['running', [{ range: part(0) }]]);
+    expect(fold.decidedSpans(0, 2).map(({ checked }) => checked!.provisional)).toEqual([true, true]);
+    fold.add(...answer(2, 0));
+    expect([fold.state, fold.decidedSpans(0, 1)[0]!.checked!.provisional]).toEqual(['done', false]);
+    expect(foldFor('adaptive', lone, { ...job, votes: undefined }).state).toBe('done');
+  });
+
+  it('release the results of an open job, too', () => {
+    const fold = foldFor('adaptive', [answer(1, 0), answer(1, 1), answer(2, 0)], { ...job, open: true });
+    expect(fold.decidedSpans(0, 2).map(({ checked }) => checked!.provisional)).toEqual([false, true]);
+  });
+
+  it('can be failed against two newcomers, not against one', () => {
+    const fold = foldFor('adaptive', [answer(1, 0, wrong), answer(1, 1, wrong), answer(2, 1)], job);
+    expect([fold.state, caught(fold)]).toEqual(['running', []]);
+    fold.add(...answer(3, 1));
+    expect([outcomes(fold), caught(fold)]).toEqual([[[1, 2, 'ok', right]], [someIdentity(1)]]);
+  });
+});
+
+it('a rounded hash that was not sealed does not count', () => {
+  const near = hexNumber(7);
+  const sealing = (second: string) => {
+    const seals = [sealBy(1, part(0), right + near), sealBy(2, part(0), wrong + second)];
+    const opens = { salt, seals: seals.map(([id]) => id) };
+    const answers = [right, wrong].map((resultHash, i) => named(computed(part(0), { resultHash, near, opens }), i + 1));
+    return foldFor(2, [...seals, ...answers], { votes: 2, close: 1e-9 }).committed;
+  };
+  expect([sealing(near), sealing(hexNumber(8))]).toEqual([1, 0]);
+});
+
+describe('with a comparator', () => {
+  const job = { comparator: 'export default () => true' };
+  const similar = hexNumber(101);
+
+  it('only an answer that somebody else has accepted is delivered, and its author may object', () => {
+    const fold = foldFor(2, together(part(0), { 1: wrong, 2: right }), job);
+    expect(fold.votes!.comparisonsOf(someIdentity(1))).toMatchObject([{ own: { resultHash: wrong }, other: { resultHash: right } }]);
+    fold.add(...compared(1, 0, right, true));
+    expect(outcomes(fold)).toEqual([[0, 1, 'ok', right]]);
+    fold.add(...compared(2, 0, wrong, false));
+    expect(outcomes(fold)).toEqual([]);
+  });
+
+  it('nothing fails and nobody is caught before it has run', () => {
+    const fold = foldFor(2, together(part(0), { 1: right, 2: similar, 3: wrong }), job);
+    expect(outcomes(fold)).toEqual([]);
+    for (const event of [compared(2, 0, right, true), compared(1, 0, wrong, false)]) fold.add(...event);
+    expect([outcomes(fold), caught(fold)]).toEqual([[[0, 1, 'ok', right]], []]);
+    fold.add(...compared(2, 0, wrong, false));
+    expect(caught(fold)).toEqual([someIdentity(3)]);
+  });
+});
+
+describe('with intervals', () => {
+  const missed = [answer(1, 0, wrong), repeated(2, 0, 1, true), answer(2, 0, wrong, { resumed: true })];
+
+  it('nobody confirms their own answer', () => {
+    expect(outcomes(foldFor('intervals', [answer(1, 0), answer(1, 0, right, { resumed: true })]))).toEqual([]);
+  });
+
+  it('a sample that has missed a fault neither outvotes a whole computation nor is blamed', () => {
+    const fold = foldFor('intervals', [...missed, answer(3, 0)]);
+    expect([outcomes(fold), caught(fold)]).toEqual([[], []]);
+    fold.add(...answer(2, 0));
+    expect([outcomes(fold), caught(fold)]).toEqual([[[0, 1, 'ok', right]], [someIdentity(1)]]);
+  });
+
+  it('what rests on the states of somebody who is caught elsewhere is opened again', () => {
+    const handedOver = [...missed.slice(1), repeated(3, 0, 2, true), answer(3, 0, wrong, { resumed: true })];
+    const fold = foldFor('intervals', handedOver);
+    expect(fold.decidedSpans(0, 1)).toMatchObject([{ checked: { how: 'intervals', provisional: true } }]);
+    for (const event of [answer(1, 1, wrong), answer(2, 1), answer(3, 1)]) fold.add(...event);
+    expect(fold.undecided(0, 1, 1)).toMatchObject([{ said: { disputed: true, answered: [] } }]);
+  });
+});
+
 it('the order and repetition of events change nothing', () => {
   const people: Readonly<Record<number, (n: number) => string>> = {
     1: () => right,
@@ -207,12 +299,26 @@ it('the order and repetition of events change nothing', () => {
     contributors: fold.contributors(99),
   });
   const known: IdentityId[] = [someIdentity(2), someIdentity(4)];
+  const person = fc.integer({ min: 1, max: 5 });
+  const remarks = fc
+    .array(fc.tuple(person, fc.nat(24), person, fc.boolean()), { minLength: 20, maxLength: 40 })
+    .map((all) =>
+      all.flatMap(([by, n, of, same]) => [
+        compared(by, n, people[of]!(n), same),
+        repeated(by, n, of, same),
+        answer(by, n, people[of]!(n), { resumed: true }),
+      ]),
+    );
   fc.assert(
     fc.property(
-      list.chain((events) => fc.tuple(fc.constant(events), fc.shuffledSubarray([...events, ...events], { minLength: 2 * events.length }))),
-      fc.constantFrom<Redundancy>(2, 3, 'adaptive'),
-      ([events, shuffled], redundancy) => {
-        const changes = redundancy === 'adaptive' ? { known } : {};
+      fc
+        .tuple(list, remarks)
+        .map((both) => both.flat())
+        .chain((events) => fc.tuple(fc.constant(events), fc.shuffledSubarray([...events, ...events], { minLength: 2 * events.length }))),
+      fc.constantFrom<Redundancy>(2, 3, 'adaptive', 'intervals'),
+      fc.constantFrom({}, { votes: 2 as const }, { votes: 2 as const, comparator: '' }),
+      ([events, shuffled], redundancy, rules) => {
+        const changes = { ...rules, known };
         expect(pictureOf(foldFor(redundancy, shuffled, changes))).toEqual(pictureOf(foldFor(redundancy, events, changes)));
       },
     ),

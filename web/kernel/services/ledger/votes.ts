@@ -6,39 +6,38 @@
 //   3. what counts:   in each part, the answer on which enough people agree, those who were caught left out
 import type { EventId, IdentityId } from '../../lib/ids.ts';
 import { agreedMin, agreedWithOneMax, differingMax } from '../../limits.ts';
-import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
-import type { JobManifest } from '../../protocol/job-manifest.ts';
-import type { DecidedSpan, Person, Said } from '../../protocol/contracts/ledger.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import type { Computed } from './packed-events.ts';
 import { sealOf } from '../../lib/seal.ts';
+import { checkingOf, quorumOf, sealedHashOf, type JobManifest } from '../../protocol/job-manifest.ts';
+import type { DecidedSpan } from '../../protocol/contracts/ledger.ts';
+import {
+  checksPerAnswerMax,
+  type ClosingCheck,
+  type Comparison,
+  type Findings,
+  type Person,
+  type Said,
+  type StoredAnswer,
+} from '../../protocol/votes.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import {
+  allAnswers,
+  campsOf,
+  opinionKey,
+  opinionOf,
+  placeOf,
+  supports,
+  type Answer,
+  type EventOf,
+  type Part,
+  type Verdict,
+} from './answers.ts';
+import { caughtIn } from './caught.ts';
+import { differsInLastDigits, findingsIn } from './findings.ts';
+import type { Computed } from './packed-events.ts';
 
-export type Sealed = LedgerEvent & { readonly body: Extract<EventBody, { kind: 'sealed' }> };
-
-interface Answer {
-  readonly id: EventId;
-  readonly row: number;
-  readonly event: Computed;
-  /** Answers with the same key agree. */
-  readonly key: string;
-  readonly hasFailures: boolean;
-}
-
-/** How the answers to a part are decided: by these events; or 'unsteady', because everybody got another one. */
-type Verdict = { readonly how: 'agreed' | 'alone' | 'unsteady'; readonly rows: readonly number[] } | undefined;
-
-/** The same items in the same round, as several people have computed them. */
-interface Part {
-  readonly batch: EventId | null;
-  readonly range: Range;
-  readonly round: number;
-  readonly seals: Map<EventId, Sealed>;
-  /** One for each person: the one with the smallest id. */
-  readonly answers: Map<IdentityId, Answer>;
-  /** Who has agreed here without being able to copy: several groups if not all of them say the same. */
-  agreed: readonly (readonly IdentityId[])[];
-  verdict: Verdict;
-}
+/** What people say about a part besides their answers. */
+export type Remark = EventOf<'sealed' | 'compared' | 'repeated'>;
+type Place = Pick<Computed['body'], 'part' | 'range' | 'round'>;
 
 /** What has changed in a part: its old verdict (rows that no longer count, if any) and the rows that count now. */
 export interface Turn {
@@ -65,31 +64,54 @@ export class Votes {
   readonly #open = new Set<Part>();
   readonly #alone = new Set<Part>();
   readonly #rows = new Map<number, Part>();
+  /** Parts in which somebody has yet to run the comparator. */
+  readonly #comparing = new Set<Part>();
+  /** Cache of `#passedAt`. */
+  readonly #passed = new Map<IdentityId, number>();
+  /** The row of each person's latest answer to a part that was decided alone. */
+  readonly #checkedAt = new Map<IdentityId, number>();
+  #problem = '';
+  /** How many different answers fail a part. It depends on how many people there are. */
+  #differingMin = 0;
   #caught: ReadonlySet<IdentityId> = new Set();
   readonly #needed: number;
+  readonly #hasClosingChecks: boolean;
   readonly #knownBefore: ReadonlySet<IdentityId>;
 
   constructor(private readonly manifest: JobManifest) {
     const { redundancy, submitter } = manifest;
-    this.#needed = redundancy === 'adaptive' ? 2 : redundancy;
+    this.#needed = quorumOf(manifest);
+    this.#hasClosingChecks = redundancy === 'adaptive' && checkingOf(manifest).votes === 2;
     this.#knownBefore = new Set(redundancy === 'adaptive' && manifest.v === 2 ? [submitter, ...(manifest.known ?? [])] : []);
   }
 
-  seal(id: EventId, event: Sealed): Turn[] {
-    const part = this.#partFor(event.identity, event.body);
-    part.seals.set(id, event);
-    return this.#weigh(part, event.identity);
+  remark(id: EventId, event: Remark): Turn[] {
+    const { identity, body } = event;
+    const part = this.#partFor(identity, body);
+    if (body.kind === 'sealed') part.seals.set(id, { ...event, body });
+    else if (body.kind === 'compared') {
+      const key = opinionKey(identity, body.resultHash);
+      part.opinions?.set(key, body.same && part.opinions.get(key) !== false);
+      if (body.problem !== undefined && body.problem > this.#problem) this.#problem = body.problem;
+    } else {
+      part.sampled?.repeated.push({ ...event, body });
+      // The part is weighed again if whoever computed the interval is caught.
+      this.#partFor(body.by, body);
+    }
+    return this.#weigh(part);
   }
 
   answer(id: EventId, row: number, event: Computed): Turn[] {
     const { body, identity } = event;
     const part = this.#partFor(identity, body);
     this.#rows.set(row, part);
-    const before = part.answers.get(identity);
+    if (this.#alone.has(part) && body.opens === undefined) this.#checkedAt.set(identity, row);
+    const { answers } = (body.resumed && part.sampled) ?? part;
+    const before = answers.get(identity);
     if (before !== undefined && before.id <= id) return [];
-    const compared = this.manifest.v === 2 && this.manifest.close !== undefined ? (body.near ?? body.resultHash) : body.resultHash;
-    part.answers.set(identity, { id, row, event, key: `${compared} ${body.failed.join(' ')}`, hasFailures: body.failed.length > 0 });
-    return this.#weigh(part, identity);
+    const compared = checkingOf(this.manifest).close !== undefined ? (body.near ?? body.resultHash) : body.resultHash;
+    answers.set(identity, { id, row, event, key: `${compared} ${body.failed.join(' ')}`, hasFailures: body.failed.length > 0 });
+    return this.#weigh(part);
   }
 
   /** How the computed event in `row` counts; undefined if it does not. */
@@ -99,16 +121,53 @@ export class Votes {
     return verdict.how === 'unsteady' ? 'unsteady' : 'ok';
   }
 
-  /** Who agrees with the computed event in `row`. */
-  checkOf(row: number): NonNullable<DecidedSpan['checked']> {
-    const { range, answers, verdict } = this.#rows.get(row)!;
-    const agreeing = [...answers.values()].filter((answer) => answer.row !== row && verdict?.rows.includes(answer.row));
-    const others = agreeing.toSorted((a, b) => (a.id < b.id ? -1 : 1));
+  /** Who agrees with the computed event in `row`, which counts or was accepted. */
+  checkOf(row: number, job: { readonly ended: boolean; readonly open: boolean }): NonNullable<DecidedSpan['checked']> {
+    const part = this.#rows.get(row)!;
+    const { how, camp = [] } = part.verdict ?? {};
+    const own = camp.find((answer) => answer.row === row);
+    const others = own === undefined ? [] : camp.filter((answer) => answer !== own);
+    const near = checkingOf(this.manifest).close === undefined ? undefined : own?.event.body.near;
+    // An open job may never end, so there it is enough that the author has passed a later check.
+    const awaitsChecks = job.open ? this.#awaitsCheck(part) : how === 'alone' || how === 'intervals';
     return {
-      unsteady: verdict?.how === 'unsteady',
-      range: [range[0], range[1]],
-      others: others.map(({ event: { identity, body } }) => ({ by: identity, result: body.result, resultHash: body.resultHash })),
+      unsteady: how === 'unsteady',
+      how: others.length === 0 ? 'alone' : how === 'intervals' ? how : 'agreed',
+      provisional: !job.ended && awaitsChecks,
+      ...(near !== undefined && { near }),
+      range: placeOf(part).range,
+      others: others.map((answer) => ({ by: answer.event.identity, ...storedOf(answer) })),
     };
+  }
+
+  saidOf(place: Place): Said | undefined {
+    const part = this.#parts.get(keyOf(place));
+    return part && this.#said(part);
+  }
+
+  /** The latest lone answer of everybody who has passed no check since: whoever has turned bad for good fails there. */
+  closingChecks(decides: (row: number, range: Range) => boolean): ClosingCheck[] {
+    const latest = new Map<IdentityId, readonly [Part, Answer]>();
+    for (const part of this.#alone) {
+      const answer = part.verdict!.camp[0]!;
+      if (!this.#awaitsCheck(part) || !decides(answer.row, part.range)) continue;
+      const before = latest.get(answer.event.identity);
+      const later = before === undefined ? 1 : computedAt(part, answer) - computedAt(...before);
+      if (later > 0 || (later === 0 && answer.id < before![1].id)) latest.set(answer.event.identity, [part, answer]);
+    }
+    return [...latest.values()]
+      .slice(0, checksPerAnswerMax)
+      .map(([part, { event }]) => ({ ...placeOf(part), answered: [...part.answers.keys()], tookMs: event.body.tookMs }));
+  }
+
+  comparisonsOf(self: IdentityId): Comparison[] {
+    const all = [...this.#comparing].flatMap((part) => {
+      const own = part.answers.get(self);
+      return own === undefined
+        ? []
+        : uncomparedBy(part, own).map((other) => ({ ...placeOf(part), own: storedOf(own), other: storedOf(other) }));
+    });
+    return all.slice(0, checksPerAnswerMax);
   }
 
   /** Undecided parts inside [from, end) that somebody has computed, in ascending order and without overlaps. */
@@ -121,31 +180,34 @@ export class Votes {
     // Of parts that overlap, those come first that most people have computed.
     for (const part of inside.toSorted((a, b) => people(b) - people(a) || a.range[0] - b.range[0] || a.range[1] - b.range[1]))
       if (open.every(({ range }) => range[1] <= part.range[0] || range[0] >= part.range[1])) open.push(part);
-    return open
-      .toSorted((a, b) => a.range[0] - b.range[0])
-      .map((part) => ({
-        range: part.range,
-        said: {
-          seals: [...part.seals].map(([event, { identity }]) => ({ event, identity })),
-          answered: [...part.answers.keys()],
-          disputed: this.#differs(part),
-        },
-      }));
+    return open.toSorted((a, b) => a.range[0] - b.range[0]).map((part) => ({ range: part.range, said: this.#said(part) }));
   }
 
-  /** Parts that are decided by one person's word, for somebody to check: the one at `share` (0 to 1) of those that others than `self` gave. */
+  /**
+   * A lone answer for `self` to check: the one at `share` (0 to 1) of those that have arrived since their last check. A draw among all would
+   * hardly ever hit the late ones. It is advice to this tab, so it may depend on the order of arrival.
+   */
   aloneAt(share: number, self: IdentityId): { readonly range: [number, number]; readonly round: number } | undefined {
-    const others = [...this.#alone].filter((part) => !part.answers.has(self));
-    const part = others[Math.min(others.length - 1, Math.floor(share * others.length))];
-    return part && { range: [part.range[0], part.range[1]], round: part.round };
+    const rowOf = (part: Part) => part.verdict!.rows[0]!;
+    const all = [...this.#alone].filter((part) => !part.answers.has(self));
+    const fresh = all.filter((part) => rowOf(part) > (this.#checkedAt.get(self) ?? -1));
+    const among = fresh.length > 0 ? fresh : all;
+    const part = among[Math.min(among.length - 1, Math.floor(share * among.length))];
+    return part && { range: placeOf(part).range, round: part.round };
   }
 
-  /** How many undecided parts have answers that differ only in the last digits. */
-  get nearly(): number {
-    return [...this.#open].filter((part) => {
-      const answers = [...part.answers.values()];
-      return answers.some((a) => answers.some((b) => a.key !== b.key && isNear(a, b)));
-    }).length;
+  findings(): Findings {
+    return { ...findingsIn([...this.#parts.values()]), disputed: this.#tied().length, problem: this.#problem };
+  }
+
+  /** What the job waits for because answers differ; '' if none do. */
+  get reason(): string {
+    const tied = this.#tied();
+    if (tied.length === 0) return '';
+    if (this.#problem !== '') return `Results could not be compared. ${this.#problem}`;
+    return tied.some(differsInLastDigits)
+      ? 'Answers differ in the last digits, as browsers do. Submit the job with a tolerance, or for one engine only.'
+      : 'Some answers differ, and wait for another donor to decide.';
   }
 
   standing(identity: IdentityId): Person {
@@ -166,6 +228,53 @@ export class Votes {
     return [...this.#partsOf.keys()].map((identity) => this.standing(identity));
   }
 
+  #tied(): Part[] {
+    return [...this.#disputed].filter((part) => part.verdict === undefined && !this.#comparing.has(part));
+  }
+
+  #said(part: Part): Said {
+    const doubted = this.#isDoubted(part);
+    const disputed = doubted || this.#differs(part);
+    const seals = [...part.seals].map(([event, { identity }]) => ({ event, identity }));
+    const sealers = [...new Set(seals.map(({ identity }) => identity))];
+    const opening = sealers.length >= this.#needed && sealers.some((identity) => !part.answers.has(identity));
+    const answered = doubted ? [...part.answers.keys()] : allAnswers(part).map(({ event }) => event.identity);
+    return { seals, answered, disputed, settling: opening || this.#comparing.has(part) };
+  }
+
+  /** Whether the part rests on the word of somebody who has passed no check since. */
+  #awaitsCheck(part: Part): boolean {
+    if (!this.#hasClosingChecks || part.verdict?.how !== 'alone') return false;
+    const answer = part.verdict.camp[0]!;
+    const { identity } = answer.event;
+    return identity !== this.manifest.submitter && computedAt(part, answer) > this.#passedAt(identity);
+  }
+
+  /** When somebody computed the latest of their answers that another person has confirmed. */
+  #passedAt(identity: IdentityId): number {
+    let at = this.#passed.get(identity);
+    if (at !== undefined) return at;
+    at = -Infinity;
+    for (const part of this.#partsOf.get(identity)!) {
+      const own = part.answers.get(identity);
+      if (own === undefined) continue;
+      for (const [by, other] of part.answers)
+        if (by !== identity && !this.#caught.has(by) && supports(part, other, own)) at = Math.max(at, computedAt(part, own));
+    }
+    this.#passed.set(identity, at);
+    return at;
+  }
+
+  /** With 'intervals': samples are no longer enough, and only answers count that were computed from the beginning. */
+  #isDoubted(part: Part): boolean {
+    if (part.sampled === undefined) return false;
+    const answers = allAnswers(part);
+    return (
+      part.sampled.repeated.some(({ body }) => !body.same || this.#caught.has(body.by)) ||
+      answers.some(({ key, event }) => key !== answers[0]!.key || this.#caught.has(event.identity))
+    );
+  }
+
   /** What nobody else who was not caught had agreed on when it was given. */
   #againFor(identity: IdentityId): number {
     if (!this.#caught.has(identity)) return 0;
@@ -175,20 +284,22 @@ export class Votes {
       if (own === undefined) continue;
       const others = (own.event.body.opens?.seals ?? []).flatMap((id) => {
         const other = part.answers.get(part.seals.get(id)?.identity ?? identity);
-        return other === undefined || other === own || other.key !== own.key ? [] : [other.event.identity];
+        return other === undefined || other === own || !supports(part, other, own) ? [] : [other.event.identity];
       });
-      const counted = this.#isSealed(part, own) ? others.length + 1 >= this.#needed : this.#isKnown(identity);
+      const counted = this.#isSealed(part, own) ? others.length + 1 >= this.#needed : this.#isKnown(identity) || part.sampled !== undefined;
       if (counted && others.every((other) => this.#caught.has(other))) items += part.range[1] - part.range[0];
     }
     return items;
   }
 
-  #partFor(identity: IdentityId, { part: appended, range, round }: Pick<Computed['body'], 'part' | 'range' | 'round'>): Part {
-    const batch = appended ?? null;
-    const key = `${batch} ${round} ${range[0]} ${range[1]}`;
+  #partFor(identity: IdentityId, place: Place): Part {
+    const { part: batch = null, range, round } = place;
+    const key = keyOf(place);
     let part = this.#parts.get(key);
     if (part === undefined) {
-      part = { batch, range, round, seals: new Map(), answers: new Map(), agreed: [], verdict: undefined };
+      const sampled = this.manifest.redundancy === 'intervals' ? { answers: new Map<IdentityId, Answer>(), repeated: [] } : undefined;
+      const opinions = checkingOf(this.manifest).comparator === undefined ? undefined : new Map<string, boolean>();
+      part = { batch, range, round, seals: new Map(), answers: new Map(), sampled, opinions, agreed: [], verdict: undefined };
       this.#parts.set(key, part);
     }
     const known = this.#partsOf.get(identity);
@@ -197,15 +308,19 @@ export class Votes {
     return part;
   }
 
-  /** Something was said about `part` by `identity`. */
-  #weigh(part: Part, identity: IdentityId): Turn[] {
+  /** Something was said about `part`. */
+  #weigh(part: Part): Turn[] {
+    this.#passed.clear();
+    if ([...part.answers.values()].some((own) => uncomparedBy(part, own).length > 0)) this.#comparing.add(part);
+    else this.#comparing.delete(part);
     const stale = new Set([part]);
     const restOf = (person: IdentityId) => {
       for (const each of this.#partsOf.get(person) ?? []) stale.add(each);
     };
     for (const person of this.#agree(part)) restOf(person);
-    // How many answers may differ depends on how many people there are.
-    if (this.#partsOf.get(identity)!.size === 1 && this.#partsOf.size <= differingMax) for (const each of this.#disputed) stale.add(each);
+    const differingMin = Math.min(differingMax, Math.max(3, this.#partsOf.size));
+    if (differingMin !== this.#differingMin) for (const each of this.#disputed) stale.add(each);
+    this.#differingMin = differingMin;
     let judge = false;
     for (const each of stale) {
       const differs = this.#differs(each);
@@ -215,7 +330,7 @@ export class Votes {
     }
     if (judge) {
       const before = this.#caught;
-      this.#caught = this.#judged();
+      this.#caught = caughtIn(new Map([...this.#disputed].map((each) => [each, this.#counted(each)])));
       for (const person of new Set([...before, ...this.#caught])) if (before.has(person) !== this.#caught.has(person)) restOf(person);
     }
     return [...stale].flatMap((each) => this.#decide(each) ?? []);
@@ -224,7 +339,7 @@ export class Votes {
   /** Counts who agrees in this part, and returns whoever has become known by that, or is no longer. */
   #agree(part: Part): IdentityId[] {
     const sealed = [...part.answers.values()].filter((answer) => this.#isSealed(part, answer));
-    const agreed = campsOf(sealed)
+    const agreed = campsOf(part, sealed)
       .filter((camp) => camp.length >= this.#needed)
       .map((camp) => camp.map(({ event }) => event.identity));
     if (JSON.stringify(agreed) === JSON.stringify(part.agreed)) return [];
@@ -262,54 +377,49 @@ export class Votes {
     const named = opens.seals.flatMap((id) => seals.get(id) ?? []);
     if (new Set(named.map(({ identity }) => identity)).size < this.#needed) return false;
     const own = [...seals.values()].filter(({ identity }) => identity === event.identity).map(({ body }) => body.seal);
-    return new Set(own).size === 1 && own[0] === sealOf(event.job, event.identity, opens.salt, event.body);
+    return (
+      new Set(own).size === 1 &&
+      own[0] === sealOf(event.job, event.identity, opens.salt, { ...event.body, resultHash: sealedHashOf(this.manifest, event.body) })
+    );
   }
 
   /** Answers that count for something. Once two of those differ, copying is a gamble, and every answer counts. */
   #counted(part: Part): Answer[] {
     const answers = [...part.answers.values()];
+    // Seals would hide nothing: the last checkpoint gives the answer away.
+    if (part.sampled !== undefined) return answers;
     const sure = answers.filter((answer) => this.#isKnown(answer.event.identity) || this.#isSealed(part, answer));
-    return new Set(sure.map(({ key }) => key)).size > 1 ? answers : sure;
+    if (sure.length === 0 || sure.length === answers.length) return sure;
+    const camps = campsOf(part, sure);
+    // There may be only newcomers left for a closing check. It takes two of them to object.
+    const objections = this.#hasClosingChecks ? answers.filter((answer) => opinionOf(part, answer, camps[0]![0]!) === false) : [];
+    return camps.length > 1 || objections.length >= 2 ? answers : sure;
   }
 
   #differs(part: Part): boolean {
-    return part.answers.size > 1 && new Set(this.#counted(part).map(({ key }) => key)).size > 1;
+    return part.answers.size > 1 && campsOf(part, this.#counted(part)).length > 1;
   }
 
-  /** Whoever most people contradict is caught first and then has no say about the others, until nobody is outvoted any more. */
-  #judged(): ReadonlySet<IdentityId> {
-    const caught = new Set<IdentityId>();
-    const against = new Opponents();
-    const disputes = new Map([...this.#disputed].map((part) => [part, this.#counted(part)]));
-    for (const [part, answers] of disputes) against.set(part, outvotedIn(answers));
-    for (let worst = against.worst(); worst !== undefined; worst = against.worst()) {
-      caught.add(worst);
-      for (const part of this.#partsOf.get(worst)!) {
-        const answers = disputes.get(part);
-        if (answers !== undefined) against.set(part, outvotedIn(answers.filter(({ event }) => !caught.has(event.identity))));
-      }
+  #verdictOf(part: Part): Verdict | undefined {
+    if (part.sampled !== undefined && part.answers.size < this.#needed) {
+      const [camp = []] = campsOf(part, [...new Map([...part.sampled.answers, ...part.answers]).values()]);
+      if (camp.length < this.#needed || this.#isDoubted(part)) return undefined;
+      // Whoever did most of the work decides, because parts are sized by that event's time.
+      const [longest] = camp.toSorted((a, b) => b.event.body.tookMs - a.event.body.tookMs);
+      return { how: 'intervals', camp, rows: [longest!.row] };
     }
-    return caught;
-  }
-
-  #verdictOf(part: Part): Verdict {
     const counted = this.#counted(part);
     const answers = counted.filter(({ event }) => !this.#caught.has(event.identity));
     if (answers.length === 0) return undefined;
     // Where nobody disagrees, what somebody has agreed on with a person who was caught elsewhere stays.
-    const camps = campsOf(this.#differs(part) ? answers : counted);
+    const camps = campsOf(part, this.#differs(part) ? answers : counted);
     const most = camps[0]!;
     const next = camps[1];
-    const rows = most.map(({ row }) => row);
-    if (most.length >= this.#needed && most.length > (next?.length ?? 0)) return { how: 'agreed', rows };
-    if (next === undefined)
-      return !most[0]!.hasFailures && most.some(({ event }) => this.#isKnown(event.identity) && !this.#caught.has(event.identity))
-        ? { how: 'alone', rows }
-        : undefined;
-    const enough = Math.min(differingMax, Math.max(3, this.#partsOf.size));
-    if (most.length > 1 || camps.length < enough) return undefined;
-    const [first] = answers.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-    return { how: 'unsteady', rows: [first!.row] };
+    if (most.length >= this.#needed && most.length > (next?.length ?? 0)) return verdictFor('agreed', most);
+    if (next === undefined) return !most[0]!.hasFailures && this.#isKnown(most[0]!.event.identity) ? verdictFor('alone', most) : undefined;
+    if (most.length > 1 || camps.length < this.#differingMin) return undefined;
+    const rejectAll = answers.filter((own) => answers.every((other) => other === own || opinionOf(part, own, other) === false));
+    return rejectAll.length >= 2 ? verdictFor('unsteady', most) : undefined;
   }
 
   #decide(part: Part): Turn | undefined {
@@ -330,73 +440,19 @@ export class Votes {
   }
 }
 
-interface Outvoted {
-  readonly losers: readonly IdentityId[];
-  readonly winners: readonly IdentityId[];
-}
+const keyOf = ({ part, range, round }: Place): string => `${part ?? null} ${round} ${range[0]} ${range[1]}`;
 
-function outvotedIn(answers: readonly Answer[]): Outvoted | undefined {
-  const camps = campsOf(answers);
-  const [most, next] = camps;
-  if (most === undefined || next === undefined || most.length < 2 || most.length === next.length) return undefined;
-  const liars = camps
-    .slice(1)
-    .flat()
-    .filter((answer) => isLie(answer, most[0]!));
-  return { losers: liars.map(({ event }) => event.identity), winners: most.map(({ event }) => event.identity) };
-}
+const storedOf = ({ event: { body } }: Answer): StoredAnswer => ({ result: body.result, resultHash: body.resultHash });
 
-/** How many different people have outvoted each. */
-class Opponents {
-  readonly #in = new Map<Part, Outvoted>();
-  readonly #of = new Map<IdentityId, Map<IdentityId, number>>();
+/** By its author's clock. A sealed answer may be named much later than it was computed. */
+const computedAt = ({ seals }: Part, { event }: Answer): number =>
+  Math.min(event.at, ...[...seals.values()].filter(({ identity }) => identity === event.identity).map(({ at }) => at));
 
-  set(part: Part, outvoted: Outvoted | undefined): void {
-    const before = this.#in.get(part);
-    if (before !== undefined) this.#count(before, -1);
-    if (outvoted === undefined) this.#in.delete(part);
-    else {
-      this.#in.set(part, outvoted);
-      this.#count(outvoted, 1);
-    }
-  }
+const uncomparedBy = (part: Part, own: Answer): Answer[] =>
+  [...part.answers.values()].filter((other) => opinionOf(part, own, other) === undefined);
 
-  worst(): IdentityId | undefined {
-    let worst: IdentityId | undefined;
-    let most = 0;
-    for (const [identity, { size }] of this.#of) {
-      if (size < most || size === 0 || (size === most && worst !== undefined && identity > worst)) continue;
-      [worst, most] = [identity, size];
-    }
-    return worst;
-  }
-
-  #count({ losers, winners }: Outvoted, by: number): void {
-    for (const loser of losers) {
-      const others = this.#of.get(loser) ?? new Map<IdentityId, number>();
-      for (const winner of winners) {
-        const times = (others.get(winner) ?? 0) + by;
-        if (times === 0) others.delete(winner);
-        else others.set(winner, times);
-      }
-      this.#of.set(loser, others);
-    }
-  }
-}
-
-/** The answers by what they say: the largest camp first, of equal ones the one with the smallest event id. */
-function campsOf(answers: readonly Answer[]): Answer[][] {
-  const camps = new Map<string, Answer[]>();
-  for (const answer of answers.toSorted((a, b) => (a.id < b.id ? -1 : 1))) {
-    const camp = camps.get(answer.key);
-    if (camp === undefined) camps.set(answer.key, [answer]);
-    else camp.push(answer);
-  }
-  return [...camps.values()].toSorted((a, b) => b.length - a.length);
-}
-
-/** The same but for the last digits, in which browsers differ. */
-const isNear = (a: Answer, b: Answer) => a.event.body.near !== undefined && a.event.body.near === b.event.body.near;
-
-/** A machine may be too slow for an item, or have too little memory. So nobody is accused where something has failed. */
-const isLie = (a: Answer, b: Answer) => !isNear(a, b) && !a.hasFailures && !b.hasFailures;
+const verdictFor = (how: Verdict['how'], camp: readonly Answer[]): Verdict => ({
+  how,
+  camp,
+  rows: camp.filter(({ key }) => key === camp[0]!.key).map(({ row }) => row),
+});

@@ -22,6 +22,7 @@ import type { Range } from '../../protocol/schemas.ts';
 import type { Call, ServiceContext } from '../../service.ts';
 import { furthest, stretchEnds } from './furthest.ts';
 import type { Group } from './group.ts';
+import { trailOf } from './trail.ts';
 
 const checkpointsMax = 8_192;
 /** A donor leaves one unfinished item in each part that it gives back. */
@@ -34,6 +35,12 @@ const prefix = 'checkpoint/';
 
 /** A new round of an item begins anew. */
 const keyOf = ({ job, item, round }: Pick<Checkpoint, 'job' | 'item' | 'round'>) => `${prefix}${job}/${item}/${round}`;
+
+/** Those of an item's checkpoints whose objects are kept. */
+function withObjects(all: readonly Checkpoint[]): Checkpoint[] {
+  const heads = furthest(all);
+  return [...new Set([...heads, ...trailOf(heads[0], all)])];
+}
 
 export interface CheckpointFacts {
   /** Whether the job has checkpoints and is not over, as far as this tab knows. */
@@ -105,9 +112,9 @@ export class Checkpoints {
     const { by } = checkpoint;
     const key = keyOf(checkpoint);
     const known = this.#known.get(key) ?? [];
-    const before = furthest(known);
+    const before = withObjects(known);
     if (before.length === 0 && !this.#hasRoom(by)) throw new FaultError('overloaded', 'Too many items are saved here already.');
-    const after = furthest([...before, checkpoint]);
+    const after = withObjects([...before, checkpoint]);
     const all = [...new Set([...after, ...stretchEnds([...known, checkpoint])])];
     this.#known.set(key, all);
     const written = await this.#write([{ table, key, value: encodeWire(all) }]);
@@ -120,8 +127,8 @@ export class Checkpoints {
   /** What this tab has of these items. */
   of(job: JobId, [first, end]: Range): Checkpoint[] {
     return [...this.#known.values()]
-      .flat()
-      .filter((one) => one.job === job && one.item >= first && one.item < end)
+      .filter(([one]) => one?.job === job && one.item >= first && one.item < end)
+      .flatMap((all) => [...new Set([...furthest(all), ...stretchEnds(all)])])
       .slice(0, checkpointsPerAnswerMax);
   }
 
@@ -145,6 +152,22 @@ export class Checkpoints {
       .flat()
       .toSorted((a, b) => a.item - b.item)
       .slice(0, checkpointsPerAnswerMax);
+  }
+
+  /** What this tab has of the way to `head`. */
+  trail(head: Checkpoint): Checkpoint[] {
+    return trailOf(head, this.#known.get(keyOf(head)) ?? []);
+  }
+
+  /** The same, of what anybody here has. */
+  async trailOfAll(head: Checkpoint): Promise<Checkpoint[]> {
+    const told = await Promise.all(
+      this.#others().map(({ peer }) => this.context.ask(queueContract, 'trails', 'query', head, { peer, timeoutMs: askMs })),
+    );
+    const found = new Map(this.trail(head).map((one) => [one.object, one]));
+    for (const one of told.flatMap((reply) => (reply.ok ? reply.value.body.checkpoints : [])))
+      if (keyOf(one) === keyOf(head) && !found.has(one.object) && (await this.#isSigned(one))) found.set(one.object, one);
+    return trailOf(head, [...found.values()]);
   }
 
   /** Whoever comes later learns what the others know: it may outlive them, and has to know what is replaced. Once for each job. */

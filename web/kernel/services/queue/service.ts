@@ -406,6 +406,10 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
         },
         lookup: async ({ job, range }) => ({ checkpoints: await checkpoints.ofAll(job, range) }),
       },
+      trails: {
+        query: (head) => ({ checkpoints: checkpoints.trail(head) }),
+        lookup: async (head) => ({ checkpoints: await checkpoints.trailOfAll(head) }),
+      },
       claims: {
         create: async ({ jobs: wanted }) => {
           await ready;

@@ -2,15 +2,18 @@
 // the answer here until enough others have done the same. If this tab goes before that, the hash counts for nothing, and somebody else
 // computes the part.
 import type { EventId, JobId, RecordId } from '../../lib/ids.ts';
+import { wasStopped } from '../../lib/job-ends.ts';
 import { sealedAheadMax } from '../../limits.ts';
-import { ledgerContract, type JobSummary, type Said } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { Said } from '../../protocol/votes.ts';
 import { sealSaltBytes, sealsNamedMax } from '../../protocol/event.ts';
-import type { JobManifest } from '../../protocol/job-manifest.ts';
+import { quorumOf, sealedHashOf, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
 import { saltStatement, sealOf } from '../../lib/seal.ts';
 import type { Answered, Committer, FinishedRun } from './committer.ts';
+import type { Resumption } from './resumption.ts';
 import type { SpotChecks } from './spot-checks.ts';
 import type { Undecided } from './steward.ts';
 
@@ -43,13 +46,18 @@ export class Ballots {
   }
 
   /** Takes a finished run: names its answers where they count as they are, and seals the others. False if that was not possible. */
-  async take(known: JobSummary, record: RecordId, run: FinishedRun, pieces: readonly Undecided[]): Promise<boolean> {
+  async take(known: JobSummary, record: RecordId, run: FinishedRun, pieces: readonly Undecided[], from: Resumption): Promise<boolean> {
     const { id: job, manifest } = known;
     const { self, platform } = this.context;
+    const answers = await this.committer.answersOf(manifest, run, pieces);
+    if (manifest.redundancy === 'intervals') {
+      const marked = answers.map((answer) => ({ ...answer, resumed: from.restsOnOthers(answer.range) }));
+      return this.committer.name(job, manifest, record, run, marked);
+    }
     const standing = await this.context.ask(ledgerContract, 'people', 'get', { job, identity: self.identity });
     const isBelieved = standing.ok && standing.value.body.known;
-    for (const answer of await this.committer.answersOf(manifest, run, pieces)) {
-      const said = await this.#said(job, answer);
+    for (const answer of answers) {
+      const { said } = await this.#votes(job, run, answer);
       const others = said?.seals.some(({ identity }) => identity !== self.identity && !said.answered.includes(identity)) === true;
       // Who is known waits only for those who need somebody to agree with.
       if (said?.disputed === true || (isBelieved && !others)) {
@@ -63,51 +71,45 @@ export class Ballots {
         ...(run.batch !== null && { part: run.batch }),
         range: [answer.range[0], answer.range[1]] as [number, number],
         round: answer.round,
-        seal: sealOf(job, self.identity, salt, answer),
+        seal: sealOf(job, self.identity, salt, { ...answer, resultHash: sealedHashOf(manifest, answer) }),
       };
       const seal = await this.committer.announce(job, body);
       if (seal === undefined) return false;
       this.#kept.set(keyOf(job, answer.range, answer.round), { job, manifest, record, run, answer, salt, seal, opening: false });
     }
-    void this.look([job]);
     return true;
   }
 
-  /** Something has happened in these jobs: names the answers for which enough others have sealed theirs, and forgets those that are no longer wanted. */
-  async look(jobs: Iterable<JobId>): Promise<void> {
-    const changed = new Set(jobs);
+  /** Names the answers for which enough others have sealed theirs, and forgets those that are no longer wanted. */
+  async look(jobs: ReadonlyMap<JobId, JobSummary>): Promise<void> {
     for (const [key, kept] of this.#kept) {
-      if (!changed.has(kept.job) || kept.opening) continue;
+      const job = jobs.get(kept.job);
+      if (job === undefined || wasStopped(job)) this.#kept.delete(key);
+      if (!this.#kept.has(key) || kept.opening) continue;
       kept.opening = true;
-      const said = await this.#said(kept.job, kept.answer);
-      if (said === undefined) this.#kept.delete(key);
-      else if (said === null || !(await this.#open(kept, said))) kept.opening = false;
-      else this.#kept.delete(key);
+      const { said, decided } = await this.#votes(kept.job, kept.run, kept.answer);
+      // A known donor's answer decides the part at once. This one is opened all the same: it may differ, and it adds to this person's record.
+      if ((said !== null && (await this.#open(kept, said))) || decided) this.#kept.delete(key);
+      else kept.opening = false;
     }
-  }
-
-  /** The jobs are over, or this tab no longer knows them. */
-  forgetAllBut(jobs: ReadonlyMap<JobId, unknown>): void {
-    for (const [key, { job }] of this.#kept) if (!jobs.has(job)) this.#kept.delete(key);
   }
 
   async #open({ job, manifest, record, run, answer, salt, seal }: Kept, said: Said): Promise<boolean> {
     const byPerson = new Map(said.seals.map(({ identity, event }) => [identity, event]));
     byPerson.set(this.context.self.identity, seal);
-    const needed = manifest.redundancy === 'adaptive' ? 2 : manifest.redundancy;
-    if (byPerson.size < needed && !said.disputed) return false;
+    if (byPerson.size < quorumOf(manifest) && !said.disputed) return false;
     const others = [...byPerson.values()].filter((event) => event !== seal).slice(0, sealsNamedMax - 1);
     return this.committer.name(job, manifest, record, run, [{ ...answer, opens: { salt, seals: [seal, ...others] } }]);
   }
 
-  /** What was said about exactly these items. Undefined if they are decided; null if the ledger does not answer. */
-  async #said(job: JobId, { range, round }: { readonly range: Range; readonly round: number }): Promise<Said | null | undefined> {
-    const reply = await this.context.ask(ledgerContract, 'decisions', 'lookup', { job, from: range[0], end: range[1], max: 64 });
-    if (!reply.ok) return null;
-    const { undecided } = reply.value.body;
-    if (undecided.length === 0) return undefined;
-    const same = undecided.find((span) => span.round === round && span.range[0] === range[0] && span.range[1] === range[1]);
-    return same?.said ?? null;
+  async #votes(job: JobId, { batch }: FinishedRun, { range, round }: Answered): Promise<{ said: Said | null; decided: boolean }> {
+    const reply = await this.context.ask(ledgerContract, 'votes', 'get', {
+      job,
+      ...(batch !== null && { part: batch }),
+      range: [...range],
+      round,
+    });
+    return reply.ok ? reply.value.body : { said: null, decided: false };
   }
 }
 

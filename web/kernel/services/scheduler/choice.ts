@@ -1,8 +1,10 @@
 // Which jobs this donor runs, as its person has chosen. A person's own jobs always run. Pure.
 import type { IdentityId } from '../../lib/ids.ts';
+import { mathFingerprint } from '../../lib/math-fingerprint.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Limits } from '../../protocol/contracts/resources.ts';
 import type { ExclusionCode } from '../../protocol/exclusions.ts';
+import { checkingOf } from '../../protocol/job-manifest.ts';
 
 export type Choice = Pick<Limits, 'jobs' | 'follow' | 'never' | 'memoryMiB'>;
 
@@ -11,9 +13,11 @@ export function excluded(
   { id, manifest, home }: Pick<JobSummary, 'id' | 'manifest' | 'home'>,
   choice: Choice | undefined,
   self: IdentityId,
-): Extract<ExclusionCode, 'job-memory' | 'not-chosen'> | '' {
+): Extract<ExclusionCode, 'job-memory' | 'other-math' | 'not-chosen'> | '' {
   if (choice === undefined) return '';
   if ((manifest.memoryMiB ?? 0) > choice.memoryMiB) return 'job-memory';
+  const { math } = checkingOf(manifest);
+  if (math !== undefined && math !== mathFingerprint()) return 'other-math';
   if (manifest.submitter === self) return '';
   // Checks the job's present home and the group it was submitted in, because it may have moved since.
   if ([id, manifest.submitter, home, manifest.home].some((each) => choice.never.includes(each))) return 'not-chosen';

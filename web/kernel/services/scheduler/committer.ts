@@ -13,7 +13,7 @@ import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { lendingContract } from '../../protocol/contracts/lending.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import type { EventBody } from '../../protocol/event.ts';
-import { isChecked, type JobManifest } from '../../protocol/job-manifest.ts';
+import { checkingOf, isChecked, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
@@ -49,6 +49,7 @@ export interface FinishedRun {
 export interface Answered extends PlannedEvent {
   readonly resultHash: string;
   readonly near?: string;
+  readonly resumed?: boolean;
   readonly opens?: { readonly salt: Uint8Array; readonly seals: EventId[] };
 }
 
@@ -63,7 +64,13 @@ export class Committer {
   constructor(private readonly context: ServiceContext<typeof schedulerContract>) {}
 
   /** Stores a result blob, and announces what of it lies in `pieces`. False if that was not possible; then only time is lost. */
-  async commit(job: JobId, manifest: JobManifest, record: RecordId, run: FinishedRun, pieces: readonly RoundPiece[]): Promise<boolean> {
+  async commit(
+    job: JobId,
+    manifest: JobManifest,
+    record: RecordId | null,
+    run: FinishedRun,
+    pieces: readonly RoundPiece[],
+  ): Promise<boolean> {
     const answers = await this.answersOf(manifest, run, pieces);
     return answers.length === 0 || this.name(job, manifest, record, run, answers);
   }
@@ -79,7 +86,7 @@ export class Committer {
     for (const event of planEvents(run.range, run.failed, pieces)) {
       const { range } = event;
       const values = slicePacked(blob.values, range[0] - blob.first, range[1] - blob.first);
-      const close = manifest.v === 2 ? (manifest.close ?? closeDefault) : closeDefault;
+      const close = checkingOf(manifest).close ?? closeDefault;
       const near = isChecked(manifest) ? { near: hashOfPacked(rounded(values, close)) } : {};
       answers.push({ ...event, resultHash: await this.#hash(values), ...near });
     }
@@ -92,7 +99,7 @@ export class Committer {
     if (result === undefined) return false;
     await this.#sendHome(job, result);
     const items = run.range[1] - run.range[0];
-    for (const { range, failed, round, resultHash, near, opens } of answers) {
+    for (const { range, failed, round, resultHash, near, opens, resumed } of answers) {
       const tookMs = (run.tookMs * (range[1] - range[0])) / items;
       const body: EventBody = {
         kind: 'computed',
@@ -107,6 +114,7 @@ export class Committer {
         ...(this.team !== null && { team: this.team }),
         ...(near !== undefined && { near }),
         ...(opens !== undefined && { opens }),
+        ...(resumed && { resumed }),
       };
       if ((await this.announce(job, body)) === undefined) return false;
     }

@@ -34,6 +34,14 @@ export interface Saving {
   end(left: SavedState | undefined, buffers: readonly Uint8Array[]): Promise<void>;
 }
 
+/** What a checked job changes about saving and going on (resumption.ts). */
+export interface StatePolicy {
+  readonly saveEveryMs: number | undefined;
+  /** Which of these checkpoints, of each item the furthest first, the run may go on from. */
+  choose(found: readonly Checkpoint[]): Promise<Checkpoint[]>;
+  sinceOf(item: number): Checkpoint['since'];
+}
+
 const nothingSaved: Saving = { saved: [], end: async () => undefined };
 
 export class Savings {
@@ -55,19 +63,23 @@ export class Savings {
     return this.#savers.get(record);
   }
 
-  async follow(claim: Claim, manifest: JobManifest, pieces: readonly RoundPiece[]): Promise<Saving> {
+  async follow(claim: Claim, manifest: JobManifest, pieces: readonly RoundPiece[], policy?: StatePolicy): Promise<Saving> {
     if (!hasCheckpoints(manifest)) return nothingSaved;
     const roundOf = (item: number) => pieces.find(({ range: [first, end] }) => first <= item && item < end)?.round;
-    const saved = await this.#savedOf(claim, roundOf);
+    const saved = await this.#savedOf(claim, roundOf, policy);
     const upload = new StateUpload(this.context, manifest, this.#share);
     const ended = () => this.#savers.get(claim.record) === saver && this.#savers.delete(claim.record);
-    const saver: Saver = new Saver(this.context, { claim, roundOf, upload, share: this.#share, handOvers: this.#handOvers, ended }, saved);
+    const saver: Saver = new Saver(
+      this.context,
+      { claim, roundOf, policy, upload, share: this.#share, handOvers: this.#handOvers, ended },
+      saved,
+    );
     this.#savers.get(claim.record)?.stop();
     this.#savers.set(claim.record, saver);
     return saver;
   }
 
-  async #savedOf({ job, range }: Claim, roundOf: SaverNeeds['roundOf']): Promise<Saving['saved']> {
+  async #savedOf({ job, range }: Claim, roundOf: SaverNeeds['roundOf'], policy?: StatePolicy): Promise<Saving['saved']> {
     const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range });
     const told = await this.context.ask(queueContract, 'checkpoints', 'query', { job, range });
     const journeyOf = (one: Checkpoint) => {
@@ -78,14 +90,15 @@ export class Savings {
         .map(({ by, ms }) => `${durationWords(ms)} with ${nameOf(by)}`)
         .join(', ');
     };
-    return (found.ok ? found.value.body.checkpoints : [])
-      .filter(({ item, round }) => round === roundOf(item))
-      .map((one) => ({ item: one.item, step: one.step, objects: objectsOf(one), journey: journeyOf(one) }));
+    const current = (found.ok ? found.value.body.checkpoints : []).filter(({ item, round }) => round === roundOf(item));
+    const chosen = (await policy?.choose(current)) ?? current;
+    return chosen.map((one) => ({ item: one.item, step: one.step, objects: objectsOf(one), journey: journeyOf(one) }));
   }
 }
 
 interface SaverNeeds {
   readonly claim: Claim;
+  readonly policy: StatePolicy | undefined;
   readonly upload: StateUpload;
   readonly share: UploadShare;
   readonly handOvers: HandOvers;
@@ -156,7 +169,7 @@ export class Saver implements Saving {
     if (this.#stopped) return;
     const { clock } = this.context.platform;
     const now = clock.now();
-    this.#nextAt = Math.max(now + saveEveryMs, this.needs.share.freeAt);
+    this.#nextAt = Math.max(now + (this.needs.policy?.saveEveryMs ?? saveEveryMs), this.needs.share.freeAt);
     this.#timer = clock.after(this.#nextAt - now, () => void this.saveNow());
   }
 
@@ -187,8 +200,9 @@ export class Saver implements Saving {
     const before = await this.#objectsOf(state, buffers);
     if (before === undefined) return false;
     const object = before.pop()!;
+    const since = this.needs.policy?.sinceOf(item);
     const checkpoint = { job: this.needs.claim.job, item, round, step, object, ...(before.length > 0 && { before }) };
-    const told = await this.context.ask(queueContract, 'checkpoints', 'create', checkpoint);
+    const told = await this.context.ask(queueContract, 'checkpoints', 'create', { ...checkpoint, ...(since !== undefined && { since }) });
     if (!told.ok && told.fault.code === 'conflict') {
       this.#stored.clear();
       this.#inherits = false;

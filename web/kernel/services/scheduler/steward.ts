@@ -1,6 +1,6 @@
 // What the steward of a job appends (rules 7 and 8): items that nobody has decided and that no living record covers. Pure.
 import type { IdentityId } from '../../lib/ids.ts';
-import type { Said } from '../../protocol/contracts/ledger.ts';
+import type { Said } from '../../protocol/votes.ts';
 import type { InputBatch } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { uncovered } from '../../lib/uncovered.ts';

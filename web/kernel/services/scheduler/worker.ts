@@ -16,7 +16,8 @@ import type { ExclusionCode } from '../../protocol/exclusions.ts';
 import type { ReasonCode } from '../../protocol/reasons.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { Words } from './allocate.ts';
-import { Ballots } from './ballots.ts';
+import { runTimeoutMs } from './check-runs.ts';
+import { Checking } from './checking.ts';
 import { ClaimPace } from './claim-pace.ts';
 import { Committer } from './committer.ts';
 import { exclusionOf, sameWishes, shutOut } from './exclusion.ts';
@@ -31,9 +32,9 @@ import { isOpen, mayHaveWork, wantsWork } from './open-jobs.ts';
 import { PassingOver } from './passing-over.ts';
 import { Receipts } from './receipts.ts';
 import { Resting } from './resting.ts';
+import type { Resumption } from './resumption.ts';
 import { Savings } from './saving.ts';
 import type { Undecided } from './steward.ts';
-import { SpotChecks } from './spot-checks.ts';
 import { Unloadable, unloadableAvoidMs } from './unloadable.ts';
 import { undecidedOf } from './undecided.ts';
 import { waitingFor } from './waiting-for.ts';
@@ -41,8 +42,6 @@ import { waitingFor } from './waiting-for.ts';
 const claimsAskedMax = 4;
 /** How many parts may be committing while others run. With more than that, no further ones are claimed. */
 const commitsMax = (workers: number) => 2 * workers + 4;
-/** A part may run for as long as its items may. A week is longer than any sandbox lives. */
-const runTimeoutMs = 7 * 24 * 3_600_000;
 const elsewhereAvoidMs = 3_000;
 /** How long parts that were given away are left to others. */
 const givenAvoidMs = 2_000;
@@ -70,8 +69,7 @@ export class Worker {
   readonly receipts: Receipts;
   readonly mover: Mover;
   readonly #committer: Committer;
-  readonly #ballots: Ballots;
-  readonly #checks: SpotChecks;
+  readonly #checking: Checking;
   readonly #inHand = new Map<RecordId, InHand>();
   readonly #share: FairShare;
   readonly #giver: Giver<InHand>;
@@ -95,8 +93,13 @@ export class Worker {
     private readonly words: Pick<Words, 'allocated'>,
   ) {
     this.#committer = new Committer(context);
-    this.#checks = new SpotChecks(context, this.#committer);
-    this.#ballots = new Ballots(context, this.#committer, this.#checks);
+    this.#checking = new Checking(context, this.#committer, {
+      mayRun: (id) => this.#allowed() > 0 && this.#jobs.has(id) && isOpen(this.#jobs.get(id)!) && !this.declines(id),
+      ran: (job, { ended, workerMs }) => {
+        this.given.ran(workerMs);
+        if (ended !== 'no-engine') this.receipts.add(job, { ended, cpuMs: workerMs, items: 0, failed: 0, bytes: 0 });
+      },
+    });
     const { clock, storage, report } = context.platform;
     this.#passingOver = new PassingOver(context.self, clock, () => this.#members);
     this.#resting = new Resting(clock);
@@ -165,6 +168,7 @@ export class Worker {
     const chosen = sameWishes(this.#resources, state);
     this.#resources = state;
     if (!chosen) this.#stopRuns(({ job }) => this.#excluded(job) !== '');
+    this.#checking.look(this.#jobs, this.#members);
     // The executor stops its workers by itself. This returns the parts that are only waiting for a slot.
     const after = this.#allowed();
     if (after === 0 && before > 0) this.#stopRuns(() => true);
@@ -182,9 +186,7 @@ export class Worker {
       return job === undefined || !isOpen(job);
     });
     this.#resting.forgetAllBut(this.#jobs);
-    this.#ballots.forgetAllBut(this.#jobs);
-    void this.#ballots.look(this.#jobs.keys());
-    this.#checks.stopAllBut((id) => this.#jobs.has(id) && isOpen(this.#jobs.get(id)!));
+    this.#checking.look(this.#jobs, this.#members);
     this.#unloadable.forgetAllBut(this.#jobs);
     this.#pump();
   }
@@ -274,6 +276,7 @@ export class Worker {
       this.#schedulePoll();
       this.#pump();
       this.#giver.look();
+      this.#checking.look(this.#jobs, this.#members);
       this.mover.look();
     });
   }
@@ -366,14 +369,15 @@ export class Worker {
     const { pieces } = found;
     if (pieces.length === 0) return this.#end(claim, 'done', 0);
     const checked = isChecked(job.manifest);
-    const mine = checked ? this.#ballots.mine(job.id, pieces) : this.#passingOver.mine(claim.record, found);
+    const mine = checked ? this.#checking.ballots.mine(job.id, pieces) : this.#passingOver.mine(claim.record, found);
     if (mine.length === 0) return this.#end(claim, 'release', checked ? sealedAvoidMs : elsewhereAvoidMs);
-    const saving = await this.#savings.follow(claim, job.manifest, mine);
-    if (one.stopping || this.#allowed() === 0) return this.#end(claim, 'release', one.given ? givenAvoidMs : 0);
+    const resumption = checked ? this.#checking.resumption(job, mine) : undefined;
+    const saving = await this.#savings.follow(claim, job.manifest, mine, resumption);
+    if (one.stopping || resumption?.interrupted || this.#allowed() === 0) return this.#end(claim, 'release', one.given ? givenAvoidMs : 0);
     one.mine = mine;
     const ranges = mine.map(({ range }): [number, number] => [range[0], range[1]]);
     const kept = () => (one.shortenedTo === undefined ? mine : before(mine, one.shortenedTo));
-    const handIn = this.#handIn(one, kept);
+    const handIn = this.#handIn(one, kept, resumption);
     const endEarly = checked
       ? async () => undefined
       : this.#firstPart.follow(claim.record, (blobs, buffers) => handIn.take(blobs, buffers));
@@ -413,7 +417,8 @@ export class Worker {
     // Until the part given away has been appended, this one stands for all items.
     await one.giving;
     const wanted = one.givenFrom === undefined ? pieces : before(pieces, one.givenFrom);
-    if (checked && committed) return this.#finishChecked(claim);
+    // A checked part stays in the queue until enough people have computed it.
+    if (checked && committed) return this.#end(claim, (await this.#checking.settles(claim)) ? 'done' : 'release', sealedAvoidMs);
     const complete = ended === 'finished' && handIn.isComplete && !failures && itemsOf(kept()) === itemsOf(wanted);
     // If it stopped without being asked to and has no results, it would only be claimed again at once.
     const free = ended === 'stopped' && (committed || one.stopping || this.#allowed() === 0);
@@ -421,12 +426,12 @@ export class Worker {
   }
 
   /** Hands in the results of a part in hand; `kept` are the items that still belong to this tab. */
-  #handIn({ claim, job }: InHand, kept: () => readonly Undecided[]): HandIn {
+  #handIn({ claim, job }: InHand, kept: () => readonly Undecided[], resumption: Resumption | undefined): HandIn {
     const handIn: HandIn = new HandIn({
       isOver: () => this.#hasEnded(job.id),
       commit: (part) =>
-        isChecked(job.manifest)
-          ? this.#ballots.take(job, claim.record, part, kept())
+        resumption
+          ? this.#checking.ballots.take(job, claim.record, part, kept(), resumption)
           : this.#committer.commit(job.id, job.manifest, claim.record, part, kept()),
       committed: ({ range, tookMs }) => {
         const items = range[1] - range[0];
@@ -452,12 +457,6 @@ export class Worker {
     if (freeAtOnce) return this.#end(claim, 'release', 0);
     const elsewhere = failures && left?.some((piece) => this.#passingOver.othersMayTry(piece)) === true;
     return this.#end(claim, 'release', elsewhere ? elsewhereAvoidMs : failures ? 0 : troubleAvoidMs);
-  }
-
-  /** The part stays in the queue until enough people have computed it. */
-  async #finishChecked(claim: Claim): Promise<void> {
-    const left = await undecidedOf(this.context, claim);
-    this.#end(claim, left?.pieces.length === 0 ? 'done' : 'release', sealedAvoidMs);
   }
 
   #hasEnded(id: JobId): boolean {

@@ -1,0 +1,81 @@
+// What people have said about one part of a checked job, and which of their answers agree. Pure.
+import type { EventId, IdentityId } from '../../lib/ids.ts';
+import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { Computed } from './packed-events.ts';
+
+export type EventOf<Kind extends EventBody['kind']> = LedgerEvent & { readonly body: Extract<EventBody, { kind: Kind }> };
+
+export interface Answer {
+  readonly id: EventId;
+  readonly row: number;
+  readonly event: Computed;
+  /** Answers with the same key agree. */
+  readonly key: string;
+  readonly hasFailures: boolean;
+}
+
+export interface Verdict {
+  /** 'unsteady': everybody got another answer. */
+  readonly how: 'agreed' | 'intervals' | 'alone' | 'unsteady';
+  readonly camp: readonly Answer[];
+  /** The answers that may be delivered: not those that have only accepted another one by the comparator. */
+  readonly rows: readonly number[];
+}
+
+/** The same items in the same round, as several people have computed them. */
+export interface Part {
+  readonly batch: EventId | null;
+  readonly range: Range;
+  readonly round: number;
+  readonly seals: Map<EventId, EventOf<'sealed'>>;
+  /** One for each person: the one with the smallest id. */
+  readonly answers: Map<IdentityId, Answer>;
+  /** Only with 'intervals': answers that rest on the states of others, and the samples that were taken of those. */
+  readonly sampled: { readonly answers: Map<IdentityId, Answer>; readonly repeated: EventOf<'repeated'>[] } | undefined;
+  /** Only with a comparator: what it has told whom about which result, by `opinionKey`. */
+  readonly opinions: Map<string, boolean> | undefined;
+  /** Who has agreed here without being able to copy: several groups if not all of them say the same. */
+  agreed: readonly (readonly IdentityId[])[];
+  verdict: Verdict | undefined;
+}
+
+export const byId = (a: Answer, b: Answer): number => (a.id < b.id ? -1 : 1);
+export const allAnswers = ({ answers, sampled }: Part): Answer[] => [...answers.values(), ...(sampled?.answers.values() ?? [])];
+
+/** The fields by which an event names this part. */
+export const placeOf = ({ batch, range, round }: Part) => ({
+  ...(batch !== null && { part: batch }),
+  range: [range[0], range[1]] as [number, number],
+  round,
+});
+
+export const opinionKey = (identity: IdentityId, resultHash: string): string => `${identity} ${resultHash}`;
+
+/** Whether the author of `own` takes `other` for the same; undefined until they have run the comparator. */
+export function opinionOf({ opinions }: Part, own: Answer, other: Answer): boolean | undefined {
+  if (own.key === other.key) return true;
+  if (opinions === undefined || String(own.event.body.failed) !== String(other.event.body.failed)) return false;
+  return opinions.get(opinionKey(own.event.identity, other.event.body.resultHash));
+}
+
+/** The other side can object but need not reply, because it may have left. A liar's support never gets the liar's own result delivered. */
+export const supports = (part: Part, own: Answer, other: Answer): boolean =>
+  opinionOf(part, own, other) === true && opinionOf(part, other, own) !== false;
+
+/** Each camp is an answer followed by its supporters: the largest camp first, of equal ones the one with the smallest event id. */
+export function campsOf(part: Part, answers: readonly Answer[]): Answer[][] {
+  const sorted = answers.toSorted(byId);
+  const leaders = sorted.filter((answer) => sorted.find(({ key }) => key === answer.key) === answer);
+  const bySize = (a: Answer[], b: Answer[]) => b.length - a.length;
+  const possible = leaders.map((leader) => [leader, ...sorted.filter((one) => one !== leader && supports(part, one, leader))]);
+  // A comparator need not be transitive, so these may overlap.
+  const free = new Set(sorted);
+  return possible
+    .toSorted(bySize)
+    .flatMap((camp) => (free.has(camp[0]!) ? [camp.filter((answer) => free.delete(answer))] : []))
+    .toSorted(bySize);
+}
+
+/** The same but for the last digits, in which browsers differ. */
+export const isNear = (a: Answer, b: Answer): boolean => a.event.body.near !== undefined && a.event.body.near === b.event.body.near;

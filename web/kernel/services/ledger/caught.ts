@@ -1,0 +1,76 @@
+// Who is caught, given all parts whose answers differ. Pure.
+import type { IdentityId } from '../../lib/ids.ts';
+import { campsOf, isNear, opinionOf, type Answer, type Part } from './answers.ts';
+
+/** Whoever most people contradict is caught first and then has no say about the others, until nobody is outvoted any more. */
+export function caughtIn(disputes: ReadonlyMap<Part, readonly Answer[]>): ReadonlySet<IdentityId> {
+  const caught = new Set<IdentityId>();
+  const against = new Opponents();
+  for (const [part, answers] of disputes) against.set(part, outvotedIn(part, answers));
+  for (let worst = against.worst(); worst !== undefined; worst = against.worst()) {
+    caught.add(worst);
+    for (const [part, answers] of disputes) {
+      if (!part.answers.has(worst)) continue;
+      const rest = answers.filter(({ event }) => !caught.has(event.identity));
+      against.set(part, outvotedIn(part, rest));
+    }
+  }
+  return caught;
+}
+
+interface Outvoted {
+  readonly losers: readonly IdentityId[];
+  readonly winners: readonly IdentityId[];
+}
+
+function outvotedIn(part: Part, answers: readonly Answer[]): Outvoted | undefined {
+  const camps = campsOf(part, answers);
+  const [most, next] = camps;
+  if (most === undefined || next === undefined || most.length < 2 || most.length === next.length) return undefined;
+  const liars = camps
+    .slice(1)
+    .flat()
+    .filter((answer) => isLie(answer, most[0]!) && most.filter((winner) => opinionOf(part, winner, answer) === false).length >= 2);
+  return { losers: liars.map(({ event }) => event.identity), winners: most.map(({ event }) => event.identity) };
+}
+
+/** How many different people have outvoted each. */
+class Opponents {
+  readonly #in = new Map<Part, Outvoted>();
+  readonly #of = new Map<IdentityId, Map<IdentityId, number>>();
+
+  set(part: Part, outvoted: Outvoted | undefined): void {
+    const before = this.#in.get(part);
+    if (before !== undefined) this.#count(before, -1);
+    if (outvoted === undefined) this.#in.delete(part);
+    else {
+      this.#in.set(part, outvoted);
+      this.#count(outvoted, 1);
+    }
+  }
+
+  worst(): IdentityId | undefined {
+    let worst: IdentityId | undefined;
+    let most = 0;
+    for (const [identity, { size }] of this.#of) {
+      if (size < most || size === 0 || (size === most && worst !== undefined && identity > worst)) continue;
+      [worst, most] = [identity, size];
+    }
+    return worst;
+  }
+
+  #count({ losers, winners }: Outvoted, by: number): void {
+    for (const loser of losers) {
+      const others = this.#of.get(loser) ?? new Map<IdentityId, number>();
+      for (const winner of winners) {
+        const times = (others.get(winner) ?? 0) + by;
+        if (times === 0) others.delete(winner);
+        else others.set(winner, times);
+      }
+      this.#of.set(loser, others);
+    }
+  }
+}
+
+/** A machine may be too slow for an item, or have too little memory. So nobody is accused where something has failed. */
+const isLie = (a: Answer, b: Answer) => !isNear(a, b) && !a.hasFailures && !b.hasFailures;

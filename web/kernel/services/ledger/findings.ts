@@ -1,0 +1,36 @@
+// What checking has cost and found in a job, for its submitter. It decides nothing.
+import { checksPerAnswerMax, type Findings } from '../../protocol/votes.ts';
+import { allAnswers, isNear, opinionOf, type Part } from './answers.ts';
+
+export function findingsIn(parts: readonly Part[]): Omit<Findings, 'disputed' | 'problem'> {
+  const repeated = parts.flatMap(({ sampled }) => sampled?.repeated ?? []);
+  const times = parts.map(timesOf);
+  const onceMs = sum(times.map(({ once }) => once));
+  return {
+    price: onceMs > 0 ? sum(times.map(({ spent }) => spent)) / onceMs : 0,
+    nearly: parts.filter(differsInLastDigits).length,
+    intervals: repeated.length,
+    faults: repeated
+      .filter(({ body }) => !body.same)
+      .slice(0, checksPerAnswerMax)
+      .map(({ identity, body: { item, interval, intervals, by } }) => ({ item, interval, intervals, by, foundBy: identity })),
+  };
+}
+
+export function differsInLastDigits(part: Part): boolean {
+  const answers = [...part.answers.values()];
+  return answers.some((a) => answers.some((b) => opinionOf(part, a, b) === false && isNear(a, b)));
+}
+
+/** A part that nobody has computed from its beginning is left out: the ledger does not know how long it takes. */
+function timesOf(part: Part): { readonly once: number; readonly spent: number } {
+  const { answers, sampled, verdict } = part;
+  if (verdict === undefined || answers.size === 0) return { once: 0, spent: 0 };
+  const events = [...allAnswers(part).map(({ event }) => event), ...(sampled?.repeated ?? [])];
+  return {
+    once: sum([...answers.values()].map(({ event }) => event.body.tookMs)) / answers.size,
+    spent: sum(events.map(({ body }) => body.tookMs)),
+  };
+}
+
+const sum = (amounts: readonly number[]): number => amounts.reduce((total, amount) => total + amount, 0);

@@ -1,0 +1,69 @@
+// Runs that check the work of others. No claim stands behind them, so they are stopped and accounted for here.
+import { equalBytes, hexOf } from '../../lib/bytes.ts';
+import { recordId, type JobId, type RecordId } from '../../lib/ids.ts';
+import { slicePacked } from '../../lib/packed.ts';
+import { decodeResultBlob } from '../../lib/result-blob.ts';
+import { encodeValue } from '../../lib/value-codec.ts';
+import { executorContract, type Check, type RunOutcome } from '../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { ServiceContext } from '../../service.ts';
+import type { FinishedRun } from './committer.ts';
+
+/** A part may run for as long as its items may. A week is longer than any sandbox lives. */
+export const runTimeoutMs = 7 * 24 * 3_600_000;
+
+export interface CheckHost {
+  /** Whether the job goes on, and the person lets it run here now. */
+  mayRun(job: JobId): boolean;
+  ran(job: JobSummary, outcome: RunOutcome): void;
+}
+
+export interface CheckOutcome extends Pick<RunOutcome, 'ended' | 'message'> {
+  readonly runs: readonly FinishedRun[];
+}
+
+export class CheckRuns {
+  readonly #running = new Map<RecordId, JobId>();
+
+  constructor(
+    private readonly context: ServiceContext<typeof schedulerContract>,
+    private readonly host: CheckHost,
+  ) {}
+
+  /** Without a `check` the items are simply computed. */
+  async run(job: JobSummary, [first, end]: Range, check?: Check): Promise<CheckOutcome> {
+    if (!this.host.mayRun(job.id)) return { ended: 'stopped', message: '', runs: [] };
+    const record = recordId(hexOf(this.context.platform.random.bytes(32)));
+    this.#running.set(record, job.id);
+    const reply = await this.context.ask(
+      executorContract,
+      'runs',
+      'submit',
+      { job: job.id, record, ranges: [[first, end]], ...(check && { check }) },
+      { timeoutMs: runTimeoutMs },
+    );
+    this.#running.delete(record);
+    if (!reply.ok) return { ended: 'died', message: reply.fault.message, runs: [] };
+    const { body, buffers } = reply.value;
+    this.host.ran(job, body);
+    return { ended: body.ended, message: body.message, runs: body.blobs.map(({ data, ...blob }) => ({ ...blob, bytes: buffers[data]! })) };
+  }
+
+  stopUnwanted(): void {
+    const records = [...this.#running].filter(([, job]) => !this.host.mayRun(job)).map(([record]) => record);
+    if (records.length > 0) void this.context.ask(executorContract, 'runs', 'delete', { records });
+  }
+}
+
+/** Whether a finished check holds for all its items, and the first error if there was one. */
+export function verdictOf({ runs }: CheckOutcome): { readonly same: boolean; readonly problem: string | undefined } {
+  const blobs = runs.map(({ bytes }) => decodeResultBlob(bytes)!);
+  const yes = encodeValue(true);
+  const [error] = blobs.flatMap(({ errors }) => errors);
+  return {
+    same: blobs.every(({ values }) => values.ends.every((_, place) => equalBytes(slicePacked(values, place, place + 1).bytes, yes))),
+    problem: error && `${error.name}: ${error.message}`,
+  };
+}

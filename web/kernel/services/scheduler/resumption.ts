@@ -1,0 +1,98 @@
+// Which saved states a run of a checked job may go on from (rule 14). A state could be false, so the answer is: only the person's own.
+// With 'intervals' also somebody else's, after repeating one of the intervals that led to it:
+//
+//   taken over --o--o--o==o--o--o--> furthest checkpoint --> this tab computes the rest
+//                      drawn here, after all of them were signed
+import { intervalMs } from '../../limits.ts';
+import { objectsOf, type Checkpoint } from '../../protocol/checkpoint.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import type { ServiceContext } from '../../service.ts';
+import { verdictOf, type CheckRuns } from './check-runs.ts';
+import type { Committer } from './committer.ts';
+import type { StatePolicy } from './saving.ts';
+import type { Undecided } from './steward.ts';
+
+export class Resumption implements StatePolicy {
+  /** A check was stopped. The part has to be given back, or its item would start over for nothing. */
+  interrupted = false;
+  readonly saveEveryMs: number | undefined;
+  readonly #byIntervals: boolean;
+  /** `Checkpoint.since` of each item that goes on from a state. */
+  readonly #since = new Map<number, number>();
+
+  constructor(
+    private readonly context: ServiceContext<typeof schedulerContract>,
+    private readonly committer: Committer,
+    private readonly runs: CheckRuns,
+    private readonly job: JobSummary,
+    private readonly pieces: readonly Undecided[],
+  ) {
+    this.#byIntervals = job.manifest.redundancy === 'intervals';
+    this.saveEveryMs = this.#byIntervals ? intervalMs : undefined;
+  }
+
+  async choose(found: readonly Checkpoint[]): Promise<Checkpoint[]> {
+    const chosen: Checkpoint[] = [];
+    for (const piece of this.pieces) {
+      const ofPiece = found.filter(({ item }) => piece.range[0] <= item && item < piece.range[1]);
+      const sampled = this.#byIntervals && piece.said?.disputed !== true ? await this.#sampled(ofPiece, piece) : undefined;
+      chosen.push(...(sampled ?? ofPiece.filter((one) => this.#isOwn(one) && (one.since ?? 0) === 0)));
+    }
+    // Step 0 would pass for a beginning of one's own.
+    for (const one of chosen) this.#since.set(one.item, this.#isOwn(one) ? (one.since ?? 0) : Math.max(1, one.step));
+    return chosen;
+  }
+
+  sinceOf(item: number): number | undefined {
+    return this.#byIntervals ? (this.#since.get(item) ?? 0) : undefined;
+  }
+
+  /** Whether any of these items goes on from the work of others. */
+  restsOnOthers([first, end]: Undecided['range']): boolean {
+    return [...this.#since].some(([item, since]) => first <= item && item < end && since > 0);
+  }
+
+  /** The furthest checkpoint of each item; undefined if one of them does not pass. */
+  async #sampled(found: readonly Checkpoint[], piece: Undecided): Promise<Checkpoint[] | undefined> {
+    const usable = found.filter(({ by }) => !this.job.caught?.includes(by));
+    const heads = usable.filter(({ item }, place) => usable[place - 1]?.item !== item);
+    for (const head of heads) if (!this.#isOwn(head) && !(await this.#passes(head, piece))) return undefined;
+    return heads;
+  }
+
+  async #passes(head: Checkpoint, { range, round }: Undecided): Promise<boolean> {
+    const { job, item, by } = head;
+    const found = await this.context.ask(queueContract, 'trails', 'lookup', head);
+    const trail = found.ok ? found.value.body.checkpoints : [];
+    const ends = trail.filter((one) => one.by === by);
+    const place = Math.floor(this.context.platform.random.fraction() * ends.length);
+    const to = ends[place];
+    if (to === undefined) return false;
+    const from = trail[trail.indexOf(to) - 1];
+    const outcome = await this.runs.run(this.job, [item, item + 1], {
+      kind: 'interval',
+      from: from ? objectsOf(from) : [],
+      to: objectsOf(to),
+    });
+    this.interrupted ||= outcome.ended === 'stopped';
+    // There is no second draw, or withholding a false state would pay.
+    if (outcome.ended !== 'finished') return false;
+    const { same } = verdictOf(outcome);
+    const { batch, tookMs } = outcome.runs[0]!;
+    const sample = { item, by, interval: place + 1, intervals: ends.length, same, tookMs };
+    const event = await this.committer.announce(job, {
+      kind: 'repeated',
+      ...(batch !== null && { part: batch }),
+      range: [...range],
+      round,
+      ...sample,
+    });
+    return same && event !== undefined;
+  }
+
+  #isOwn({ by }: Checkpoint): boolean {
+    return by === this.context.self.identity;
+  }
+}
