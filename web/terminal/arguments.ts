@@ -52,8 +52,11 @@ export interface StartCommand extends OfSite {
   readonly memoryMiB: number | undefined;
   readonly failuresMax: number | undefined;
   readonly priority: number | undefined;
-  readonly redundancy: number | 'adaptive' | undefined;
+  readonly redundancy: number | 'adaptive' | 'intervals' | undefined;
   readonly close: number | undefined;
+  /** A file with a module that compares two results. */
+  readonly compare: string | undefined;
+  readonly sameEngine: boolean;
   readonly detach: boolean;
 }
 
@@ -267,8 +270,10 @@ function jobOptions(values: Values) {
     memoryMiB: number('memory', 1),
     failuresMax: number('failures-max', 0),
     priority: number('priority', -Infinity),
-    redundancy: values.redundancy === 'adaptive' ? ('adaptive' as const) : number('redundancy', 1),
+    redundancy: (['adaptive', 'intervals'] as const).find((name) => name === values.redundancy) ?? number('redundancy', 1),
     close: values.close === undefined ? undefined : Number(values.close),
+    compare: values.compare,
+    sameEngine: values['same-engine'] === true,
     detach: values.detach === true,
   };
 }
@@ -311,6 +316,8 @@ function parsed(argv: readonly string[]) {
         priority: text,
         redundancy: text,
         close: text,
+        compare: text,
+        'same-engine': flag,
         detach: flag,
         replicas: text,
         'call-seconds': text,

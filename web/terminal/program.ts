@@ -7,6 +7,7 @@ import type { Runtime } from '../kernel/lib/runtimes.ts';
 import { UsageError, type StartCommand } from './arguments.ts';
 import { moduleOf, type Module } from './bundle.ts';
 import { asUsage, filesBelow, isThere, textOf, type FileRef, type GivenFiles } from './given-files.ts';
+import type { JobSpec } from '../sdk/types.ts';
 
 export interface Program {
   readonly runtime: Runtime;
@@ -52,6 +53,16 @@ export async function programOf(
   }
   const [module, reduce] = await Promise.all([moduleIn(command.code), command.reduce === undefined ? undefined : moduleIn(command.reduce)]);
   return { runtime: 'js', code: module.code, reduce: reduce?.code, shared, packages: [], programs: {}, places: inModule(module) };
+}
+
+/** @throws UsageError */
+export async function comparisonOf({ close, compare, sameEngine, redundancy = 1 }: StartCommand): Promise<JobSpec['compare']> {
+  const given = [close !== undefined, compare !== undefined, sameEngine].filter(Boolean).length;
+  if (given === 0) return undefined;
+  if (given > 1) throw new UsageError('Give only one of --close, --compare and --same-engine.');
+  if (redundancy === 1) throw new UsageError('Results are compared only if several donors compute them: add --redundancy adaptive.');
+  if (compare !== undefined) return { module: (await moduleIn(compare)).code };
+  return close === undefined ? { sameEngine: true } : { close };
 }
 
 const nowhere: Places = { located: (stack) => stack, innermost: () => undefined };

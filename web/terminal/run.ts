@@ -9,7 +9,7 @@ import { gatherMs } from './input.ts';
 import type { StartSpec } from './in-page.ts';
 import { OutputError, type Output } from './output.ts';
 import type { Failure, Piece } from './page-results.ts';
-import { programOf, type Program } from './program.ts';
+import { comparisonOf, programOf, type Program } from './program.ts';
 import { ProgressBar } from './progress-bar.ts';
 import { sourceOf, type Batch, type Source } from './source.ts';
 import { WrittenFiles } from './written-files.ts';
@@ -76,6 +76,7 @@ export const calledOff = (signal: AbortSignal) =>
 interface Begun {
   readonly files: GivenFiles;
   readonly program: Program;
+  readonly compare: StartSpec['compare'];
   readonly source: Source;
   readonly first: Batch;
 }
@@ -87,12 +88,13 @@ async function prepared(command: StartCommand, { stdin, env, stderr }: Surroundi
       `Which inputs? ${command.kind === 'map' ? 'Name a file, pipe lines in, or give --range' : 'Write them behind :::, or pipe lines in'}.`,
     );
   const program = await programOf(command, files, env);
+  const compare = await comparisonOf(command);
   const source = await sourceOf(command.input, stdin, files, (sentence) => void (command.quiet || stderr.write(`lull: ${sentence}\n`)));
-  return { files, program, source, first: await source.take(sleep(gatherMs(0), undefined, { ref: false })) };
+  return { files, program, compare, source, first: await source.take(sleep(gatherMs(0), undefined, { ref: false })) };
 }
 
-const specOf = (command: StartCommand, { program, first }: Begun): StartSpec => {
-  const { name, args, itemMs, memoryMiB, failuresMax, priority, redundancy, close } = command;
+const specOf = (command: StartCommand, { program, compare, first }: Begun): StartSpec => {
+  const { name, args, itemMs, memoryMiB, failuresMax, priority, redundancy } = command;
   const { runtime, code, reduce, shared, packages, programs } = program;
   // A site of an older release knows less, and takes what it knows.
   return {
@@ -110,7 +112,7 @@ const specOf = (command: StartCommand, { program, first }: Begun): StartSpec => 
     ...(failuresMax !== undefined && { failuresMax }),
     ...(priority !== undefined && { priority }),
     ...(redundancy !== undefined && { redundancy }),
-    ...(close !== undefined && { compare: { close } }),
+    ...(compare !== undefined && { compare }),
     ...(!first.last && { open: true }),
   };
 };

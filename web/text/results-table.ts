@@ -3,7 +3,7 @@ import { columnsOf, csvLine } from './csv.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 /** As much of a result as is written. */
-type Outcome = { readonly value: unknown } | { readonly error: { readonly message: string } };
+type Outcome = ({ readonly value: unknown } | { readonly error: { readonly message: string } }) & { readonly checked?: string };
 
 /** Whether it can stand in a line of a table: an object whose values are single cells. */
 export const isRow = (item: unknown): item is Row =>
@@ -36,6 +36,8 @@ export function* resultsTable(
   };
   for (const key of added ?? ['result']) name(key, 'result_');
   name('error', 'item_');
+  const isChecked = outcomes.some(({ checked }) => checked !== undefined);
+  if (isChecked) name('checked', 'item_');
   yield csvLine(names);
   for (const [i, outcome] of outcomes.entries()) {
     const isFailed = 'error' in outcome;
@@ -43,6 +45,7 @@ export function* resultsTable(
       ...columns.map((column) => cellOf(rows[i], column)),
       ...(added?.map((key) => valueOf(outcome, key)) ?? [isFailed ? undefined : outcome.value]),
       isFailed ? outcome.error.message : '',
+      ...(isChecked ? [outcome.checked] : []),
     ]);
   }
 }

@@ -1,7 +1,7 @@
 import type { Job, Overview, Result } from '../../sdk/types.ts';
 import { resultsTable } from '../../text/results-table.ts';
 import { csvPieces, fileNameOf, jsonPieces, ndjsonPieces } from '../view/export.ts';
-import { zippedFiles } from '../view/result-files.ts';
+import { checksFile, zippedFiles } from '../view/result-files.ts';
 import { save } from '../view/save.ts';
 import { zipPieces } from '../view/zip.ts';
 import { decidedRanges } from './decided.ts';
@@ -47,7 +47,7 @@ export async function downloadResults(job: Job, kind: DownloadKind, reduce: bool
       return save(new Blob([...ndjsonPieces(results)], { type: 'application/x-ndjson' }), fileNameOf(job.name, 'ndjson'));
     case 'zip': {
       const files = results.flatMap((result) => zippedFiles(result, job.progress.items));
-      return save(new Blob(zipPieces(files), { type: 'application/zip' }), fileNameOf(job.name, 'zip'));
+      return save(new Blob(zipPieces([...files, ...checksFile(results)]), { type: 'application/zip' }), fileNameOf(job.name, 'zip'));
     }
     case 'json':
       break;

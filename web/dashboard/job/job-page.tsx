@@ -30,7 +30,7 @@ import { Situation } from './situation.tsx';
 import { SourceCard } from './source-card.tsx';
 import { useJob, useOverview } from './use-job.ts';
 import { useStanding } from './use-standing.ts';
-import { WhoWasCaught } from './who-was-caught.tsx';
+import { ChecksCard } from './checks-card.tsx';
 import { WhereItRuns } from './where-it-runs.tsx';
 import { StandsOut } from '../usage/stands-out.tsx';
 import { StatementCard } from '../usage/statement.tsx';
@@ -106,6 +106,8 @@ function FoundJob({ job }: { job: Job }) {
   );
   const tiles = picture === null || overview === null ? null : { overview, size: picture };
   const whole = job.state === 'done';
+  // Checks replace results that were shown, so these are read again when somebody is caught, and at the end.
+  const reading = overview?.checks === undefined ? '' : `${overview.caught?.length} ${ended}`;
   const order = (
     <section className="card stack" aria-label="Items in order">
       <h2>Items, in order</h2>
@@ -125,10 +127,7 @@ function FoundJob({ job }: { job: Job }) {
       {overview === null || (overview.contributors.length === 0 && job.progress.committed > 0) ? (
         <Skeleton lines={3} />
       ) : (
-        <>
-          <WhereItRuns overview={overview} own={own} ended={ended} />
-          <WhoWasCaught overview={overview} />
-        </>
+        <WhereItRuns overview={overview} own={own} ended={ended} />
       )}
     </section>
   );
@@ -150,11 +149,14 @@ function FoundJob({ job }: { job: Job }) {
       <Situation job={job} mine={mine} waitsFor={idle ? (standing?.sentence ?? '') : ''} />
       {whole ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
       <LongItemsCard job={job} standing={standing} mayMove={mine && manifest !== undefined && !isChecked(manifest)} />
+      {overview === null || manifest === undefined ? null : <ChecksCard job={job} manifest={manifest} overview={overview} own={own} />}
       {mine && job.open && job.state !== 'uploading' ? <MoreInput job={job} /> : null}
       {picture === null && job.hasReduce && whole ? <ReducedCard job={job} mine={mine} /> : null}
       {tiles === null && whole ? null : (
         <div className="job-middle">
-          <div className="job-column">{tiles === null ? order : <Picture job={job} overview={tiles.overview} {...tiles.size} />}</div>
+          <div className="job-column">
+            {tiles === null ? order : <Picture key={reading} job={job} overview={tiles.overview} {...tiles.size} />}
+          </div>
           <div className="job-column">
             {whoRanIt}
             {tiles === null || whole ? null : order}
@@ -163,7 +165,7 @@ function FoundJob({ job }: { job: Job }) {
       )}
       {overview === null ? null : <Failures job={job} overview={overview} mine={mine} />}
       <StandsOut job={job} />
-      <ResultsCard job={job} overview={overview} />
+      <ResultsCard key={reading} job={job} overview={overview} />
       {tiles === null && whole && overview !== null ? (
         <HowItRan overview={overview}>
           {order}

@@ -27,6 +27,14 @@ export interface Sorting {
   readonly descending: boolean;
 }
 
+const checkedWords = {
+  agreed: 'They got the same result.',
+  trusted: 'Believed for this donor’s good record.',
+  intervals: 'Its end and a sample of its intervals were repeated.',
+  pending: 'Checks may still replace this result.',
+  disputed: 'Every donor got another result.',
+} as const;
+
 /** All decided items, as many as there are; what is in sight is fetched. `order` is there where they are sorted by a column. */
 export function ResultsTable({
   job,
@@ -245,9 +253,10 @@ function Cells({ row: { result, input }, own, shape }: { row: Row; own: string |
         ))
       )}
       <span role="cell" className="row-by">
-        {result.by.map((identity) => (
+        {result.by.slice(0, 1).map((identity) => (
           <PeerName key={identity} identity={identity} self={own} />
         ))}
+        {result.by.length > 1 ? <span className="mute"> +{result.by.length - 1}</span> : null}
       </span>
       <span role="cell" className="num row-took">
         {duration(Math.max(result.tookMs, leastMs))}
@@ -275,9 +284,11 @@ function Detail({ index, row, own, onClose }: { index: number; row: Row | undefi
         <>
           <p className="sm mute">
             {duration(Math.max(row.result.tookMs, leastMs))} by{' '}
-            {row.result.by.map((identity) => (
-              <PeerName key={identity} identity={identity} self={own} />
-            ))}
+            {row.result.by.flatMap((identity, place) => [
+              place > 0 ? ', ' : '',
+              <PeerName key={identity} identity={identity} self={own} />,
+            ])}
+            {row.result.checked === undefined ? '' : `. ${checkedWords[row.result.checked]}`}
           </p>
           <div className="row-both">
             <div>

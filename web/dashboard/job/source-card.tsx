@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import type { Runtime } from '../../kernel/lib/runtimes.ts';
-import { sharedFilesOf, type JobManifest, type SharedFile } from '../../kernel/protocol/job-manifest.ts';
+import { checkingOf, sharedFilesOf, type JobManifest, type SharedFile } from '../../kernel/protocol/job-manifest.ts';
 import type { Job } from '../../sdk/types.ts';
 import { pathOfObject, shownName } from '../data/reference.ts';
 import { Skeleton } from '../pieces/pieces.tsx';
@@ -30,6 +30,7 @@ export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest 
     job.source().then(setSource, (error: unknown) => setSource({ sentence: sentenceOf(error) }));
   };
   const { args } = job;
+  const comparator = manifest && checkingOf(manifest).comparator;
   return (
     <details className="card fold" onToggle={(event) => event.currentTarget.open && read()}>
       <summary>{summaries[manifest?.runtime ?? 'js']}</summary>
@@ -48,6 +49,14 @@ export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest 
               <h3>Arguments</h3>
               <pre tabIndex={0} aria-label="Arguments">
                 {pretty(args)}
+              </pre>
+            </>
+          )}
+          {comparator === undefined ? null : (
+            <>
+              <h3>Comparison of two results</h3>
+              <pre tabIndex={0} aria-label="Comparison">
+                {comparator}
               </pre>
             </>
           )}

@@ -37,7 +37,7 @@ const refetchShare = 12;
 export function useOverview(job: Job): Overview | null {
   const [overview, setOverview] = useState<Overview | null>(null);
   const { items, committed, failed, running } = job.progress;
-  const stamp = `${job.state}/${items}/${committed}/${failed}/${running}`;
+  const stamp = `${job.state}/${items}/${committed}/${failed}/${running}/${job.reason}`;
   const asked = useRef({ stamp: '', atMs: Number.NEGATIVE_INFINITY, tookMs: 0, busy: false });
   const [again, tick] = useReducer((n: number) => n + 1, 0);
   useEffect(() => {

@@ -1,16 +1,28 @@
 // Whether others check the results, and what that costs with the people who are here now.
-import { priceOfChecking } from './checking-price.ts';
-import { useSnapshot } from '../shell/deps.ts';
+import { useEffect, useState } from 'react';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { membersMet } from '../snapshots.ts';
+import { redundancyOf, type CheckingDraft } from './checking-draft.ts';
 import { checkingWords } from './checking-words.ts';
+import { codeOf, type Draft } from './draft.ts';
 import { checkInput, isBlank } from './input-draft.ts';
-import type { Draft } from './draft.ts';
+import type { Tried } from './trials.ts';
 
-export function CheckingField({ draft, onChange }: { draft: Draft; onChange: (part: Partial<Draft>) => void }) {
-  const people = useSnapshot((snapshot) => {
-    const donors = membersMet(snapshot)?.filter(({ offer }) => offer !== null && offer.state !== 'off') ?? [];
-    return new Set(donors.map(({ identity }) => identity)).size;
-  });
+/** The last trial: of which draft, and how many items that had. */
+export interface Trial {
+  readonly draft: Draft;
+  readonly tried: Tried;
+  readonly items: number | null;
+}
+
+interface Props {
+  readonly draft: Draft;
+  readonly problem: string | undefined;
+  readonly onChange: (part: Partial<Draft>) => void;
+}
+
+export function CheckingField({ trial, ...props }: Props & { readonly trial: Trial | undefined }) {
+  const { draft, onChange } = props;
   return (
     <div className="check">
       <input
@@ -22,13 +34,84 @@ export function CheckingField({ draft, onChange }: { draft: Draft; onChange: (pa
       />
       <label htmlFor="job-checked">Check the results</label>
       <span id="job-checked-hint" className="hint">
-        {draft.checked
-          ? checkingWords(people, priceOfChecking(people, itemsOf(draft)))
-          : 'Each item is computed once, and whoever does it is believed.'}
+        {draft.checked ? <Price draft={draft} trial={trial} /> : 'Each item is computed once, and whoever does it is believed.'}
       </span>
+      {draft.checked ? <Choices {...props} /> : null}
     </div>
   );
 }
+
+function Price({ draft, trial }: { draft: Draft; trial: Trial | undefined }) {
+  const { lull, trials } = useDeps();
+  const [trusted, setTrusted] = useState<readonly string[]>([]);
+  useEffect(() => {
+    // If the kernel does not start, the page says so elsewhere.
+    lull.ready.then(() => trials.trusted()).then(setTrusted, () => undefined);
+  }, [lull, trials]);
+  const members = useSnapshot(membersMet) ?? [];
+  const donors = new Set<string>(members.filter(({ offer }) => offer !== null && offer.state !== 'off').map(({ identity }) => identity));
+  const current = trial !== undefined && codeOf(trial.draft) === codeOf(draft) ? trial : undefined;
+  const times = current?.tried.items.filter(({ error }) => error === null).map(({ tookMs }) => tookMs) ?? [];
+  return checkingWords(redundancyOf(draft), {
+    people: donors.size,
+    known: new Set(trusted.filter((identity) => donors.has(identity))).size,
+    items: itemsOf(draft) || (current?.items ?? 0),
+    itemMs: times.length === 0 ? undefined : times.reduce((sum, ms) => sum + ms) / times.length,
+  });
+}
+
+function Choices({ draft, problem, onChange }: Props) {
+  const { checking } = draft;
+  const redundancy = redundancyOf(draft);
+  const compare = redundancy === 'intervals' ? undefined : checking.compare;
+  const bound = (key: keyof CheckingDraft) => ({
+    id: `job-checking-${key}`,
+    value: checking[key],
+    onChange: ({ target }: { target: { value: string } }) => onChange({ checking: { ...checking, [key]: target.value } }),
+  });
+  const typed = { 'aria-invalid': problem !== undefined, 'aria-describedby': 'job-checking-hint', spellCheck: false };
+  return (
+    <div className="checking-choices">
+      <div className="field">
+        <label htmlFor="job-checking-method">Checked by</label>
+        <select {...bound('method')} value={redundancy}>
+          <option value="adaptive">pairs, then spot checks</option>
+          {[2, 3, 4, 5].map((people) => (
+            <option key={people} value={people}>
+              {people} donors for every item
+            </option>
+          ))}
+          {draft.runtime === 'wasi' ? <option value="intervals">intervals of long items</option> : null}
+        </select>
+      </div>
+      {compare === undefined ? null : (
+        <div className="field">
+          <label htmlFor="job-checking-compare">Results agree if</label>
+          <select {...bound('compare')}>
+            <option value="exact">they are equal</option>
+            <option value="sameEngine">equal, on one engine only</option>
+            <option value="close">their numbers are close</option>
+            <option value="module">my function says so</option>
+          </select>
+          {compare === 'close' ? <input type="text" aria-label="Tolerance" autoComplete="off" {...bound('close')} {...typed} /> : null}
+          {compare === 'module' ? (
+            <textarea className="code" aria-label="Comparison" rows={4} wrap="off" {...bound('module')} {...typed} />
+          ) : null}
+          <span id="job-checking-hint" className={problem === undefined ? 'hint' : 'hint wrong'}>
+            {problem ?? hints[compare]}
+          </span>
+        </div>
+      )}
+    </div>
+  );
+}
+
+const hints: Readonly<Record<CheckingDraft['compare'], string>> = {
+  exact: 'Browsers differ in the last digit of functions like Math.sin. If your code uses them, choose another way.',
+  sameEngine: 'Only browsers that compute the same last digits as this one take part.',
+  close: 'A relative tolerance, for every number in a result.',
+  module: 'A JavaScript module that gets two results of one item, and returns true or false.',
+};
 
 /** As far as the form knows; 0 where it does not. */
 function itemsOf(draft: Draft): number {

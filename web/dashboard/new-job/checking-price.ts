@@ -1,24 +1,45 @@
-// What it costs to have results checked, and how much may still be wrong: told before a job is submitted.
-import { agreedMin, checkedShare } from '../../kernel/limits.ts';
+// What it costs to have results checked, and how much may still be wrong: estimated before a job is submitted.
+import { agreedMin, agreedWithOneMax, checkedShare, intervalMs, intervalsMax, partTargetMs } from '../../kernel/limits.ts';
+
+export interface Forecast {
+  /** Who donates now, each person once, and how many of them have a good record with the submitter. */
+  readonly people: number;
+  readonly known: number;
+  /** 0 where the form does not know. */
+  readonly items: number;
+  /** Undefined before a trial. */
+  readonly itemMs: number | undefined;
+}
 
 export interface CheckingPrice {
   /** How often an item is computed, on average. */
   readonly computations: number;
-  /** The share of results that could be wrong if one person in five lied. */
+  /** The share of results that would be wrong if one donor in five lied, each on their own and as cleverly as possible. */
   readonly wrong: number;
 }
 
 const liarShare = 0.2;
-/** Whoever is believed alone and lies w times is not caught with a chance of (1 - s)^w, s being the share that is checked. This is the most of w (1 - s)^w. */
-const liesMax = 1 / (Math.E * checkedShare);
+/** Whoever lies in w parts gets away with a chance of (1 - s)^w, s being the share that honest donors check. This is the maximum of w (1 - s)^w. */
+const liesMax = 1 / (Math.E * checkedShare * (1 - liarShare));
 
-/** @param people how many can compute it, all of them new @param parts how many parts it has */
-export function priceOfChecking(people: number, parts: number): CheckingPrice {
-  // Until somebody is believed, each of their parts is computed by another person as well.
-  const inPairs = Math.min(parts, (people * agreedMin) / 2);
-  const alone = parts - inPairs;
+export function adaptivePrice({ people, known, items, itemMs = partTargetMs }: Forecast): CheckingPrice {
+  // Records and checks count parts, and short items share one.
+  const parts = Math.max(1, Math.min(items, (items * itemMs) / partTargetMs));
+  const newcomers = people - known;
+  const canEarnRecord = (people - 1) * agreedWithOneMax >= agreedMin;
+  const newcomersShare = (parts * newcomers) / people;
+  // Two newcomers who agree both add to their records.
+  const inPairs = canEarnRecord ? Math.min(newcomersShare, (newcomers * agreedMin) / (1 + newcomers / people)) : newcomersShare;
+  // Everybody's last part has a closing check.
+  const alone = Math.max(0, parts - inPairs - people);
   return {
-    computations: parts === 0 ? 2 : (2 * inPairs + (1 + checkedShare) * alone) / parts,
-    wrong: parts === 0 ? 0 : Math.min(liarShare, (people * liarShare * liesMax * Math.min(1, alone / inPairs)) / parts),
+    computations: 2 - ((1 - checkedShare) * alone) / parts,
+    wrong: (liarShare * Math.min(alone, people * liesMax)) / parts,
   };
+}
+
+/** How many intervals an item has at most, and the price of repeating one of them and the rest after the last checkpoint. */
+export function intervalsPrice(itemMs: number): { readonly intervals: number; readonly computations: number } {
+  const intervals = Math.max(1, Math.min(intervalsMax, Math.floor(itemMs / intervalMs)));
+  return { intervals, computations: Math.min(2, 1 + 1 / intervals + intervalMs / 2 / itemMs) };
 }

@@ -1,11 +1,19 @@
 import { expect, it } from 'vitest';
-import { priceOfChecking } from './checking-price.ts';
+import type { Forecast } from './checking-price.ts';
 import { checkingWords } from './checking-words.ts';
 
-const words = (people: number, parts: number) => checkingWords(people, priceOfChecking(people, parts));
+const here: Forecast = { people: 10, known: 0, items: 200, itemMs: 1_000 };
 
-it('says what checking costs, and how much may still be wrong', () => {
-  expect(words(10, 10_000)).toMatch(/about 1\.1 times\. If one person in five lied, at most 1 result in 1.359 would be wrong\.$/);
-  expect(words(10, 20)).toMatch(/each item about twice\.$/);
-  expect(words(1, 100)).toContain('only one does now');
+it.each([
+  ['adaptive', {}, /new to you.*about 1\.4 times/],
+  ['adaptive', { known: 10 }, /good record.*about 1\.1 times/],
+  ['adaptive', { items: 10_000 }, /about 1 result in 1.100 would/],
+  ['adaptive', { items: 10_000, itemMs: 1 }, /computed twice/],
+  ['adaptive', { people: 2 }, /computed twice/],
+  ['adaptive', { itemMs: undefined }, /If items take a second or more/],
+  [3, { people: 2 }, /at least 3 donors, and only 2 are/],
+  ['intervals', { itemMs: 120_000 }, /1\.05 times.*1 time in 30/],
+  ['intervals', {}, /too short/],
+] as const)('%s with %j: %s', (redundancy, changes, words) => {
+  expect(checkingWords(redundancy, { ...here, ...changes })).toMatch(words);
 });

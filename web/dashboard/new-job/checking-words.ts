@@ -1,12 +1,45 @@
-import type { CheckingPrice } from './checking-price.ts';
-import { count } from '../view/format.ts';
+import { quorumOf, type JobManifest } from '../../kernel/protocol/job-manifest.ts';
+import { count, duration } from '../view/format.ts';
+import { adaptivePrice, intervalsPrice, type Forecast } from './checking-price.ts';
 
-/** `people`: who gives now, each person once. */
-export function checkingWords(people: number, { computations, wrong }: CheckingPrice): string {
-  if (people < 2)
-    return `This takes at least two people who give, and ${people === 0 ? 'nobody does' : 'only one does'} now. The job waits for them.`;
-  const times = computations >= 1.95 ? 'twice' : `${computations.toFixed(1)} times`;
-  const price = `Different people compute the same items until they have proved reliable: each item about ${times}.`;
-  if (wrong === 0) return price;
-  return `${price} If one person in five lied, at most 1 result in ${count(Math.max(5, Math.floor(1 / wrong)))} would be wrong.`;
+const exampleItemMs = 120_000;
+const league = 'Donors who work together can get wrong results through.';
+
+/** The price and the bound, in sentences. */
+export function checkingWords(redundancy: JobManifest['redundancy'], forecast: Forecast): string {
+  const { people } = forecast;
+  const needed = quorumOf({ redundancy });
+  if (people < needed)
+    return `This takes at least ${needed} donors, and ${people === 0 ? 'none is' : people === 1 ? 'only one is' : `only ${people} are`} here now. The job waits for them.`;
+  if (redundancy === 'intervals') return intervalsWords(forecast);
+  if (redundancy === 'adaptive') return `${recordWords(forecast)} ${adaptiveWords(forecast)} ${league}`;
+  return `Each item is computed ${times(needed)}. A wrong result takes ${needed} donors who work together.`;
+}
+
+const times = (computations: number, digits = 1): string => {
+  const shown = Number(computations.toFixed(digits));
+  return shown === 2 ? 'twice' : `${shown} times`;
+};
+
+const recordWords = ({ people, known }: Forecast): string =>
+  known === 0
+    ? `The ${people} donors here are new to you, which costs more.`
+    : `${known} of the ${people} donors here ${known === 1 ? 'has' : 'have'} a good record with you.`;
+
+function adaptiveWords(forecast: Forecast): string {
+  if (forecast.items === 0) return 'Each item is computed 1.1 to 2 times; a trial tells more.';
+  const { computations, wrong } = adaptivePrice(forecast);
+  if (wrong === 0) return 'Each item is computed twice.';
+  const each = forecast.itemMs === undefined ? 'If items take a second or more, each' : 'Each item';
+  const oneIn = count(Number((1 / wrong).toPrecision(2)));
+  return `${each} is computed about ${times(computations)}. If one donor in five lied cleverly, about 1 result in ${oneIn} would be wrong.`;
+}
+
+function intervalsWords({ itemMs = exampleItemMs }: Forecast): string {
+  const { intervals, computations } = intervalsPrice(itemMs);
+  if (intervals <= 2) return 'These items are too short for intervals to save much: each is computed about twice.';
+  return (
+    `An item of ${duration(itemMs)} is computed about ${times(computations, 2)}: another donor repeats its end and one of its ${intervals} intervals. ` +
+    `That finds a machine that keeps making errors. A single fault, or a careful lie, is found only 1 time in ${intervals}.`
+  );
 }

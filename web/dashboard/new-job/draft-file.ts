@@ -5,6 +5,7 @@ import { sharedFileSchema } from '../../kernel/protocol/job-manifest.ts';
 import { codeOf, emptyDraft, filesOf, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
 import { inputFromSaved, savedInput, savedInputSchema } from './saved-input.ts';
+import { checkingSchema, usualChecking } from './checking-draft.ts';
 
 const text = (max: number) => v.pipe(v.string(), v.maxLength(max));
 const code = text(4_000_000);
@@ -34,6 +35,7 @@ const draftSchema = v.strictObject({
   open: v.optional(v.boolean(), false),
   logsFileUse: v.optional(v.boolean(), false),
   checked: v.optional(v.boolean(), false),
+  checking: v.optional(checkingSchema, usualChecking),
   totalMinutes: v.optional(text(20), ''),
   itemMinutes: v.optional(text(20), ''),
   memoryMiB: v.optional(text(20), ''),
@@ -66,7 +68,7 @@ export function draftToText(draft: Draft, whole = false): string {
     ...(reduce !== '' && { reduce }),
     ...(args !== '' && { args }),
     ...(open && { open }),
-    ...(checked && { checked }),
+    ...(checked && { checked, checking: draft.checking }),
     ...(totalMinutes !== '' && { totalMinutes }),
     ...(itemMinutes !== '' && { itemMinutes }),
     ...(memoryMiB !== '' && { memoryMiB }),

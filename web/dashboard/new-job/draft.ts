@@ -12,6 +12,7 @@ import {
 } from '../../kernel/limits.ts';
 import { isPurpose } from '../../kernel/lib/purpose.ts';
 import { commandProblem } from '../../kernel/lib/command-check.ts';
+import { checkingOptions, comparisonProblem, usualChecking, type CheckingDraft } from './checking-draft.ts';
 import { moduleProblem, pythonProblem } from './code-problems.ts';
 import { filesProblem, isUsed, type DraftFile } from './draft-files.ts';
 import { checkInput, emptyInput, isBlank, type InputDraft, type ReadyInputs, type Wrong } from './input-draft.ts';
@@ -34,6 +35,7 @@ export interface Draft extends InputDraft {
   readonly open: boolean;
   /** Others check the results. */
   readonly checked: boolean;
+  readonly checking: CheckingDraft;
   /** As written: minutes of processors that the whole job may take; '' for as many as it needs. */
   readonly totalMinutes: string;
   /** As written: minutes that one item may take; '' for the usual one. */
@@ -64,6 +66,7 @@ export const emptyDraft: Draft = {
   reduce: '',
   open: false,
   checked: false,
+  checking: usualChecking,
   totalMinutes: '',
   itemMinutes: '',
   memoryMiB: '',
@@ -74,7 +77,7 @@ export const emptyDraft: Draft = {
 
 export const dayMs = 86_400_000;
 
-export type Field = 'Name' | 'Purpose' | 'Link' | 'Code' | 'Files' | 'Input' | 'Arguments' | 'Reduce' | OptionField;
+export type Field = 'Name' | 'Purpose' | 'Link' | 'Code' | 'Files' | 'Input' | 'Arguments' | 'Reduce' | 'Comparison' | OptionField;
 export type OptionField = 'Time limit' | 'Time for one item' | 'Memory' | 'Priority' | 'Kept for';
 export interface Problem {
   readonly field: Field;
@@ -86,7 +89,7 @@ export type Checked =
       readonly ok: true;
       readonly inputs: ReadyInputs;
       readonly args: unknown;
-      readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy'>;
+      readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy' | 'compare'>;
       /** From the submission on; null for as long as usual. */
       readonly keepMs: number | null;
     }
@@ -123,6 +126,7 @@ export function checkDraft(draft: Draft): Checked {
   if ('sentence' in args) wrong('Arguments', `The arguments are not valid JSON: ${args.sentence}`);
   if (draft.reduce.trim() !== '')
     wrong('Reduce', draft.runtime === 'python' ? pythonProblem(draft.reduce, 'reduce') : moduleProblem(draft.reduce, '(values) => value'));
+  wrong('Comparison', comparisonProblem(draft));
   const totalMs = msOf(draft.totalMinutes, jobTotalMsMax);
   if (totalMs === undefined)
     wrong('Time limit', 'A time limit is a number of minutes above 0, such as 90, or nothing where the job may take what it needs.');
@@ -161,7 +165,7 @@ export function checkDraft(draft: Draft): Checked {
       ...(draft.runtime === 'wasi' && draft.logsFileUse && { layers: [{ kind: 'meter' as const }] }),
       ...(priority && { priority }),
       ...(purpose && { purpose }),
-      ...(draft.checked && { redundancy: 'adaptive' as const }),
+      ...checkingOptions(draft),
     },
     keepMs: keepDays && keepDays * dayMs,
   };

@@ -16,7 +16,7 @@ import { filesToSend } from './files-to-send.ts';
 import { FileUseField } from './file-use-field.tsx';
 import { InputField } from './input-field.tsx';
 import { KeepOrShare } from './keep-or-share.tsx';
-import { CheckingField } from './checking-field.tsx';
+import { CheckingField, type Trial } from './checking-field.tsx';
 import { OptionFields } from './option-fields.tsx';
 import { knownJob } from './known-job.ts';
 import { draftOfJob, draftOfSample } from './sample-draft.ts';
@@ -39,6 +39,7 @@ interface Said {
 export function NewJobPage() {
   const deps = useDeps();
   const { lull, durable, objects, snapshots, trials } = deps;
+  const [trial, setTrial] = useState<Trial>();
   const held = useDraft();
   const { draft } = held;
   const guided = useGuided();
@@ -208,12 +209,12 @@ export function NewJobPage() {
                 You append more input on the job’s page, and close it there. It may begin with none.
               </span>
             </div>
-            <CheckingField draft={draft} onChange={change} />
             <FileUseField draft={draft} onChange={change} />
+            <CheckingField draft={draft} trial={trial} problem={wrong('Comparison')} onChange={change} />
             <OptionFields draft={draft} wrong={wrong} onChange={change} />
           </div>
         </div>
-        <TryBar draft={draft} check={() => check(forTrial(draft))}>
+        <TryBar draft={draft} onTried={setTrial} check={() => check(forTrial(draft))}>
           {submission === undefined ? (
             <p className="sm mute">
               Whoever runs it can read its code and input. For secrets there are <Link to="/settings">private networks</Link>.

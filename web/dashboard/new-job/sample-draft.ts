@@ -1,12 +1,13 @@
 // A sample or an old job as a draft of the form.
 import type { Runtime } from '../../kernel/lib/runtimes.ts';
 import { itemMsDefault, jobLifeMsDefault } from '../../kernel/limits.ts';
-import type { JobInput, JobManifest, Purpose, SharedFile } from '../../kernel/protocol/job-manifest.ts';
+import type { Checking, JobInput, JobManifest, Purpose, SharedFile } from '../../kernel/protocol/job-manifest.ts';
 import type { Sample } from '../../samples/sample.ts';
 import type { Job } from '../../sdk/types.ts';
 import { dayMs, emptyDraft, minutesOf, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
 import { emptyInput, type InputDraft } from './input-draft.ts';
+import { checkingOfJob } from './checking-draft.ts';
 
 async function shipped(path: string): Promise<Blob> {
   const answer = await fetch(path).catch(() => null);
@@ -56,12 +57,13 @@ export const clonedItemsMax = 2_000;
 
 /** What this tab's ledger knows of a job. */
 export interface KnownJob {
-  readonly manifest: Pick<JobManifest, 'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'> & {
-    readonly shared?: readonly SharedFile[] | undefined;
-    readonly layers?: readonly { readonly kind: string }[] | undefined;
-    readonly purpose?: Purpose | undefined;
-    readonly redundancy?: JobManifest['redundancy'];
-  };
+  readonly manifest: Pick<JobManifest, 'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'> &
+    Checking & {
+      readonly shared?: readonly SharedFile[] | undefined;
+      readonly layers?: readonly { readonly kind: string }[] | undefined;
+      readonly purpose?: Purpose | undefined;
+      readonly redundancy?: JobManifest['redundancy'];
+    };
   readonly priority: number;
 }
 
@@ -87,6 +89,7 @@ export async function draftOfJob(job: Job, known: KnownJob | undefined): Promise
     open: job.open,
     logsFileUse: (manifest?.layers ?? []).some(({ kind }) => kind === 'meter'),
     checked: (manifest?.redundancy ?? 1) !== 1,
+    checking: checkingOfJob(manifest ?? {}),
     totalMinutes: manifest?.totalMs === undefined ? '' : minutesOf(manifest.totalMs),
     itemMinutes: manifest === undefined || manifest.itemMs === itemMsDefault ? '' : minutesOf(manifest.itemMs),
     memoryMiB: manifest?.memoryMiB === undefined ? '' : String(manifest.memoryMiB),

@@ -5,6 +5,7 @@ import { segmentBytesMax } from '../../kernel/limits.ts';
 import { objectId } from '../../kernel/lib/ids.ts';
 import type { Runtime } from '../../kernel/lib/runtimes.ts';
 import { executorContract, type OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { bytesOf, type DraftFile } from './draft-files.ts';
 import { generatorModule } from './generator.ts';
@@ -35,6 +36,8 @@ export interface TrialSource {
   run(program: TriedProgram, args: unknown, indices: readonly number[], values: readonly unknown[]): Promise<Tried>;
   /** The items that a generator's body yields. Rejects with a sentence where it gives none. */
   generate(body: string, args: unknown): Promise<readonly unknown[]>;
+  /** Who would be believed alone from the start of an adaptive job. */
+  trusted(): Promise<readonly string[]>;
 }
 
 /** Nobody waits longer for one item of a try-out; the job's own items may take longer. */
@@ -81,6 +84,10 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
         value: data === null ? undefined : decodeValue(results[data]!),
       })),
     };
+  },
+  async trusted() {
+    const answer = await bus().ask(ledgerContract, 'people', 'lookup', {});
+    return [bus().self.identity, ...(answer.ok ? answer.value.body.known : [])];
   },
   async generate(body, args) {
     const answer = await bus().ask(

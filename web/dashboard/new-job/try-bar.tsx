@@ -6,6 +6,7 @@ import { Notice } from '../shell/shell.tsx';
 import { FilesToSave } from '../view/files-to-save.tsx';
 import { about, count, duration, plural, pretty, short } from '../view/format.ts';
 import { errorText, filesOf, programOutput } from '../view/program-output.ts';
+import type { Trial } from './checking-field.tsx';
 import { codeOf, type Checked, type Draft } from './draft.ts';
 import { coresOffered, estimate } from './estimate.ts';
 import { filesToSend } from './files-to-send.ts';
@@ -29,7 +30,17 @@ type State =
  * What stays in reach while one writes: a trial of three items, run here before anybody else sees them, and `children`, which hand the job over.
  * What the trial found stands above them, with how long all would take.
  */
-export function TryBar({ draft, check, children }: { draft: Draft; check: () => Checked; children: ReactNode }) {
+export function TryBar({
+  draft,
+  check,
+  onTried,
+  children,
+}: {
+  draft: Draft;
+  check: () => Checked;
+  onTried: (trial: Trial) => void;
+  children: ReactNode;
+}) {
   const deps = useDeps();
   const { trials, objects } = deps;
   const [state, setState] = useState<State>({ kind: 'none' });
@@ -60,6 +71,7 @@ export function TryBar({ draft, check, children }: { draft: Draft; check: () => 
         chosen.indices,
         chosen.values,
       );
+      onTried({ draft, tried, items: chosen.of });
       put({
         kind: 'tried',
         stamp: draft,

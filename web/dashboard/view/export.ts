@@ -38,7 +38,15 @@ export function* ndjsonPieces(results: Iterable<Result>): Generator<string> {
 export function* csvPieces(results: readonly Result[]): Generator<string> {
   const columns = columnsOf(results.flatMap((result) => ('error' in result ? [] : [result.value])));
   const ours = (name: string): string => (columns?.includes(name) ? ours(`item_${name}`) : name);
-  yield csvLine([ours('index'), ...(columns ?? ['value']), ours('error'), ours('by'), ours('took_ms')]);
+  const isChecked = results.some(({ checked }) => checked !== undefined);
+  yield csvLine([
+    ours('index'),
+    ...(columns ?? ['value']),
+    ours('error'),
+    ours('by'),
+    ours('took_ms'),
+    ...(isChecked ? [ours('checked')] : []),
+  ]);
   for (const result of results) {
     const value = 'error' in result ? undefined : result.value;
     const cells = columns === null ? [value] : columns.map((column) => (value as Record<string, unknown> | undefined)?.[column]);
@@ -48,6 +56,7 @@ export function* csvPieces(results: readonly Result[]): Generator<string> {
       'error' in result ? result.error.message : '',
       result.by.join(' '),
       Math.round(result.tookMs * 1000) / 1000,
+      ...(isChecked ? [result.checked] : []),
     ]);
   }
 }

@@ -5,6 +5,7 @@ import type { Result } from '../../sdk/types.ts';
 import { plain } from '../../text/plain.ts';
 import { programOutput } from './program-output.ts';
 import type { ZipEntry } from './zip.ts';
+import { csvLine } from '../../text/csv.ts';
 
 const magic: readonly (readonly [ending: string, ...begins: number[]])[] = [
   ['png', 0x89, 0x50, 0x4e, 0x47],
@@ -49,6 +50,13 @@ export function zippedFiles(result: Result, items: number): ZipEntry[] {
     bytes: new Uint8Array(fileBytes(file)!),
   }));
   return output.stdout.length === 0 && written.length > 0 ? written : [printed, ...written];
+}
+
+/** How each result was checked; no file for a job that was not. */
+export function checksFile(results: readonly Result[]): ZipEntry[] {
+  if (results.every(({ checked }) => checked === undefined)) return [];
+  const rows = [['index', 'checked', 'by'], ...results.map(({ index, checked, by }) => [index, checked, by.join(' ')])];
+  return [{ name: 'checks.csv', bytes: new TextEncoder().encode(rows.map((row) => csvLine(row)).join('')) }];
 }
 
 function fileOf(result: Result, items: number): ZipEntry {

@@ -1,0 +1,63 @@
+// How a draft's results are checked, as the form has it and as a job takes it.
+import * as v from 'valibot';
+import { closeMax, closeMin } from '../../kernel/lib/rounded.ts';
+import { comparatorCharsMax } from '../../kernel/limits.ts';
+import type { Checking, JobManifest } from '../../kernel/protocol/job-manifest.ts';
+import type { JobSpec } from '../../sdk/types.ts';
+import { moduleProblem } from './code-problems.ts';
+import type { Draft } from './draft.ts';
+
+export const checkingSchema = v.strictObject({
+  method: v.picklist(['adaptive', 'intervals', '2', '3', '4', '5']),
+  compare: v.picklist(['exact', 'close', 'sameEngine', 'module']),
+  close: v.string(),
+  module: v.string(),
+});
+export type CheckingDraft = v.InferOutput<typeof checkingSchema>;
+
+export const usualChecking: CheckingDraft = {
+  method: 'adaptive',
+  compare: 'exact',
+  close: '1e-9',
+  module: 'export default (a, b) =>\n  Math.abs(a - b) < 0.001;\n',
+};
+
+/** Intervals may have been chosen while the draft was a compiled program. */
+export function redundancyOf({ checking: { method }, runtime }: Draft): JobManifest['redundancy'] {
+  if (method === 'intervals') return runtime === 'wasi' ? method : 'adaptive';
+  return method === 'adaptive' ? method : Number(method);
+}
+
+export function checkingOptions(draft: Draft): Pick<JobSpec, 'redundancy' | 'compare'> {
+  if (!draft.checked) return {};
+  const redundancy = redundancyOf(draft);
+  const { compare, close, module } = draft.checking;
+  if (redundancy === 'intervals' || compare === 'exact') return { redundancy };
+  const ways = { close: { close: Number(close) }, module: { module }, sameEngine: { sameEngine: true } } as const;
+  return { redundancy, compare: ways[compare] };
+}
+
+export function comparisonProblem(draft: Draft): string | null {
+  const { close, module } = checkingOptions(draft).compare ?? {};
+  if (close !== undefined && !(close >= closeMin && close <= closeMax))
+    return `A tolerance is a number from ${closeMin} to ${closeMax}, such as 1e-9.`;
+  if (module === undefined) return null;
+  return module.length > comparatorCharsMax
+    ? `A comparison has at most ${comparatorCharsMax} characters.`
+    : moduleProblem(module, '(a, b) => true');
+}
+
+export function checkingOfJob({
+  redundancy = 1,
+  close,
+  comparator,
+  math,
+}: Checking & Partial<Pick<JobManifest, 'redundancy'>>): CheckingDraft {
+  return {
+    ...usualChecking,
+    ...(redundancy !== 1 && { method: String(redundancy) as CheckingDraft['method'] }),
+    ...(close !== undefined && { compare: 'close', close: String(close) }),
+    ...(comparator !== undefined && { compare: 'module', module: comparator }),
+    ...(math !== undefined && { compare: 'sameEngine' }),
+  };
+}
