@@ -199,3 +199,23 @@ test('installed in an empty folder from its package, it serves a site, donates a
     await rm(place, { recursive: true });
   }
 });
+
+test('lines that keep coming are checked, by a module that compares them', { tag: '@soak' }, async () => {
+  test.setTimeout(300_000);
+  for (let n = 0; n < 2; n++) await donate((await cluster.join()).page);
+  const noisy = await module('noisy.mjs', 'export default (n) => new Promise((done) => setTimeout(done, 600, n + Math.random() / 10));');
+  const same = await module('same.ts', 'export default (a: number, b: number) => Math.round(a) === Math.round(b);');
+  const run = lull('map', noisy, '--redundancy', 'adaptive', '--compare', same, '--full');
+  const numbers = Array.from({ length: 60 }, (_, n) => n);
+  run.child.stdin.write(`${numbers.join('\n')}\n`);
+  await expect.poll(() => run.out().split('\n').length - 1, { timeout: 200_000 }).toBe(numbers.length);
+  run.child.stdin.end();
+  expect(await run.exitCode).toBe(0);
+  const results = run
+    .out()
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { value: number; checked: string });
+  expect(results.map(({ value }) => Math.round(value))).toEqual(numbers);
+  expect(new Set(results.map(({ checked }) => checked))).toEqual(new Set(['agreed', 'trusted']));
+});
