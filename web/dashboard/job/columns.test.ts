@@ -91,12 +91,12 @@ describe('reading results into columns', () => {
     let there = false;
     let last: Loaded | undefined;
     const loader = new ColumnLoader(
-      { peek: (from, max) => Promise.resolve(there ? Array.from({ length: max }, (_, i) => ok(from + i, 1)) : []) },
+      { peek: (from, max) => Promise.resolve(Array.from({ length: max }, (_, i) => ok(from + i, 1)).filter(({ index }) => there || index !== 2)) },
       (loaded) => (last = loaded),
     );
     loader.update([{ range: [0, 5], state: 'committed', by: '' }], true);
     await vi.advanceTimersByTimeAsync(500);
-    expect([last!.columns.size, last!.all]).toEqual([0, false]);
+    expect([last!.columns.size, last!.all]).toEqual([4, false]);
     there = true;
     await vi.advanceTimersByTimeAsync(3_000);
     expect([last!.columns.size, last!.all]).toEqual([5, true]);

@@ -78,7 +78,7 @@ export class ColumnLoader {
           results,
           results.map(({ index }) => inputs[index - first]),
         );
-        this.#seen = joined([...this.#seen, [first, end]]);
+        this.#seen = joined([...this.#seen, ...results.map(({ index }): Range => [index, index + 1])]);
         this.#version++;
         if (performance.now() - drawnAt > drawEveryMs) {
           drawnAt = performance.now();
