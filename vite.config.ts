@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { samplePrograms } from './web/samples/programs-plugin.ts';
 import { sdkFiles } from './web/sdk/remote/sdk-plugin.ts';
 import { engineFilesOfSite } from './worker/engines-plugin.ts';
+import { precompress } from './worker/precompress-plugin.ts';
 import { preload } from './worker/preload-plugin.ts';
 import { sandboxPage } from './worker/sandbox-page-plugin.ts';
 import { serviceWorker } from './worker/service-worker-plugin.ts';
@@ -24,7 +25,7 @@ class LongestFirst extends BaseSequencer {
 export default defineConfig({
   root: 'web',
   publicDir: '../public',
-  plugins: [react(), sandboxPage(), engineFilesOfSite(), sdkFiles(), samplePrograms(), serviceWorker(), preload(['peerjs'])],
+  plugins: [react(), sandboxPage(), engineFilesOfSite(), sdkFiles(), samplePrograms(), serviceWorker(), preload(['peerjs']), precompress()],
   worker: { format: 'es' },
   build: {
     outDir: '../dist/site',

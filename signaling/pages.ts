@@ -118,7 +118,7 @@ export class Pages {
       compressible.test(file.type) &&
       /\bbr\b/.test(String(request.headers['accept-encoding'] ?? ''))
     ) {
-      body = await this.#brotli(file);
+      body = file.brotli ?? (await this.#brotli(file));
       headers['Content-Encoding'] = 'br';
     }
     headers['Content-Length'] = String(body.length);

@@ -5,6 +5,8 @@ import { extname, join } from 'node:path';
 
 export interface SiteFile {
   readonly bytes: Buffer;
+  /** The same, if the build has compressed it. */
+  readonly brotli?: Buffer;
   readonly type: string;
   readonly etag: string;
   /** The file's name contains a hash of its content (Vite's assets/, and engines/), so the content never changes. */
@@ -50,7 +52,7 @@ export async function loadSite(directory: string, bytesMax: number): Promise<Sit
   const files = new Map<string, SiteFile>();
   const whole = createHash('sha256');
   let total = 0;
-  for (const path of paths) {
+  for (const path of paths.filter((each) => !each.endsWith('.br'))) {
     const bytes = await readFile(path);
     total += bytes.length;
     if (total > bytesMax) throw new Error(`The site in ${directory} is larger than ${bytesMax} bytes.`);
@@ -59,6 +61,7 @@ export async function loadSite(directory: string, bytesMax: number): Promise<Sit
     whole.update(`${url}\0${hash}\0`);
     files.set(url, {
       bytes,
+      ...(paths.includes(`${path}.br`) && { brotli: await readFile(`${path}.br`) }),
       type: types[extname(path).toLowerCase()] ?? 'application/octet-stream',
       etag: `"${hash.slice(0, 24)}"`,
       immutable: hashedName.test(url),

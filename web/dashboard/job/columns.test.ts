@@ -91,7 +91,10 @@ describe('reading results into columns', () => {
     let there = false;
     let last: Loaded | undefined;
     const loader = new ColumnLoader(
-      { peek: (from, max) => Promise.resolve(Array.from({ length: max }, (_, i) => ok(from + i, 1)).filter(({ index }) => there || index !== 2)) },
+      {
+        peek: (from, max) =>
+          Promise.resolve(Array.from({ length: max }, (_, i) => ok(from + i, 1)).filter(({ index }) => there || index !== 2)),
+      },
       (loaded) => (last = loaded),
     );
     loader.update([{ range: [0, 5], state: 'committed', by: '' }], true);

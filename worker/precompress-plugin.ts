@@ -1,0 +1,20 @@
+/// <reference types="node" />
+// Writes x.js.br beside each file that the first page names. Brotli's best is a tenth smaller than what the server has time for.
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { brotliCompress } from 'node:zlib';
+import type { Plugin } from 'vite';
+
+const compress = promisify(brotliCompress);
+
+export function precompress(): Plugin {
+  return {
+    name: 'lull:precompress',
+    apply: 'build',
+    async writeBundle({ dir = '' }) {
+      const named = (await readFile(join(dir, 'index.html'), 'utf8')).match(/assets\/[^"]+/g) ?? [];
+      await Promise.all(named.map(async (name) => writeFile(join(dir, `${name}.br`), await compress(await readFile(join(dir, name))))));
+    },
+  };
+}
