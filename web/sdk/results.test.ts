@@ -125,14 +125,10 @@ describe('reading checked results', () => {
     const checked = { how: 'alone', provisional: true, range: [0, 1], others: [] };
     world.decide([0, 1], 1, world.blob(0, []));
     Object.assign(world.spans[0]!, stored(world, 5), { checked });
-    const reader = new ResultReader(
-      () => world.bus,
-      someJob,
-      world.manifest,
-      () => false,
-    );
+    const reader = readerOf(world);
     expect((await reader.read(0, 1)).results).toMatchObject([{ value: 5, checked: 'pending' }]);
     expect((await reader.read(0, 1, 'final')).results).toEqual([]);
+    expect(world.accepted).toEqual([]);
     checked.provisional = false;
     expect((await reader.read(0, 1, 'final')).results).toMatchObject([{ value: 5, checked: 'trusted' }]);
   });

@@ -198,7 +198,9 @@ export class ResultReader {
 
   /** Whoever said this alone may still be caught while the job runs. */
   #mayChange({ checked }: DecidedSpan): boolean {
-    return checked !== undefined && checked.how !== 'agreed' && !checked.unsteady && !this.hasEnded();
+    if (checked === undefined || checked.unsteady) return false;
+    // The span may have been replaced, and the job have ended, while its blob was fetched.
+    return checked.provisional || (checked.how !== 'agreed' && !this.hasEnded());
   }
 
   /** Only the submitter accepts results. If that is refused, nothing is lost: the fold stays as it is, and the next reading asks again. */
