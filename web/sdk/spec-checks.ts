@@ -1,5 +1,6 @@
 // Checks a job before anything is stored, and says in a sentence what is wrong with it.
 import {
+  comparatorCharsMax,
   itemMsMax,
   jobItemsMax,
   jobLifeMsDefault,
@@ -11,11 +12,11 @@ import {
   redundancyMax,
 } from '../kernel/limits.ts';
 import { isPurpose } from '../kernel/lib/purpose.ts';
+import { closeMax, closeMin } from '../kernel/lib/rounded.ts';
 import { mentionsCheckpoint, runtimes } from '../kernel/lib/runtimes.ts';
 import { badInput, LullError } from './errors.ts';
 import { givenFiles } from './given-files.ts';
 import type { JobSpec } from './types.ts';
-import { checkChecking } from './checking.ts';
 
 export const nameCharsMax = 200;
 
@@ -69,6 +70,21 @@ export function checkSpec(spec: JobSpec): void {
   checkWhole('limits.memoryMiB', spec.limits?.memoryMiB, 1, memoryMiBMax);
   if (spec.purpose !== undefined && !isPurpose(spec.purpose))
     throw badInput(`purpose is { text, link? }: up to ${purposeCharsMax} characters, and a link that begins with https://.`);
+}
+
+function checkChecking({ redundancy = 1, compare, runtime, checkpoints }: JobSpec): void {
+  if (redundancy === 'intervals' && (runtime !== 'wasi' || checkpoints === false))
+    throw badInput("redundancy: 'intervals' is for compiled programs with checkpoints. Use 'adaptive' for other jobs.");
+  if (compare === undefined) return;
+  if (redundancy === 1) throw badInput("compare is for jobs whose results are checked: add redundancy: 'adaptive'.");
+  if (redundancy === 'intervals') throw badInput('Intervals are compared bit by bit, so leave out compare.');
+  const [[name, value] = [], ...more] = Object.entries<unknown>({ ...compare }).filter(([, given]) => given !== undefined);
+  if (more.length > 0 || !(name === 'close' || name === 'module' || (name === 'sameEngine' && value === true)))
+    throw badInput("compare is { close: 1e-9 }, { sameEngine: true } or { module: 'export default (a, b) => ...' }: one of the three.");
+  if (name === 'close' && !(typeof value === 'number' && value >= closeMin && value <= closeMax))
+    throw badInput(`compare is { close }, a number from ${closeMin} to ${closeMax}, such as { close: 1e-9 }.`);
+  if (name === 'module' && !(typeof value === 'string' && /\bexport\b/.test(value) && value.length <= comparatorCharsMax))
+    throw badInput(`compare.module is the text of an ES module, up to ${comparatorCharsMax} characters: 'export default (a, b) => ...'.`);
 }
 
 /** Whether its code saves the state of items: as the job says, else if it mentions that. Stored code says nothing of itself. Of programs it depends on their form. */
