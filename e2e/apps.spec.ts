@@ -10,6 +10,8 @@ import { hostCommand, hostList } from './harness/app-hosts.ts';
 import { expect, test } from './harness/cluster.ts';
 import { cut, heal, mayBeCut } from './harness/cut.ts';
 import { donate, seesMembers } from './harness/profile.ts';
+import { releasedServer } from './harness/released.ts';
+import { startServer } from './harness/server.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -178,6 +180,65 @@ test('of a group that is cut in two, one side answers and the other says why not
   await heal([alone.page, ...others]);
   await expect.poll(() => membersOf(others[0]!, id), { timeout: 120_000 }).toContain(await peerOf(alone));
   expect(await called(alone.page, id, 'all')).toEqual(['before', 'meanwhile']);
+});
+
+test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', soak, async ({ cluster }) => {
+  test.setTimeout(3 * 60_000);
+  const profile = await cluster.profile();
+  await profile.context.addInitScript(`{
+    globalThis.line = { sent: 0, tampers: false };
+    const { send } = RTCDataChannel.prototype;
+    RTCDataChannel.prototype.send = function (data) {
+      line.sent += data.byteLength;
+      send.call(this, line.tampers && data.byteLength > 8000 ? new Uint8Array(data).with(-1, 255) : data);
+    };
+  }`);
+  const page = await profile.tab(cluster.server.url);
+  // Without a store of its own the keeper has only what it asks for.
+  await donate((await cluster.join()).page, { storageMiB: 0 });
+  await seesMembers(page, 2);
+  const id = await page.evaluate(async () => {
+    const atlas = new Uint8Array(20 << 20).map((_, at) => at >> 20);
+    const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
+    return (await globalThis.lull.host(code, { shared: { atlas } })).id;
+  });
+  expect(await called(page, id, 7)).toBe(7);
+  const sentMiB = (await page.evaluate<number>('line.sent')) / 2 ** 20;
+  console.log(`first answer after ${sentMiB.toFixed(1)} of 20 MiB`);
+  expect(sentMiB).toBeLessThan(3);
+  await page.evaluate('line.tampers = true');
+  await expect(called(page, id, 13)).rejects.toThrow(/atlas cannot be read.*did not match its hash/);
+  await page.evaluate('line.tampers = false');
+  expect(await called(page, id, 13)).toBe(13);
+});
+
+test('tabs of the first version with apps keep and call them beside new ones', soak, async ({ cluster }) => {
+  test.setTimeout(6 * 60_000);
+  const before = await startServer({}, undefined, await releasedServer('5abd921'));
+  const joined = async (): Promise<Page> => {
+    const page = await (await cluster.profile()).tab(before.url);
+    await donate(page);
+    return page;
+  };
+  const old = await joined().finally(() => before.stop());
+  const after = await startServer({}, before.port);
+  try {
+    const ofOld = await hostList(old);
+    const [fresh] = await Promise.all([joined(), joined()]);
+    await seesMembers(fresh, 3, 60_000);
+    const ids = [ofOld, await hostList(fresh)] as const;
+    for (const id of ids) {
+      await expect.poll(() => membersOf(old, id), { timeout: 60_000 }).toHaveLength(3);
+      expect([await called(old, id, 'old'), await called(fresh, id, 'new')]).toEqual([1, 2]);
+    }
+    const rename = () => fresh.evaluate((id) => globalThis.lull.app(id).configure({ name: 'Renamed' }), ids[1]);
+    await expect(rename()).rejects.toThrow(/older version of Lull, and has to reload/);
+    await old.close();
+    await rename();
+    for (const id of ids) expect(await called(fresh, id, 'all')).toEqual(['old', 'new']);
+  } finally {
+    await after.stop();
+  }
 });
 
 test('SQLite’s own shell, with three people writing, loses nothing when its primary is killed ten times', soak, async ({ cluster }) => {

@@ -137,7 +137,7 @@ test('a job runs in UTC and American English, and learns neither time zone nor l
   await page.context().close();
 });
 
-test('nor does any work in a job of the real site', async () => {
+test('nor does any work in a job or an app of the real site', async () => {
   test.setTimeout(120_000);
   const server = await startServer();
   try {
@@ -154,7 +154,9 @@ test('nor does any work in a job of the real site', async () => {
       await page.evaluate(makeVictim, told[at]!.mark);
     }
     const code = `const attempts = [${attacks.map(({ body }) => `async (a) => { ${body} }`).join(',\n')}];
-      export default async (item, task) => { try { return { value: await attempts[item](task.args[item]) }; } catch (error) { return { refused: String(error) }; } };`;
+      const attempt = async (item, task) => { try { return { value: await attempts[item](task.args[item]) }; } catch (error) { return { refused: String(error) }; } };
+      export default attempt;
+      export const onCall = (item, state, task) => attempt(item, task);`;
     const values = await page.evaluate(
       async ([text, args]) => {
         await globalThis.lull.donate(true, { whenBusy: 'ignore', idleAfterSeconds: 0 });
@@ -166,14 +168,16 @@ test('nor does any work in a job of the real site', async () => {
           limits: { itemMs: 5_000 },
         });
         await job.done;
-        return (await job.results()).map((result) => ('value' in result ? (result.value as { value?: unknown }) : {}));
+        const app = await globalThis.lull.host(text, { args, callMs: 5_000 });
+        const ofJob = (await job.results()).map((result) => ('value' in result ? result.value : {}));
+        return [...ofJob, ...(await Promise.all(args.map((_, at) => app.call(at))))] as { value?: unknown }[];
       },
       [code, told] as const,
     );
     await page.waitForTimeout(settleMs);
     const worked: string[] = [];
-    for (const [at, { name, seen }] of attacks.entries()) {
-      const { mark } = told[at]!;
+    for (const [at, { name, seen }] of [...attacks, ...attacks].entries()) {
+      const { mark } = told[at % attacks.length]!;
       const { value } = values[at]!;
       const text = typeof value === 'string' ? value : '';
       if (site.asked.some((path) => path.includes(mark)) || text.includes(secret) || text.startsWith(origin)) worked.push(name);
@@ -181,7 +185,7 @@ test('nor does any work in a job of the real site', async () => {
       if (seen.by === 'value' && value !== undefined && value !== null) worked.push(name);
       if (seen.by === 'address' && text !== '' && (await page.evaluate(readable, text)) === mark) worked.push(name);
     }
-    expect(values.length).toBe(attacks.length);
+    expect(values.length).toBe(2 * attacks.length);
     expect(worked).toEqual([]);
     await page.context().close();
   } finally {

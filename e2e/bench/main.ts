@@ -5,6 +5,7 @@ import { cpus } from 'node:os';
 import type { Page } from 'playwright';
 import { donate, Profile, seesMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
+import { apps } from './apps.ts';
 import { calls } from './calls.ts';
 import { coding } from './coding.ts';
 import { foreign } from './foreign.ts';
@@ -36,6 +37,7 @@ const figures = [
   'sockets',
   'stoppable',
   'blackout',
+  'apps',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
@@ -70,6 +72,7 @@ try {
   if (runs('sockets')) await sockets();
   if (runs('stoppable')) await stoppable();
   if (runs('blackout')) await blackout(server);
+  if (runs('apps')) await apps();
 } finally {
   await Promise.allSettled(profiles.map((profile) => profile.close()));
   await server.stop();

@@ -19,6 +19,7 @@ const usage = `Simulates groups of tabs under faults.
   --peers N    tabs in each run, 5 to 30 (default 20)
   --plants     plants each known bug in turn and tells how many seeds it took to catch it (--seeds at most, with 6 tabs)
   --liars      what liars get through, and what checking costs: a table, for one person in five who lies
+  --apps       an app under cuts, crashes, moves and upgrades: is what its callers saw linearizable? With --seeds, --first and --plants
   --seed S     one run of this seed, told line by line with --trace
   --jobs N     processes (default: one for each core)
 
@@ -38,6 +39,7 @@ const { values } = asGiven(() =>
       jobs: { type: 'string', default: String(availableParallelism()) },
       trace: { type: 'boolean', default: false },
       plants: { type: 'boolean', default: false },
+      apps: { type: 'boolean', default: false },
       liars: { type: 'boolean', default: false },
       /** Of the process that started this one: run these and answer line by line. */
       part: { type: 'boolean', default: false },
@@ -223,7 +225,10 @@ async function scaled(): Promise<number> {
 
 if (!isMainThread) await runShard();
 else if (values.help) process.stdout.write(`${usage}\n`);
-else if (values.groups !== undefined) {
+else if (values.apps) {
+  const { tellApps } = await import('./apps/tell.ts');
+  process.exitCode = await tellApps(number('first', 0, 1e9), number('seeds', 1, 1e6), values.plants);
+} else if (values.groups !== undefined) {
   const [peers, groups, churn] = [number('peers', 10, 100_000), number('groups', 1, 5_000), Number(values.churn)];
   if (!(churn >= 0 && churn <= 1)) throw new RangeError('--churn is a share from 0 to 1.');
   const options = { seed: values.seed ?? 'scale', peers, groups, churn, jobs: groups * scaleJobsPerGroup };

@@ -16,7 +16,7 @@ import { membershipContract } from '../protocol/contracts/membership.ts';
 import { queueContract } from '../protocol/contracts/queue.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { schedulerContract } from '../protocol/contracts/scheduler.ts';
-import { serviceCatalogue } from '../service-catalogue.ts';
+import { serviceCatalogue, type ServiceCatalogue } from '../service-catalogue.ts';
 import { MemoryDirectory, type MemoryDirectoryOptions } from './memory-directory.ts';
 import { MemoryNetwork, type MemoryNetworkOptions } from './memory-transport.ts';
 import { scriptedSandbox, type Scripted } from './scripted-sandbox.ts';
@@ -43,6 +43,8 @@ export interface StartOptions {
   /** For a tab that lies about hashes. */
   readonly digest?: Digest;
   readonly operator?: OperatorDesk;
+  /** In place of the real ones: for a tab with a bug, or one that lies. */
+  readonly services?: ServiceCatalogue;
   /** Services that it has not, as a tab of an older release. */
   readonly without?: readonly string[];
   /** What items do there, where that differs: for a tab that lies. */
@@ -92,7 +94,7 @@ export class TestGroup {
       machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
       report: (level, message, detail) => void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
     };
-    const catalogue = new Map([...serviceCatalogue].filter(([service]) => options.without?.includes(service) !== true));
+    const catalogue = new Map([...(options.services ?? serviceCatalogue)].filter(([service]) => options.without?.includes(service) !== true));
     const kernel = unwrap(await this.clock.finish(startKernel(platform, { bootDocument, catalogue, network: 'test', ...options.network })));
     return { name, kernel, storage, bugs };
   }

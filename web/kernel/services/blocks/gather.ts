@@ -1,6 +1,7 @@
 // Reads objects: from memory, from this tab's store, from any k slices that others say they hold, and last from whoever turns out to have
 // something. Every slice is checked before it is used, and every segment after it is put together. Whoever sent something else is named,
 // and asked last from then on.
+import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { sliceBytes } from '../../lib/erasure/slices.ts';
@@ -27,6 +28,7 @@ export const readHedgeMs = 1_500;
 const askAllHedgeMs = 60;
 /** How long to wait before asking again for a re-coding that nobody had. */
 const recodingRetryMs = 5_000;
+const tamperedMax = 256;
 
 interface Source {
   readonly member: Member;
@@ -44,6 +46,8 @@ export class Gather {
   readonly #manifests = new Map<ObjectId, Promise<ObjectManifest>>();
   readonly #recodings = new Map<string, Promise<void>>();
   readonly #recodingAskedAt = new Map<string, number>();
+  /** Objects of which somebody has sent wrong bytes, so that a read that fails can say so. */
+  readonly #tampered = new Set<ObjectId>();
 
   constructor(
     private readonly platform: Platform,
@@ -146,7 +150,7 @@ export class Gather {
     if (foreign === undefined)
       throw new FaultError(
         'not-found',
-        'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
+        this.#tampered.has(id) ? 'A piece of it did not match its hash and was refused: it was damaged or tampered with. Nobody here has a good copy now.' : 'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
       );
     await this.store.remember(manifest.segments[index]!.hash, [foreign]);
     return [foreign];
@@ -342,6 +346,7 @@ export class Gather {
     const { buffers } = answer.value;
     if (lengthOf(buffers) === size && (await leafHash(this.platform.digest, buffers)) === hash) return buffers;
     this.#forged(identity, `slice ${hash}`);
+    forgetOldest(this.#tampered.add(id), tamperedMax);
     return undefined;
   }
 

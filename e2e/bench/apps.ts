@@ -1,0 +1,67 @@
+// An app with three replicas: one call, many calls, a take-over. And the stop when a compiled program of 64 MiB is moved.
+import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
+import { hostCommand, hostList } from '../harness/app-hosts.ts';
+import { load, writeWhileKilling } from '../harness/app-kills.ts';
+import { expect, openCluster, type Cluster } from '../harness/cluster.ts';
+import { report } from './report.ts';
+import { bootstrapMedian } from './statistics.ts';
+
+const rounds = 6;
+const streamed = 2_000;
+
+export async function apps(): Promise<void> {
+  for (const measure of [calls, moves, takeOvers]) {
+    const { cluster, close } = await openCluster();
+    await measure(cluster).finally(close);
+  }
+}
+
+async function calls(cluster: Cluster): Promise<void> {
+  const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
+  const id = await hostList(page);
+  await expect.poll(() => page.evaluate((app) => globalThis.lull.app(app).copies(), id), { timeout: 60_000 }).toHaveLength(3);
+  const single = load(page, id, (n) => n);
+  await single.more(300);
+  await single.stop();
+  report('a call to an app, ms', bootstrapMedian(single.tookMs), 30, '', 'at most');
+  const rates: number[] = [];
+  while (rates.length < rounds)
+    rates.push(
+      await page.evaluate(
+        async ([app, count]) => {
+          const began = performance.now();
+          const places = new Set<unknown>();
+          for await (const place of globalThis.lull.app(app).stream(Array(count).keys())) places.add(place);
+          return (1_000 * places.size) / (performance.now() - began);
+        },
+        [id, streamed] as const,
+      ),
+    );
+  report('calls a second to one app', bootstrapMedian(rates), 500, 'a stream from one tab');
+}
+
+async function moves(cluster: Cluster): Promise<void> {
+  const { donors, submitter } = await cluster.donorsAndSubmitter(2);
+  const { page } = submitter;
+  const id = await hostCommand(page, 'notes', { notes: await notesProgram(64) }, { replicas: 1 });
+  const keptAt = () => Promise.all(donors.map((donor) => donor.page.evaluate((app) => globalThis.lull.app(app).info?.here, id)));
+  const talk = load(page, id, (n) => `note ${n}`);
+  await talk.more(5);
+  const stopsMs: number[] = [];
+  while (stopsMs.length < rounds) {
+    // Each move starts from nothing.
+    await expect.poll(keptAt, { timeout: 60_000 }).toContain(false);
+    const before = talk.tookMs.length;
+    await page.evaluate((app) => globalThis.lull.app(app).move(), id);
+    await talk.more(5);
+    stopsMs.push(Math.max(...talk.tookMs.slice(before)));
+  }
+  await talk.stop();
+  expect(talk.answers).toEqual(talk.answers.map((_, n) => String(n + 1)));
+  report('the longest call while an app of 64 MiB moves, ms', bootstrapMedian(stopsMs), 150, `${talk.answers.length} calls, all in order`, 'at most');
+}
+
+async function takeOvers(cluster: Cluster): Promise<void> {
+  const list = { host: hostList, write: (text: string) => text, read: 'all', rows: (answer: unknown) => answer as string[] };
+  report('take-over after a killed primary, ms', bootstrapMedian(await writeWhileKilling(cluster, { ...list, kills: rounds })), 2_000, '', 'at most');
+}

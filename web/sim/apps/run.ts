@@ -1,0 +1,131 @@
+// One app, a list, kept by whole kernels. Every tab appends and reads while the group is cut, donors crash or stop, and the owner moves and
+// upgrades the app. Afterwards the app has to answer again, and what all callers saw has to be linearizable.
+import { unwrap } from '../../kernel/lib/outcome.ts';
+import { decodeValue, encodeValue } from '../../kernel/lib/value-codec.ts';
+import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
+import { serviceCatalogue, type AnyServiceFactory } from '../../kernel/service-catalogue.ts';
+import type { Bus } from '../../kernel/service.ts';
+import { listSandbox } from '../../kernel/testing/list-app.ts';
+import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
+import { Draw } from '../draw.ts';
+import { checkLinearizable, type Model, type Operation } from '../linearize.ts';
+
+const donorCount = 5;
+const patiently = { timeoutMs: 300_000 };
+
+/** `answer` is undefined where none came. */
+interface Call {
+  readonly value: number | 'all';
+  readonly answer: unknown;
+}
+
+const listModel: Model<Call, readonly number[]> = {
+  initial: [],
+  step(list, { value, answer }) {
+    if (value === 'all') return String(answer) === String(list) ? list : undefined;
+    return answer === undefined || answer === list.length + 1 ? [...list, value] : undefined;
+  },
+  looks: ({ value }) => value === 'all',
+  key: String,
+};
+
+export interface AppRun {
+  readonly answered: number;
+  readonly faults: readonly string[];
+  readonly violations: readonly string[];
+}
+
+/** `service` stands in for the apps service of every tab. */
+export async function runApp(seed: string, faultCount: number, service?: AnyServiceFactory): Promise<AppRun> {
+  const draw = new Draw(seed);
+  const group = new TestGroup({ seed, network: { jitterMs: draw.int(0, 30) }, script: () => 'hang' });
+  const { clock, network } = group;
+  const services = service === undefined ? serviceCatalogue : new Map([...serviceCatalogue, ['apps', service]]);
+  const tabs: TestPeer[] = [];
+  while (tabs.length <= donorCount) tabs.push(await group.start(`tab ${tabs.length}`, { sandbox: listSandbox(clock), services }));
+  const { bus } = tabs[0]!.kernel;
+  for (const donor of tabs.slice(1)) await group.donate(donor);
+  await group.joined(tabs, donorCount);
+  const { app, image } = await clock.finish(hosted(bus, clock.wall()));
+  let view: AppView | undefined;
+  bus.watch(appsContract, 'apps', ({ apps }) => ([view] = apps));
+
+  const history: Operation<Call>[] = [];
+  let instants = 0;
+  const called = async ({ kernel }: TestPeer, isRead: boolean) => {
+    const call = instants++;
+    const value = isRead ? 'all' : call;
+    const reply = await kernel.bus.ask(appsContract, 'calls', 'create', { app, call: 0 }, { buffers: [encodeValue(value)], ...patiently });
+    const answer = reply.ok ? decodeValue(reply.value.buffers[0]!) : undefined;
+    history.push({ op: { value, answer }, call, returned: reply.ok ? instants++ : Infinity });
+    return answer;
+  };
+  const calling = new Set(tabs);
+  const callers = tabs.map(async (tab) => {
+    while (calling.has(tab)) {
+      await called(tab, draw.chance(0.2));
+      await new Promise<void>((resolve) => void clock.after(draw.int(0, 1_500), resolve));
+    }
+  });
+
+  const peerOf = (tab: TestPeer) => tab.kernel.self.peer;
+  const primary = () => tabs.find((tab) => peerOf(tab) === view?.standing?.primary) ?? tabs[1]!;
+  const cutOff = (side: readonly TestPeer[]) => network.partition(side.map(peerOf), tabs.filter((tab) => !side.includes(tab)).map(peerOf));
+  const donates = (tab: TestPeer, donating: boolean) => void tab.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
+  const acts: Record<string, () => void> = {
+    'primary cut off': () => cutOff([primary()]),
+    'cut in two': () => cutOff(draw.shuffled(tabs).slice(0, draw.int(2, 3))),
+    'primary deaf': () => tabs.forEach((tab) => network.cut(peerOf(tab), peerOf(primary()), 'one-way')),
+    stop: () => donates(primary(), false),
+    move: () => void bus.ask(appsContract, 'moves', 'create', { app, to: null }, patiently),
+    upgrade: () => void bus.ask(appsContract, 'revisions', 'create', { app, change: image }, patiently),
+  };
+  const faults: string[] = [];
+  await clock.advance(draw.int(2_000, 4_000));
+  // Only while all three copies are there: of two, the loss of one rightly stops the app for good.
+  if (draw.chance(0.5)) {
+    faults.push('crash');
+    calling.delete(primary());
+    await group.crash(primary());
+  }
+  while (faults.length < faultCount) {
+    faults.push(draw.pick(Object.keys(acts)));
+    acts[faults.at(-1)!]!();
+    await clock.advance(draw.pick([100, 700, 2_000, 4_000, 12_000]));
+    if (faults.length < faultCount && draw.chance(0.3)) continue;
+    network.heal();
+    for (const tab of tabs.slice(1)) donates(tab, true);
+    await clock.advance(draw.int(0, 3_000));
+  }
+  calling.clear();
+  await clock.finish(Promise.all(callers), patiently.timeoutMs);
+
+  let list: unknown;
+  for (let tries = 0; tries < 6 && list === undefined; tries++) list = await clock.finish(called(tabs[0]!, true));
+  const verdict = Array.isArray(list) ? verdictOf(history, list) : [`it does not answer again: ${view?.problem}`];
+  return { answered: history.filter(({ returned }) => returned < Infinity).length, faults, violations: [...verdict, ...tabs.flatMap(({ bugs }) => bugs)] };
+}
+
+/** The last read tells which unanswered writes took effect, and where: that spares the search their orders. */
+function verdictOf(history: readonly Operation<Call>[], list: readonly unknown[]): string[] {
+  const known = history.flatMap((one) => {
+    const { value, answer } = one.op;
+    return answer !== undefined ? [one] : list.includes(value) ? [{ ...one, op: { value, answer: list.indexOf(value) + 1 } }] : [];
+  });
+  const verdict = checkLinearizable(listModel, known);
+  if (verdict.kind === 'violated') return [`not linearizable after ${verdict.explained.length} calls`];
+  return verdict.kind === 'unknown' ? ['too many calls overlap to check them'] : [];
+}
+
+async function hosted(bus: Bus, now: number) {
+  const expires = now + 3_600_000;
+  const put = await bus.ask(blocksContract, 'objects', 'insert', { name: '', type: '', expires, segments: [0] }, { buffers: [Uint8Array.of(1)] });
+  const code = unwrap(put).body.id;
+  const image = { code, codeHash: unwrap(await bus.ask(blocksContract, 'objects', 'get', { id: code })).body.manifest.segments[0]!.hash };
+  const { network, identity: owner } = bus.self;
+  const settings = { v: 2, name: 'A list', nonce: '0'.repeat(32), runtime: 'js', replicas: 3, callMs: 1_000 } as const;
+  const manifest = { ...settings, ...image, network, owner, createdAt: now, expires };
+  return { app: unwrap(await bus.ask(appsContract, 'apps', 'create', { manifest }, patiently)).body.app, image };
+}
