@@ -220,7 +220,8 @@ test('tabs of the first version with apps keep and call them beside new ones', s
     await donate(page);
     return page;
   };
-  const old = await joined().finally(() => before.stop());
+  const old = await joined();
+  await before.stop();
   const after = await startServer({}, before.port);
   try {
     const ofOld = await hostList(old);

@@ -12,7 +12,11 @@ const streamed = 2_000;
 export async function apps(): Promise<void> {
   for (const measure of [calls, moves, takeOvers]) {
     const { cluster, close } = await openCluster();
-    await measure(cluster).finally(close);
+    try {
+      await measure(cluster);
+    } finally {
+      await close();
+    }
   }
 }
 
@@ -58,10 +62,22 @@ async function moves(cluster: Cluster): Promise<void> {
   }
   await talk.stop();
   expect(talk.answers).toEqual(talk.answers.map((_, n) => String(n + 1)));
-  report('the longest call while an app of 64 MiB moves, ms', bootstrapMedian(stopsMs), 150, `${talk.answers.length} calls, all in order`, 'at most');
+  report(
+    'the longest call while an app of 64 MiB moves, ms',
+    bootstrapMedian(stopsMs),
+    150,
+    `${talk.answers.length} calls, all in order`,
+    'at most',
+  );
 }
 
 async function takeOvers(cluster: Cluster): Promise<void> {
   const list = { host: hostList, write: (text: string) => text, read: 'all', rows: (answer: unknown) => answer as string[] };
-  report('take-over after a killed primary, ms', bootstrapMedian(await writeWhileKilling(cluster, { ...list, kills: rounds })), 2_000, '', 'at most');
+  report(
+    'take-over after a killed primary, ms',
+    bootstrapMedian(await writeWhileKilling(cluster, { ...list, kills: rounds })),
+    2_000,
+    '',
+    'at most',
+  );
 }

@@ -10,8 +10,8 @@ import { lullOf } from './testing/lull-of.ts';
 
 const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 
-async function hosted(donorCount: number, options: HostOptions = {}, code = 'first') {
-  const group = new TestGroup({ seed: 'apps', script: () => 'hang' });
+async function hosted(donorCount: number, options: HostOptions = {}, code = 'first', groupPeersMax = 24) {
+  const group = new TestGroup({ seed: 'apps', script: () => 'hang', directory: { groupPeersMax } });
   const { clock } = group;
   const start = async (name: string, more: StartOptions = {}) => {
     const sandbox = listSandbox(clock);
@@ -171,6 +171,18 @@ test('an only copy is moved in the midst of calls, with a stop shorter than its 
   expect(app.info!.members).toEqual([expect.not.stringMatching(before.peer)]);
 });
 
+test('a tab of a neighbouring group finds the app by its id, and follows a take-over', async () => {
+  const { app, done, start, owner, primary, group, clock } = await hosted(3, {}, 'first', 4);
+  const [far] = [await start('far'), await start('farther')];
+  const there = far.lull.app(app.id);
+  expect(await done(there.call('first'))).toBe(1);
+  expect(far.bus.self.group()).not.toBe(owner.bus.self.group());
+  await group.crash(primary());
+  expect(await clock.finish(there.call('second'), 3_000)).toBe(2);
+  await done(app.end());
+  await expect(done(there.call('third'))).rejects.toThrow(/has ended/);
+});
+
 test('a stranger can neither pose as the primary nor write to the log', async () => {
   const { app, done, start, owner, primary, clock } = await hosted(1);
   const stranger = await start('stranger');
@@ -188,15 +200,15 @@ test('a stranger can neither pose as the primary nor write to the log', async ()
   expect(await done(app.call('all'))).toEqual(['first']);
 });
 
-test('callers hear why code does not load, and the owner why a state is not saved', async () => {
+test('callers hear why code does not load, and a state that does not restore never replaces the log', async () => {
   const { app, done, owner, clock } = await hosted(1, {}, 'unloadable');
   await expect(done(app.call(1))).rejects.toThrow(/cannot be loaded. SyntaxError/);
   await done(app.end());
   await expect(done(app.call(1))).rejects.toThrow(/has ended/);
   const other = await done(owner.lull.host('unsaveable'));
   await done(other.call(1));
-  await clock.advance(32_000);
-  expect(other.info!.problem).toMatch(/cannot be saved.*holds a function/);
+  await clock.advance(62_000);
+  expect(other.info!.problem).toMatch(/cannot be saved.*That is no list/);
   expect(await done(other.call(2))).toBe(2);
 });
 

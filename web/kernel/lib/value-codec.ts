@@ -163,7 +163,8 @@ const encoder = new ExactEncoder(options);
 const decoder = new ExactDecoder({
   extensionCodec: codec,
   maxStrLength: 64 * 1024 * 1024,
-  maxBinLength: 64 * 1024 * 1024,
+  // The saved state of an app is the largest.
+  maxBinLength: 128 * 1024 * 1024,
   maxArrayLength: 16_777_216,
   maxMapLength: 1_048_576,
   maxExtLength: 64 * 1024 * 1024,

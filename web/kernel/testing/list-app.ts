@@ -2,7 +2,7 @@
 //
 //   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
 //
-// The code 'unloadable' does not load, 'choosy' takes no state from another version, and 'unsaveable' cannot be saved.
+// The code 'unloadable' does not load, 'choosy' takes no state from another version, and 'unsaveable' cannot restore what it saves.
 import { success, unwrap } from '../lib/outcome.ts';
 import { decodeValue, encodeValue } from '../lib/value-codec.ts';
 import type { Clock, Sandbox, SandboxHost } from '../platform.ts';
@@ -61,7 +61,7 @@ function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: A
   let list: unknown[] = [];
   return async (item) => {
     if (item.kind === 'inherit' && code === 'choosy') throw new Error('That is not my kind of list.');
-    if (item.kind === 'save' && code === 'unsaveable') throw new Error('It holds a function.');
+    if (item.kind === 'restore' && code === 'unsaveable') throw new Error('That is no list.');
     if (item.kind === 'save' || item.kind === 'retire') return list;
     if (item.kind !== 'call') return void (list = item.state === null ? [] : (decodeValue(item.state) as unknown[]));
     const call = decodeValue(item.call) as string | number | { readonly read: number };

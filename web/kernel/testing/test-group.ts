@@ -94,7 +94,9 @@ export class TestGroup {
       machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
       report: (level, message, detail) => void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
     };
-    const catalogue = new Map([...(options.services ?? serviceCatalogue)].filter(([service]) => options.without?.includes(service) !== true));
+    const catalogue = new Map(
+      [...(options.services ?? serviceCatalogue)].filter(([service]) => options.without?.includes(service) !== true),
+    );
     const kernel = unwrap(await this.clock.finish(startKernel(platform, { bootDocument, catalogue, network: 'test', ...options.network })));
     return { name, kernel, storage, bugs };
   }

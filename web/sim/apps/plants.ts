@@ -35,7 +35,13 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
     return appsService({
       ...context,
       ask: async (contract, resource, verb, request, options) =>
-        context.ask(contract, resource, verb, resource === 'calls' ? ((await renumbered(request as never)) as typeof request) : request, options),
+        context.ask(
+          contract,
+          resource,
+          verb,
+          resource === 'calls' ? ((await renumbered(request as never)) as typeof request) : request,
+          options,
+        ),
     });
   },
 };

@@ -105,7 +105,11 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   let list: unknown;
   for (let tries = 0; tries < 6 && list === undefined; tries++) list = await clock.finish(called(tabs[0]!, true));
   const verdict = Array.isArray(list) ? verdictOf(history, list) : [`it does not answer again: ${view?.problem}`];
-  return { answered: history.filter(({ returned }) => returned < Infinity).length, faults, violations: [...verdict, ...tabs.flatMap(({ bugs }) => bugs)] };
+  return {
+    answered: history.filter(({ returned }) => returned < Infinity).length,
+    faults,
+    violations: [...verdict, ...tabs.flatMap(({ bugs }) => bugs)],
+  };
 }
 
 /** The last read tells which unanswered writes took effect, and where: that spares the search their orders. */
@@ -121,7 +125,13 @@ function verdictOf(history: readonly Operation<Call>[], list: readonly unknown[]
 
 async function hosted(bus: Bus, now: number) {
   const expires = now + 3_600_000;
-  const put = await bus.ask(blocksContract, 'objects', 'insert', { name: '', type: '', expires, segments: [0] }, { buffers: [Uint8Array.of(1)] });
+  const put = await bus.ask(
+    blocksContract,
+    'objects',
+    'insert',
+    { name: '', type: '', expires, segments: [0] },
+    { buffers: [Uint8Array.of(1)] },
+  );
   const code = unwrap(put).body.id;
   const image = { code, codeHash: unwrap(await bus.ask(blocksContract, 'objects', 'get', { id: code })).body.manifest.segments[0]!.hash };
   const { network, identity: owner } = bus.self;

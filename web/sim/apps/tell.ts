@@ -29,7 +29,8 @@ async function missedPlants(seeds: readonly string[]): Promise<number> {
   for (const [name, plant] of Object.entries(appPlants)) {
     let caughtBy: string | undefined;
     for (const seed of seeds)
-      if (caughtBy === undefined && (await runApp(seed, faultsPerRun, plant)).violations[0]?.startsWith('not linearizable')) caughtBy = seed;
+      if (caughtBy === undefined && (await runApp(seed, faultsPerRun, plant)).violations[0]?.startsWith('not linearizable'))
+        caughtBy = seed;
     say(`${name}: ${caughtBy === undefined ? 'NOT caught' : `caught by seed ${caughtBy}`}`);
     if (caughtBy === undefined) missed++;
   }

@@ -1,6 +1,6 @@
 // The apps that this tab has heard of, each as its owner has signed it.
 import { hexOf } from '../../lib/bytes.ts';
-import type { PeerId } from '../../lib/ids.ts';
+import type { ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { parse } from '../../lib/parse.ts';
 import { decodeWire } from '../../lib/wire-codec.ts';
@@ -84,6 +84,10 @@ export async function signedApp(
 /** Whether `next` says something later than `before`. */
 export const isLater = (next: Standing, before: Standing | null): boolean =>
   before === null || next.term > before.term || (next.term === before.term && next.index >= before.index);
+
+/** The saved state that nobody needs any more. Only one primary's words are in a sure order: a new one may still name an older state. */
+export const replacedState = (before: Standing | null, next: Standing | null): ObjectId | null =>
+  before !== null && next?.term === before.term && next.index > before.index && next.state !== before.state ? before.state : null;
 
 /** Whom to ask: whoever leads, then the others. */
 export const membersOf = ({ signed, standing }: KnownApp): readonly PeerId[] =>

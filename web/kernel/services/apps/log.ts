@@ -66,6 +66,8 @@ interface Follower {
   next: number;
   heardAt: number;
   waiting: boolean;
+  /** The last message had no entries, so none are on their way. */
+  isProbed: boolean;
 }
 
 export class ReplicatedLog<T, S> {
@@ -313,7 +315,7 @@ export class ReplicatedLog<T, S> {
   }
 
   #follow(peer: PeerId): void {
-    this.#followers.set(peer, { match: -1, next: this.last + 1, heardAt: this.needs.clock.now(), waiting: false });
+    this.#followers.set(peer, { match: -1, next: this.last + 1, heardAt: this.needs.clock.now(), waiting: false, isProbed: false });
   }
 
   #add(entry: Entry<T>): number {
@@ -335,6 +337,7 @@ export class ReplicatedLog<T, S> {
     const follower = this.#followers.get(peer)!;
     follower.waiting = true;
     const { next } = follower;
+    follower.isProbed = next > this.last;
     if (next <= this.#base.index) return this.needs.send(peer, { t: 'base', term: this.#term, base: this.#base });
     const from = next - this.#base.index - 1;
     const entries = this.#entries.slice(from, from + entriesPerMessageMax);
@@ -398,11 +401,13 @@ export class ReplicatedLog<T, S> {
     const follower = this.#followers.get(from);
     if (this.#role !== 'primary' || term !== this.#term || follower === undefined) return;
     follower.heardAt = this.needs.clock.now();
-    follower.waiting = false;
+    const { next } = follower;
     if (yes) follower.match = Math.max(follower.match, upTo);
     follower.next = yes ? follower.match + 1 : Math.max(follower.match + 1, upTo + 1);
     if (yes) this.#commit();
-    if (follower.next <= this.last) this.#send(from);
+    if (follower.next > this.last) follower.waiting = false;
+    // A reply that brings nothing new starts nothing: else every beat would add one more stream of the same entries.
+    else if (follower.next !== next || (yes && follower.isProbed)) this.#send(from);
     if (from === this.#heir) this.handOver(from);
   }
 

@@ -99,7 +99,8 @@ export class Owner {
     await this.registry.find(id);
     const app = this.registry.get(id) ?? this.registry.living(id);
     if (app.manifest.owner !== this.context.self.identity) throw new FaultError('refused', 'Only the owner of an app may do that.');
-    return app;
+    await this.registry.refresh(app);
+    return this.registry.get(id) ?? app;
   }
 
   /** Names the first members of the draft's history. */
@@ -139,8 +140,11 @@ export class Owner {
   }
 
   #spread(told: KnownApp): KnownApp {
-    const app = this.registry.learn(told);
-    this.registry.tell(app);
+    const { registry } = this;
+    // Its members may be in another group.
+    const peers = new Set([...registry.people.map(({ peer }) => peer), ...membersOf(registry.get(told.id) ?? told)]);
+    const app = registry.learn(told);
+    registry.tell(app, [...peers]);
     return app;
   }
 }

@@ -22,7 +22,7 @@ export interface Redirect {
 export class Primaries {
   /** False while the kernel is stopped. */
   running = false;
-  readonly #watching = new Set<() => void>();
+  readonly #watching = new Map<() => void, AppId>();
 
   constructor(
     private readonly clock: Clock,
@@ -31,7 +31,12 @@ export class Primaries {
 
   /** Somebody else may lead now, or somebody has gone. */
   changed(): void {
-    for (const look of [...this.#watching]) look();
+    for (const look of [...this.#watching.keys()]) look();
+  }
+
+  /** The apps that somebody waits for. */
+  get awaited(): ReadonlySet<AppId> {
+    return new Set(this.#watching.values());
   }
 
   /** The first reply that `isDone`. @throws FaultError 'refused' with the primary's words; 'unreachable' with why nobody answers; 'not-found' */
@@ -56,7 +61,8 @@ export class Primaries {
       const peer: PeerId | undefined = hint ?? members[tries % members.length];
       const wasHinted = hint !== null;
       hint = null;
-      const reply: Outcome<Answer<T>> | undefined = peer && (await this.#unless(send(peer), () => hasMoved() || !registry.isAlive(peer)));
+      const reply: Outcome<Answer<T>> | undefined =
+        peer && (await this.#unless(id, send(peer), () => hasMoved() || !registry.isAlive(peer)));
       if (reply?.ok === false && reply.fault.code === 'refused') throw new FaultError('refused', reply.fault.message);
       if (reply?.ok === false && reply.fault.code === 'unknown-uri') why = olderMember;
       if (reply?.ok) {
@@ -69,20 +75,20 @@ export class Primaries {
         if (body.primary !== null && registry.isAlive(body.primary)) hint = body.primary;
       }
       // Two that send callers to each other will soon know better.
-      if (hint === null || wasHinted) await this.#unless(new Promise<void>((resolve) => void clock.after(againMs, resolve)), hasMoved);
+      if (hint === null || wasHinted) await this.#unless(id, new Promise<void>((resolve) => void clock.after(againMs, resolve)), hasMoved);
       if (hasMoved()) [tries, hint] = [-1, null];
     }
   }
 
   /** Undefined as soon as waiting `isPointless`. */
-  #unless<T>(work: Promise<T>, isPointless: () => boolean): Promise<T | undefined> {
+  #unless<T>(id: AppId, work: Promise<T>, isPointless: () => boolean): Promise<T | undefined> {
     return new Promise((resolve) => {
       const end = (value?: T) => {
         this.#watching.delete(look);
         resolve(value);
       };
       const look = () => isPointless() && end();
-      this.#watching.add(look);
+      this.#watching.set(look, id);
       void work.then(end);
       look();
     });

@@ -14,13 +14,16 @@ export type AppsContext = ServiceContext<typeof appsContract>;
 
 /** A page that has just been loaded needs a moment to meet the others. */
 const findMs = 6_000;
-const askMs = 1_000;
+const askMs = 3_000;
+const askedPerGroup = 2;
 const findEveryMs = 250;
 
 export const noMajority = 'Not enough of the people who keep this app can be reached, so nobody may answer for it.';
 
 export class Registry {
   people: readonly Member[] = [];
+  /** The members of each neighbouring group. Their apps can be called by id, but nobody tells this tab what becomes of them. */
+  abroad: readonly (readonly PeerId[])[] = [];
   readonly #apps = new Map<AppId, KnownApp>();
   /** Those that this person owns or has kept. */
   readonly #written = new Set<AppId>();
@@ -50,13 +53,23 @@ export class Registry {
   async find(id: AppId): Promise<void> {
     const { clock } = this.context.platform;
     for (const until = clock.now() + findMs; !this.#apps.has(id) && clock.now() < until;) {
-      for (const { peer } of this.people) void this.pull(id, peer);
+      const asked = [...this.people.map(({ peer }) => peer), ...this.#contacts()];
+      for (const peer of asked) void this.pull(id, peer);
       await new Promise<void>((resolve) => void clock.after(findEveryMs, resolve));
     }
   }
 
   isAlive(peer: PeerId): boolean {
-    return this.people.some((one) => one.peer === peer && one.status === 'alive');
+    return isAliveIn(this.people, peer) || this.#isAbroad(peer);
+  }
+
+  /** Asks the neighbours for news of an app whose primary is not in this group. Resolves with the first answer. */
+  async refresh(app: KnownApp): Promise<void> {
+    const members = membersOf(app);
+    if (this.people.some(({ peer }) => peer === members[0])) return;
+    const far = members.filter((peer) => this.#isAbroad(peer));
+    const asked = far.length > 0 ? far : this.#contacts();
+    if (asked.length > 0) await Promise.race(asked.map((peer) => this.pull(app.id, peer)));
   }
 
   problemOf(app: KnownApp): string {
@@ -68,10 +81,10 @@ export class Registry {
   /** Tells those who have just come, or come back. Answers whether anybody has come or gone. */
   meet(people: readonly Member[]): boolean {
     const before = this.people;
-    const fresh = people.filter(({ peer, status }) => status === 'alive' && !this.isAlive(peer)).map(({ peer }) => peer);
+    const fresh = people.filter(({ peer, status }) => status === 'alive' && !isAliveIn(before, peer)).map(({ peer }) => peer);
     this.people = people;
     for (const id of this.#written) this.tell(this.#apps.get(id)!, fresh);
-    return fresh.length > 0 || before.some(({ peer, status }) => status === 'alive' && !this.isAlive(peer));
+    return fresh.length > 0 || before.some(({ peer, status }) => status === 'alive' && !isAliveIn(people, peer));
   }
 
   tell(app: KnownApp, peers: readonly PeerId[] = this.people.map(({ peer }) => peer)): void {
@@ -135,6 +148,14 @@ export class Registry {
     return expired.length > 0;
   }
 
+  #contacts(): PeerId[] {
+    return this.abroad.flatMap((peers) => peers.slice(0, askedPerGroup));
+  }
+
+  #isAbroad(peer: PeerId): boolean {
+    return this.abroad.some((peers) => peers.includes(peer));
+  }
+
   /** A flood of new apps must not push out those that run here. */
   #leastNeeded(): KnownApp {
     const { all } = this;
@@ -153,6 +174,8 @@ export class Registry {
     return `app/${this.context.self.network}/${id}`;
   }
 }
+
+const isAliveIn = (people: readonly Member[], peer: PeerId) => people.some((one) => one.peer === peer && one.status === 'alive');
 
 /** `before` itself where nothing is new. */
 function merged(before: KnownApp, told: KnownApp): KnownApp {

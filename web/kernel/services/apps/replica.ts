@@ -67,6 +67,10 @@ export class Replica {
   /** The usage in a saved state, so that it is read at most once. */
   #savedUsage: { readonly state: ObjectId | null; readonly lines: readonly UsageLine[] } = { state: null, lines: [] };
   #instance: Instance | undefined;
+  /** A second instance, for as long as it takes to try a saved state. */
+  #trial: Instance | undefined;
+  /** The code that has been seen to restore what it saves. */
+  #proven: ObjectId | undefined;
   /** The last entry that the instance has done. On the primary it may not be committed yet. */
   #applied = 0;
   /** The instance has made up for its start when it has done this entry. */
@@ -234,6 +238,7 @@ export class Replica {
   }
 
   #drop(): void {
+    this.#trial?.kill();
     this.#instance?.kill();
     this.#instance = undefined;
     this.#applied = 0;
@@ -394,12 +399,21 @@ export class Replica {
     void Promise.all([saved, manifest.v > 1 ? this.usage(index) : undefined])
       .then(async ([state, usage]) => {
         const object = await this.needs.objects.save(id, { ...state, usage }, manifest.expires, Math.min(1, log.members.length - 1));
+        if (this.#instance !== instance) return end();
+        if (this.#proven !== manifest.code) await this.#tryOut(object);
+        this.#proven = manifest.code;
         this.#savedUsage = { state: object, lines: usage ?? [] };
         if (log.term === term) log.append({ kind: 'saved', index, state: object });
         return end();
       })
       .catch((error: unknown) => end(this.#allowed ? messageOf(error) : undefined));
     await saved.catch((error: unknown) => error instanceof StageLost && this.#drop());
+  }
+
+  /** Once the log is cut, a bug in the app's `restore` would cost all its data. */
+  async #tryOut(state: ObjectId): Promise<void> {
+    const trial = (this.#trial = new Instance(this.needs.app(), this.needs));
+    await trial.start(state).finally(() => trial.kill());
   }
 }
 

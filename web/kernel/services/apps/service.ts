@@ -11,13 +11,14 @@ import type { Cancel } from '../../platform.ts';
 import { callsStatement, passStatement, type AppId, type Calls } from '../../protocol/app.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { appsContract, appsMax } from '../../protocol/contracts/apps.ts';
+import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
 import { Denied, nothingDenied } from '../../protocol/deny-list.ts';
 import { WithBuffers, type Call, type ServiceFactory } from '../../service.ts';
 import { batchBytesMax, Caller } from './caller.ts';
 import { Keeper, type KeeperNeeds } from './keeper.ts';
-import { membersOf, opened, revised, toldOf, type KnownApp } from './known.ts';
+import { membersOf, opened, replacedState, revised, toldOf, type KnownApp } from './known.ts';
 import { AppObjects } from './objects.ts';
 import { Owner } from './owner.ts';
 import { olderMember, Primaries, type Redirect } from './primaries.ts';
@@ -55,12 +56,13 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   const registry: Registry = new Registry(context, (app, before) => {
     const { history } = app.signed;
     if (history.number !== before?.signed.history.number) {
+      // The owner may be in another group, and reach only the members.
+      if (kept.has(app.id)) registry.tell(app);
       giveUp(app.id);
       if (history.members.includes(self.peer)) keep(app, false);
     } else {
-      const replaced = before.standing?.state;
-      // A new primary may not have heard of the latest state yet, and name the one before it.
-      if (replaced && app.standing?.term === before.standing?.term && app.standing?.state !== replaced) objects.drop(app.id, replaced);
+      const replaced = replacedState(before.standing, app.standing);
+      if (replaced !== null) objects.drop(app.id, replaced);
     }
     changed();
   });
@@ -101,6 +103,8 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     looking?.();
     looking = clock.after(lookEveryMs, look);
     if (registry.forgetExpired()) changed();
+    const { awaited } = primaries;
+    for (const app of registry.all) if (awaited.has(app.id)) void registry.refresh(app);
     for (const [id, keeper] of kept)
       if (registry.get(id) === undefined || whyDenied(keeper.app) !== undefined || keeper.isSpare) giveUp(id);
       else keeper.look();
@@ -246,6 +250,9 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       cancels.push(
         context.watch(membershipContract, 'view', ({ members }) => {
           if (registry.meet(members) && registry.all.length > 0) changed();
+        }),
+        context.watch(groupsContract, 'view', ({ neighbours }) => {
+          registry.abroad = neighbours.filter(({ up }) => up).map(({ members }) => members.map(({ peer }) => peer));
         }),
         context.watch(abuseContract, 'denied', (state) => {
           denied = new Denied(state.entries, state);

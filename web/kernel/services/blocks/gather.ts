@@ -150,7 +150,9 @@ export class Gather {
     if (foreign === undefined)
       throw new FaultError(
         'not-found',
-        this.#tampered.has(id) ? 'A piece of it did not match its hash and was refused: it was damaged or tampered with. Nobody here has a good copy now.' : 'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
+        this.#tampered.has(id)
+          ? 'A piece of it did not match its hash and was refused: it was damaged or tampered with. Nobody here has a good copy now.'
+          : 'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
       );
     await this.store.remember(manifest.segments[index]!.hash, [foreign]);
     return [foreign];

@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { appPlants } from './plants.ts';
+import { runApp } from './run.ts';
+
+const seeds = Array.from({ length: process.env['SOAK'] ? 30 : 1 }, (_, seed) => String(seed));
+
+test.each(seeds)('what callers see under faults is linearizable, seed %s', { timeout: 60_000 }, async (seed) => {
+  const { answered, violations } = await runApp(seed, 4);
+  expect(violations).toEqual([]);
+  expect(answered).toBeGreaterThan(10);
+});
+
+test.each(Object.entries(appPlants))('the check notices when %s', { timeout: 120_000 }, async (_, plant) => {
+  const found: string[] = [];
+  for (let seed = 0; seed < 20 && found.length === 0; seed++) found.push(...(await runApp(String(seed), 4, plant)).violations);
+  expect(found[0]).toMatch(/not linearizable/);
+});
