@@ -107,28 +107,28 @@ test("lull usage prints what its own identity has used, and nobody else's", { ta
 
 test('a slow donor is named on the page, and its last part moves before a lease would end', { tag: '@soak' }, async () => {
   const slow = givers[0]!;
-  // A changed tab, whose sandboxes get other code: nine times as slow, and after five items stuck for most of a minute.
+  // A changed tab, whose sandboxes get other code: nine times as slow, and after ten items stuck for most of a minute.
   await slow.evaluate(() => {
     const { postMessage } = MessagePort.prototype;
     MessagePort.prototype.postMessage = function (message: { t?: string; job: { code: string } } | null, ...rest: unknown[]) {
       if (message?.t === 'open')
         message.job = {
           ...message.job,
-          code: 'let n = 0; export default () => new Promise((done) => setTimeout(done, ++n > 5 ? 55_000 : 5_400));',
+          code: 'let n = 0; export default () => new Promise((done) => setTimeout(done, ++n > 10 ? 55_000 : 2_700));',
         };
       Reflect.apply(postMessage, this, [message, ...rest]);
     };
   });
-  const job = await submitRange(taker, 'Waits', 'export default () => new Promise((done) => setTimeout(done, 600));', 60);
+  const job = await submitRange(taker, 'Waits', 'export default () => new Promise((done) => setTimeout(done, 300));', 130);
   await taker.goto(`${cluster.server.url}/jobs/${job}`);
   const name = await slow.evaluate(() => globalThis.lull.self.name);
   await expect(taker.getByRole('region', { name: 'What stands out' })).toContainText(
     `items with ${name} take nine times as long as elsewhere`,
     { timeout: 45_000 },
   );
-  await committed(taker, job, 57);
+  await committed(taker, job, 124);
   expect(await slow.evaluate(() => globalThis.lull.metrics().running.length)).toBeGreaterThan(0);
   const began = Date.now();
-  await committed(taker, job, 60, leaseMs);
-  console.log(`The last three items were done after ${Date.now() - began} ms.`);
+  await committed(taker, job, 130, leaseMs);
+  console.log(`The last six items were done after ${Date.now() - began} ms.`);
 });

@@ -10,7 +10,7 @@ import { ledgerContract, partsPerAnswerMax, type ComputedPart, type DecidedSpan 
 import type { Finding, Statement } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
 import type { Bus } from '../../service.ts';
-import { Detector, slowIn } from './faults/detector.ts';
+import { Detector } from './faults/detector.ts';
 import { Fetched } from './fetched.ts';
 import { creditsOf, linesOf, shareOf, type Credit, type Reading } from './statement.ts';
 
@@ -74,15 +74,15 @@ export class JobUsage {
   }
 
   async findings(until: number): Promise<Finding[]> {
-    return [...(await this.#judge(this.#times)), ...(await this.#judge(this.#metered, until))];
+    return [await this.#judge(this.#times), await this.#judge(this.#metered, until)].flatMap((detector) => detector.findings());
   }
 
   async slow(): Promise<IdentityId[]> {
-    return slowIn(await this.#judge(this.#times));
+    return (await this.#judge(this.#times)).slow();
   }
 
   /** Shows the detector the parts that are new to it, after fetching their readings if there is a time to `fetchUntil`. */
-  async #judge(watch: Watch, fetchUntil?: number): Promise<Finding[]> {
+  async #judge(watch: Watch, fetchUntil?: number): Promise<Detector> {
     await this.#readParts();
     const fresh = this.#parts
       .slice(watch.seen)
@@ -100,7 +100,7 @@ export class JobUsage {
         if ((i + 1) % partsPerTurn === 0) await this.#pause();
       }
     }));
-    return watch.detector.findings();
+    return watch.detector;
   }
 
   async #credits(): Promise<Credit[]> {

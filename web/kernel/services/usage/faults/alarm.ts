@@ -42,6 +42,11 @@ export class Alarm {
     return this.#sum > 0;
   }
 
+  /** By how much those deviate; 0 if there are none. */
+  get suspicion(): number {
+    return this.#candidate.deviation;
+  }
+
   /** `excess`: how far the sample is out in this alarm's direction. `deviation`: the figure to report. */
   add(range: Range, excess: number, spread: number, deviation: number): void {
     const step = Math.min(excess / Math.max(spread, spreadMin), sampleMax) - allowance;

@@ -59,6 +59,12 @@ export class Detector {
     }
   }
 
+  /** This does not wait for an alarm: a slow donor gives few samples, and to be wrong only costs a part on a machine that was idle. */
+  slow(): IdentityId[] {
+    const donors = this.#tracks.find(({ measure }) => measure === 'time')?.donors ?? [];
+    return [...donors].flatMap(([donor, { elsewhere }]) => (Math.exp(elsewhere.more.suspicion) >= slowFactor ? [donor] : []));
+  }
+
   findings(): Finding[] {
     return this.#tracks.flatMap((track) => [...findingsOf(track, 'more'), ...(track.measure === 'time' ? [] : findingsOf(track, 'less'))]);
   }
@@ -94,6 +100,3 @@ function joined(findings: readonly Finding[]): Finding[] {
     ongoing: group.some(({ ongoing }) => ongoing),
   }));
 }
-
-export const slowIn = (findings: readonly Finding[]): IdentityId[] =>
-  findings.flatMap(({ donor, measure, than, ongoing }) => (measure === 'time' && than === 'elsewhere' && ongoing ? [donor!] : []));

@@ -4,7 +4,7 @@ import type { Used } from '../../../lib/used.ts';
 import { measures, type Finding } from '../../../protocol/contracts/usage.ts';
 import { alarmsIn, faultsFound, flat, noise, overDays, shareFound } from '../testing/planted-faults.ts';
 import { fitBaseline } from './baseline.ts';
-import { Detector, slowIn } from './detector.ts';
+import { Detector } from './detector.ts';
 import { spectralPeaks } from './spectrum.ts';
 
 describe('trend and rhythm', () => {
@@ -42,15 +42,16 @@ describe('among three donors', () => {
   const [odd] = donors;
 
   /** 300 parts of one item, in turns. */
-  function findingsWith(differs: (item: number, isOdd: boolean) => Used | false, spread = 0.1): Finding[] {
+  function detectorWith(differs: (item: number, isOdd: boolean) => Used | false, spread = 0.1): Detector {
     const detector = new Detector(measures);
     for (const [item, chance] of noise('parts', 300, spread).entries()) {
       const by = donors[item % 3]!;
       const used = { calls: 1, cpuMs: 1_000, systemCalls: 50, memoryPeakBytes: 1e6, outputBytes: 400, ...differs(item, by === odd) };
       detector.add({ by, at: 1_000 * item, range: [item, item + 1], failed: false, tookMs: used.cpuMs! * Math.exp(chance) }, used);
     }
-    return detector.findings();
+    return detector;
   }
+  const findingsWith = (...given: Parameters<typeof detectorWith>): Finding[] => detectorWith(...given).findings();
 
   test.each([
     ['time', { cpuMs: 9_000 }, 9],
@@ -63,13 +64,17 @@ describe('among three donors', () => {
     // One may lie beside a stray value of somebody else's.
     expect([13, 14]).toContain(findings[0]!.items);
     expect(findings[0]!.factor / factor).toBeCloseTo(1, 0.7);
-    expect(slowIn(findings)).toEqual(measure === 'time' ? [odd] : []);
+  });
+
+  test('two slow parts are enough to be suspected, but not to be named', () => {
+    const detector = detectorWith((item, isOdd) => isOdd && item >= 294 && { cpuMs: 9_000 });
+    expect([detector.slow(), detector.findings()]).toEqual([[odd], []]);
   });
 
   test('one that has recovered is no longer suspected', () => {
-    const findings = findingsWith((item, isOdd) => isOdd && item < 200 && { cpuMs: 9_000 });
-    expect(findings).toMatchObject([{ donor: odd, ongoing: false }]);
-    expect(slowIn(findings)).toEqual([]);
+    const detector = detectorWith((item, isOdd) => isOdd && item < 200 && { cpuMs: 9_000 });
+    expect(detector.findings()).toMatchObject([{ donor: odd, ongoing: false }]);
+    expect(detector.slow()).toEqual([]);
   });
 
   test('items that are harder for everybody are blamed on nobody', () => {
