@@ -6,9 +6,9 @@ import { donate, Profile } from '../harness/profile.ts';
 import type { Server } from '../harness/server.ts';
 
 const samples = 1_000;
-const generatedSeries = 100;
-const recordedSeries = 20;
-const code = `export default (_, { random }) => Float64Array.from({ length: 40_000 }, random).sort()[0];`;
+const generatedSeries = 50;
+const recordedSeries = 10;
+const code = `export default (_, { random }) => Float64Array.from({ length: 25_000 }, random).sort()[0];`;
 
 export async function faults(server: Server): Promise<void> {
   // Noise of 5 to 25 %.
@@ -41,7 +41,7 @@ function score(what: string, values: readonly number[][]): void {
     ['taken out', undefined],
     ['left in', flat],
   ] as const) {
-    const shares = [2, 3, 9].map((factor) => {
+    const shares = [2, 9].map((factor) => {
       const found = all.flatMap((points) => faultsFound(points, factor, fit));
       const [ever, later] = [found, found.filter(({ day }) => day >= 2)].map((some) => (100 * shareFound(some)).toFixed(1));
       return `${factor} times: ${ever} % (${later} % from the third day on)`;
