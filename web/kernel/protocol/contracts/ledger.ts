@@ -141,8 +141,8 @@ export const computedPartSchema = v.strictObject({
   by: identityIdSchema,
   at: amount,
   range: rangeSchema,
-  /** Whether any of its items failed. */
-  failed: v.boolean(),
+  /** Not all of it was computed: items failed, or its author has only checked intervals. */
+  partial: v.boolean(),
   result: objectIdSchema,
   tookMs: amount,
   team: v.optional(teamMarkSchema),

@@ -178,7 +178,16 @@ export class JobLog {
       const { identity: by, at, body } = this.#table.eventAt(row);
       if (body.kind !== 'computed') continue;
       const { range, failed, result, tookMs, team } = body;
-      parts.push({ event: this.#table.idAt(row), by, at, range, failed: failed.length > 0, result, tookMs, team });
+      parts.push({
+        event: this.#table.idAt(row),
+        by,
+        at,
+        range,
+        partial: failed.length > 0 || body.resumed === true,
+        result,
+        tookMs,
+        team,
+      });
     }
     return { parts, next: row };
   }

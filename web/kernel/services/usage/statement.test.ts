@@ -13,7 +13,7 @@ const part: ComputedPart = {
   by: giver,
   at: february - 1,
   range: [0, 10],
-  failed: false,
+  partial: false,
   result: objectId('f'.repeat(64)),
   tookMs: 500,
 };

@@ -9,7 +9,7 @@ import { Neighbours } from './neighbours.ts';
 import { median } from './robust.ts';
 import { Series } from './series.ts';
 
-type Part = Pick<ComputedPart, 'by' | 'at' | 'range' | 'failed' | 'tookMs'>;
+type Part = Pick<ComputedPart, 'by' | 'at' | 'range' | 'partial' | 'tookMs'>;
 
 const donorsMax = 256;
 /** Machines differ. Only one that is this much slower than the others stands out. */
@@ -44,8 +44,8 @@ export class Detector {
   }
 
   add(part: Part, used: Used = {}): void {
-    // Failures are reported as such.
-    if (part.failed) return;
+    // Beside such a part, a whole one would look slow.
+    if (part.partial) return;
     const { by, at, range } = part;
     for (const { measure, neighbours, donors } of this.#tracks) {
       const value = Math.log(valueOf[measure](part, used) ?? 0);

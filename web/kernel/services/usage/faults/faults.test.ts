@@ -47,7 +47,7 @@ describe('among three donors', () => {
     for (const [item, chance] of noise('parts', 300, spread).entries()) {
       const by = donors[item % 3]!;
       const used = { calls: 1, cpuMs: 1_000, systemCalls: 50, memoryPeakBytes: 1e6, outputBytes: 400, ...differs(item, by === odd) };
-      detector.add({ by, at: 1_000 * item, range: [item, item + 1], failed: false, tookMs: used.cpuMs! * Math.exp(chance) }, used);
+      detector.add({ by, at: 1_000 * item, range: [item, item + 1], partial: false, tookMs: used.cpuMs! * Math.exp(chance) }, used);
     }
     return detector;
   }
