@@ -3,12 +3,12 @@ import { notesProgram } from '../worker/engines/testing/line-programs.ts';
 import { accessibilityOf } from './harness/accessibility.ts';
 import { writeWhileKilling } from './harness/app-kills.ts';
 import { hostSample, pressHost, typeCall } from './harness/app-pages.ts';
-import { expect, test } from './harness/cluster.ts';
+import { expect, openCluster, test } from './harness/cluster.ts';
 import { writeCode } from './harness/code-field.ts';
 
 test.use({ browsers: 'shared' });
 
-test('two people share the SQL sample and the whiteboard, and the donor sees what it keeps', async ({ cluster }) => {
+test('two people share the SQL sample and the whiteboard, and the donor sees what it keeps', { tag: '@soak' }, async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const [owner, other] = [submitter.page, donors[0]!.page];
   await hostSample(owner, 'SQL database');
@@ -104,3 +104,15 @@ test(
     });
   },
 );
+
+test('the link to an app works for a visitor in the neighbouring group', { tag: '@soak' }, async () => {
+  const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '2' }, 'shared');
+  try {
+    const id = await hostSample((await cluster.donorsAndSubmitter(1)).submitter.page, 'SQL database');
+    const { page } = await cluster.join(`/apps/${id}`);
+    await expect((await typeCall(page, 'select 6 * 7')).getByRole('cell')).toHaveText('42');
+    await expect(page.getByRole('region', { name: 'Who keeps it' })).toContainText('in another group');
+  } finally {
+    await close();
+  }
+});

@@ -246,7 +246,7 @@ export class EmbedHost {
 
   async #ofApp([{ id, credential }, method, args]: ArgsOf<'app'>, onStatus: (sentence: string) => void): Promise<unknown> {
     const key = `${id} ${credential}`;
-    const app = this.#apps.get(key) ?? this.#lull.app(id, credential === undefined ? {} : { credential });
+    const app = this.#apps.get(key) ?? this.#lull.app(id, { credential });
     forgetOldest(this.#apps.set(key, app), appHandlesMax);
     if (method !== 'call') await this.#turn(this.#costlyRate);
     if (method !== 'upgrade') return Reflect.apply(app[method], app, argsOf(`app.${method}`, args)) as unknown;

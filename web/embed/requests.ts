@@ -137,6 +137,7 @@ export const argsSchemas = {
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   host: appImage,
   app: v.strictTuple([v.strictObject({ id: text(64), credential: v.optional(text(200)) }), v.picklist(appMethods), listOf(v.unknown(), 2)]),
+  'app.find': nothing,
   'app.call': v.strictTuple([v.unknown()]),
   'app.upgrade': appImage,
   'app.configure': v.strictTuple([v.strictObject(appSettings)]),

@@ -106,6 +106,8 @@ export interface App {
   readonly id: string;
   /** Undefined while this tab has not heard of it. */
   readonly info: AppInfo | undefined;
+  /** Asks this group and its neighbours for it, without calling it. Rejects with 'not-found'. */
+  find(): Promise<AppInfo>;
   /** Each call is done once, in the order in which this page makes them. Rejects with what the app throws, or with why nobody answers. */
   call(value: unknown): Promise<unknown>;
   /** Makes the calls without waiting for each answer, and yields the answers in order. Throws at the first call that fails. */

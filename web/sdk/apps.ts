@@ -59,6 +59,13 @@ export function createApps(host: KernelHost): Apps {
       get info() {
         return known.get(id);
       },
+      async find() {
+        await host.started;
+        const found = await host.bus().ask(appsContract, 'apps', 'lookup', { app: id }, patiently);
+        const info = known.get(id);
+        if (info === undefined) throw new LullError('not-found', found.ok ? 'That app has just expired.' : found.fault.message);
+        return info;
+      },
       call,
       stream: (calls) => streamOf(call, calls),
       ...ownersMethods(host, id),
@@ -85,7 +92,7 @@ export function createApps(host: KernelHost): Apps {
   };
 }
 
-function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' | 'call' | 'stream'> {
+function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' | 'find' | 'call' | 'stream'> {
   const bus = () => host.started.then(() => host.bus());
   const revise = async (change: AppChange, failed = 'The app could not be changed') =>
     valueOf(await (await bus()).ask(appsContract, 'revisions', 'create', { app, change }, patiently), failed).body.manifest;

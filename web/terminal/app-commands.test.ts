@@ -21,7 +21,7 @@ async function lull(words: string[], input = '') {
     if (value === 'refused' || value === 'unreachable') throw new LullError(value, 'No.');
     return value;
   };
-  const net = { app: () => ({ info: { runtime: 'js' }, call }), onApps: (listener: () => void) => listener() } as unknown as Apps;
+  const net = { app: () => ({ info: { runtime: 'js' }, call }) } as unknown as Apps;
   const said = { out: '', err: '' };
   const page = { call: (_: string, command: CallCommand, lines: string[]) => callLines(net, command, lines), close: () => undefined };
   const code = await runAppCommand(

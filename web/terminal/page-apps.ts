@@ -1,30 +1,17 @@
 // Apps in the hidden page of a terminal or a gateway.
-import type { App, AppInfo, Apps } from '../sdk/app-types.ts';
+import type { AppInfo, Apps } from '../sdk/app-types.ts';
 import { typedCall } from '../text/typed-call.ts';
 import type { CallCommand } from './app-arguments.ts';
 import { lineOf } from './page-results.ts';
 
 /** A page hears of the apps shortly after it has joined; nobody says when that was all of them. */
 const listMs = 2_000;
-const findMs = 10_000;
 const listed = new WeakMap<Apps, Promise<unknown>>();
 
 export async function allApps(net: Apps): Promise<AppInfo[]> {
   if (!listed.has(net)) listed.set(net, new Promise((resolve) => setTimeout(resolve, listMs)));
   await listed.get(net);
   return net.apps();
-}
-
-/** Waits until the page has heard of it. @throws Error with code 'not-found' */
-export async function infoOf(net: Apps, app: App): Promise<AppInfo> {
-  let stop: (() => void) | undefined;
-  await new Promise<void>((resolve) => {
-    setTimeout(resolve, findMs);
-    stop = net.onApps(() => app.info && resolve());
-  });
-  stop?.();
-  if (app.info === undefined) throw Object.assign(new Error('Nobody here knows that app.'), { code: 'not-found' });
-  return app.info;
 }
 
 export interface Answered {
@@ -39,8 +26,8 @@ export async function callLines(
   { id, credential, sendsText, printsJson }: CallCommand,
   lines: readonly string[],
 ): Promise<Answered[]> {
-  const app = net.app(id, credential === undefined ? {} : { credential });
-  const { runtime } = await infoOf(net, app);
+  const app = net.app(id, { credential });
+  const { runtime } = app.info ?? (await app.find());
   const textOf = (answer: unknown) => (typeof answer !== 'string' || printsJson ? lineOf(answer) : answer && `${answer}\n`);
   return Promise.all(
     lines.map((line) =>

@@ -3,13 +3,15 @@ import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { credentialIn } from '../../text/app-link.ts';
 import { CopyButton } from '../data/copy-button.tsx';
 import { expiresIn } from '../data/health.ts';
+import { usePolled } from '../data/use-polled.ts';
 import { useWall } from '../data/use-wall.ts';
 import { Skeleton } from '../pieces/pieces.tsx';
 import { elsewhereWords } from '../settings/wording.ts';
 import { PageLinkDialog } from '../share/share-dialog.tsx';
-import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
+import { StatementCard } from '../usage/statement.tsx';
 import { AppCode } from './app-code.tsx';
 import { AppState, Owner } from './app-table.tsx';
 import { AppsCrumb } from './apps-crumb.tsx';
@@ -22,8 +24,7 @@ import { SqlPrompt } from './sql-prompt.tsx';
 import { useApps } from './use-apps.ts';
 import { Whiteboard } from './whiteboard.tsx';
 
-/** A page that was just opened hears of the apps when it has met the others. */
-const lookMs = 8_000;
+const lookEveryMs = 5_000;
 
 function onHashChange(listener: () => void): () => void {
   addEventListener('hashchange', listener);
@@ -35,7 +36,7 @@ export function AppPage({ id }: { id: string }) {
   const credential = useSyncExternalStore(onHashChange, () => credentialIn(location.hash));
   const app = useMemo(() => {
     try {
-      return lull.app(id, credential === undefined ? {} : { credential });
+      return lull.app(id, { credential });
     } catch {
       return undefined;
     }
@@ -43,20 +44,19 @@ export function AppPage({ id }: { id: string }) {
   const info = useApps(lull).find((each) => each.id === id) ?? app?.info;
   if (app === undefined)
     return <Absent heading="This is not the address of an app" why="Part of it may have been lost when it was copied." />;
-  if (info === undefined) return <Unknown />;
+  if (info === undefined) return <Unknown app={app} />;
   if (info.ended) return <Absent heading={`“${info.name}” has ended`} why="Its owner has ended it, and its data is gone." />;
   return <Found app={app} info={info} />;
 }
 
-function Unknown() {
+function Unknown({ app }: { app: App }) {
   const { network } = useDeps().profile;
-  const now = useNow(lookMs / 4);
-  const [since] = useState(now);
-  if (now - since < lookMs) return <Absent heading="Looking for this app" />;
+  const { problem } = usePolled(app.find, lookEveryMs);
+  if (problem === '') return <Absent heading="Looking for this app" />;
   return (
     <Absent
       heading="This app cannot be found now"
-      why={`It may have ended, or nobody in this group keeps it. This page keeps looking. ${elsewhereWords(network)}`}
+      why={`It may have ended, or nobody in this group or a neighbouring one keeps it. This page keeps looking. ${elsewhereWords(network)}`}
     />
   );
 }
@@ -102,7 +102,7 @@ function Found({ app, info }: { app: App; info: AppInfo }) {
         </div>
       </div>
       {info.problem === '' ? null : <Notice tone="dusk">{info.problem}</Notice>}
-      <NobodyFree />
+      {info.here || (mine && info.problem !== '') ? <NobodyFree /> : null}
       <div className="app-columns">
         {page === 'sql' ? (
           <SqlPrompt app={app} />
@@ -123,6 +123,7 @@ function Found({ app, info }: { app: App; info: AppInfo }) {
           <AppCode info={info} />
         </Fold>
       )}
+      <StatementCard of={app.id} />
       {sharing ? <PageLinkDialog what="app" id={app.id} name={info.name} onClose={() => setSharing(false)} /> : null}
     </>
   );

@@ -1,10 +1,12 @@
+import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { Problem } from '../pieces/form-pieces.tsx';
-import { PeerName } from '../pieces/pieces.tsx';
+import { PeerName, type Tone } from '../pieces/pieces.tsx';
 import { useCommand, useSnapshot } from '../shell/deps.ts';
 
 export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
   const people = useSnapshot((snapshot) => snapshot.group?.members);
+  const neighbours = useSnapshot((snapshot) => snapshot.groups?.value.neighbours);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const { run, busy, problem } = useCommand();
   const { members, replicas } = info;
@@ -14,17 +16,14 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
       <ul className="keepers">
         {members.map((peer, place) => {
           const person = people?.find((one) => one.peer === peer);
-          const [tone, role] =
-            person?.status !== 'alive'
-              ? ['coral', 'not reachable']
-              : (person.offer?.sandbox.workersAllowed ?? 0) === 0
-                ? ['dusk', 'not free now']
-                : ['tide', place === 0 && info.problem === '' ? 'answers' : 'has a copy'];
+          const abroad = neighbours?.flatMap((group) => (group.up ? group.members : [])).find((one) => one.peer === peer);
+          const identity = (person ?? abroad)?.identity;
+          const [tone, role] = abroad === undefined ? roleOf(person, place === 0 && info.problem === '') : ['tide', 'in another group'];
           return (
             <li key={peer} className="between">
               <span>
                 <i className={`dot ${tone}`} />
-                {person === undefined ? 'A donor who left' : <PeerName identity={person.identity} self={own} />}
+                {identity === undefined ? 'A donor who left' : <PeerName identity={identity} self={own} />}
               </span>
               <span className="mute sm">{role}</span>
             </li>
@@ -35,7 +34,7 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
         {members.length > 2
           ? 'If one leaves, the others go on and find a replacement.'
           : 'With fewer than three copies, it stops if a tab is lost.'}
-        {members.length < replicas ? ` It grows to ${replicas} as more people donate.` : ''}
+        {members.length < replicas && info.problem === '' ? ` It grows to ${replicas} as more people donate.` : ''}
         {info.asleep ? ' It sleeps now; the next call wakes it.' : ''}
       </p>
       {info.owner === own && members.length > 1 ? (
@@ -48,4 +47,10 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
       <Problem>{problem}</Problem>
     </section>
   );
+}
+
+function roleOf(keeper: Member | undefined, answers: boolean): [Tone, string] {
+  if (keeper?.status !== 'alive') return ['coral', 'not reachable'];
+  if ((keeper.offer?.sandbox.workersAllowed ?? 0) === 0) return ['dusk', 'not free now'];
+  return ['tide', answers ? 'answers' : 'has a copy'];
 }

@@ -17,7 +17,7 @@ export function KeptApps() {
     <section className="card stack" aria-label="Apps kept here">
       <div className="between">
         <h2>This tab keeps {plural(kept.length, 'app')} alive</h2>
-        <p className="hint">Like jobs, apps run only within your limits.</p>
+        <p className="hint">Apps pause whenever jobs do.</p>
       </div>
       <AppTable
         apps={kept}

@@ -54,7 +54,7 @@ export function ProgramFields({
           rows={14}
           value={code}
           problem={undefined}
-          hint="Every copy runs every call, in the same order. The task has caller, args, now(), random(), read() and text()."
+          hint="The task has caller, args, now(), random(), read() and text()."
           onChange={(edited) => onChange({ ...program, code: edited })}
         />
       )}

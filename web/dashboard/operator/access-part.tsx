@@ -68,7 +68,7 @@ function Rules({ list, change }: Props) {
         >
           <p>
             Tabs also delete the {asked === 'host' ? 'apps' : 'jobs and results'} they already hold for people without one, so give out
-            credentials first.
+            credentials first, also to this browser’s own identity.
           </p>
           <Field
             label="How to get a credential"

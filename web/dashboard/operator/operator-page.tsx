@@ -5,6 +5,7 @@ import { Problem } from '../pieces/form-pieces.tsx';
 import { Skeleton } from '../pieces/pieces.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
+import { UsageSums } from '../usage/statement.tsx';
 import { AccessPart } from './access-part.tsx';
 import { AppsPart } from './apps-part.tsx';
 import { ReportsPart } from './reports-part.tsx';
@@ -61,6 +62,7 @@ export function OperatorPage() {
       {part === 'Reports' ? <ReportsPart session={session} entries={denied.entries} /> : null}
       {part === 'Apps' ? <AppsPart session={session} denied={denied} /> : null}
       {part === 'Access' ? <AccessPart session={session} access={denied.access} /> : null}
+      <UsageSums />
     </>
   );
 }

@@ -27,6 +27,7 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
       get info() {
         return known.find((each) => each.id === id);
       },
+      find: () => ask('find'),
       call,
       stream: (values) => streamOf(call, values),
       upgrade: async (code, given) => ask('upgrade', sendable(code, given), given?.onStatus),

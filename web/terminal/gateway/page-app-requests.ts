@@ -1,6 +1,6 @@
 // Runs in the gateway's page: what the routes for apps ask for. The SDK checks what was sent.
 import type { Apps, AppSettings, HostOptions } from '../../sdk/app-types.ts';
-import { allApps, infoOf } from '../page-apps.ts';
+import { allApps } from '../page-apps.ts';
 import { badInput } from './job-in-body.ts';
 
 export type AppRequest = 'host' | 'list' | 'info' | 'call' | 'upgrade' | 'configure' | 'grant' | 'revoke' | 'restart' | 'end';
@@ -13,9 +13,9 @@ export async function answerAppRequest(
   sent: unknown,
 ): Promise<unknown> {
   if (request === 'list') return allApps(net);
-  if (request === 'host') return infoOf(net, await net.host(...codeAndOptions(sent)));
-  const app = net.app(id, credential === undefined ? {} : { credential });
-  const info = () => infoOf(net, app);
+  if (request === 'host') return (await net.host(...codeAndOptions(sent))).find();
+  const app = net.app(id, { credential });
+  const info = () => app.find();
   switch (request) {
     case 'info':
       return info();
