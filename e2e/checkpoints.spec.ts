@@ -1,5 +1,6 @@
 // A long item in real tabs: whatever happens to who computes it, it gives what it would have given, and little is computed twice.
 import { collect, expect, submitRange, test, type Cluster, type Peer } from './harness/cluster.ts';
+import { writeCode } from './harness/code-field.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 
 const stepMs = 200;
@@ -106,4 +107,34 @@ test('an item survives the browsers that compute it', { tag: '@soak' }, async ({
   expect(value).toBe(uninterrupted(steps));
   expect(Math.max(...lost)).toBeLessThan(13);
   expect(lost[1]).toBe(0);
+});
+
+test('the browser asks before a tab is closed in the middle of a hand-over, and not afterwards', { tag: '@soak' }, async ({ cluster }) => {
+  const [submitter, donor] = await joined(cluster, 2);
+  const { page } = donor!;
+  await donate(page);
+  const large = `export default async (item, task) => {
+    await task.checkpoint(new Uint8Array(15_000_000).map(() => task.random() * 256));
+    task.progress(1);
+    await new Promise(() => {});
+  };`;
+  await submitRange(submitter!.page, 'Large', large, 1);
+  await reached(donor!, 1, 1);
+  await page.getByRole('button', { name: 'Stop donating' }).click();
+  await page.getByText('Handing over unfinished work').waitFor();
+  const [question] = await Promise.all([page.waitForEvent('dialog'), page.close({ runBeforeUnload: true })]);
+  await question.dismiss();
+  await expect(page.getByText('Nothing was lost')).toBeVisible({ timeout: 60_000 });
+  page.on('dialog', (again) => void again.dismiss());
+  await Promise.all([page.waitForEvent('close'), page.close({ runBeforeUnload: true })]);
+});
+
+test('the New job page suggests checkpoints after a trial with a long item', { tag: '@soak' }, async ({ cluster }) => {
+  const { page } = await cluster.join('/jobs/new');
+  await writeCode(page, 'export default () => new Promise((done) => setTimeout(done, 10_500));');
+  await page.getByLabel('Input', { exact: true }).fill('one');
+  await page.getByRole('button', { name: 'Try on three items here' }).click();
+  await expect(page.getByLabel('Try it here')).toContainText('await task.checkpoint(state)', { timeout: 40_000 });
+  await writeCode(page, 'export default (item, task) => task.checkpoint(item);');
+  await expect(page.getByLabel('Try it here')).not.toContainText('task.checkpoint');
 });
