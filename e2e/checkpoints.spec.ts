@@ -124,7 +124,7 @@ test('the browser asks before a tab is closed in the middle of a hand-over, and 
   await page.getByText('Handing over unfinished work').waitFor();
   const [question] = await Promise.all([page.waitForEvent('dialog'), page.close({ runBeforeUnload: true })]);
   await question.dismiss();
-  await expect(page.getByText('Nothing was lost')).toBeVisible({ timeout: 60_000 });
+  await expect(page.getByText('was handed over in')).toBeVisible({ timeout: 60_000 });
   page.on('dialog', (again) => void again.dismiss());
   await Promise.all([page.waitForEvent('close'), page.close({ runBeforeUnload: true })]);
 });

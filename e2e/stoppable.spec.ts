@@ -94,7 +94,7 @@ test('SQLite loses no work when its donors leave politely', { tag: '@soak' }, as
     await seesMembers(donor.page, 2);
     const worked = (await saved(page, job)) + (await works(donor.page, 1_000));
     await leave(donor.page);
-    console.log(`${way}: ${await donor.page.getByText('Nothing was lost').textContent({ timeout: 30_000 })}`);
+    console.log(`${way}: ${await donor.page.getByText('was handed over in').textContent({ timeout: 30_000 })}`);
     await donor.profile.kill();
     expect(await saved(page, job), way).toBeGreaterThanOrEqual(worked);
   }
@@ -132,7 +132,7 @@ test('CPython, prepared once, goes on elsewhere in a script that knows nothing o
   const job = await submit(page, program, args);
   await works(donor.page, 2_000);
   await politeWays['a key']!(donor.page);
-  console.log(await donor.page.getByText('Nothing was lost').textContent({ timeout: 60_000 }));
+  console.log(await donor.page.getByText('was handed over in').textContent({ timeout: 60_000 }));
   await donor.profile.kill();
   await donate(page);
   await expectResumed(page, job, 'python', args);

@@ -14,7 +14,7 @@ import { Notice } from '../shell/shell.tsx';
 import { isSecondTab } from '../snapshots.ts';
 import { bytes, duration, items, plural } from '../view/format.ts';
 import { ChoiceCard } from './choice-card.tsx';
-import { HandOverLine } from './hand-over.tsx';
+import { HandOverNotice } from './hand-over.tsx';
 import { HistoryCard } from './history-card.tsx';
 import { LastHour } from './hour-card.tsx';
 import { JobDialog } from './job-dialog.tsx';
@@ -61,7 +61,6 @@ export function DonatePage() {
               ? 'That one speaks for this browser and keeps its data. This one can submit and watch; if the other closes, this one takes over.'
               : said.sentence}
           </p>
-          <HandOverLine now={now} />
           {on ? <Reasons reasons={said.beside} /> : null}
           {on ? <OwnJob resources={resources.value} /> : null}
         </div>
@@ -93,6 +92,7 @@ export function DonatePage() {
         ) : null}
       </div>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      <HandOverNotice now={now} />
       <KeptNotice />
       {on || secondTab ? null : <Again resources={resources.value} busy={busy} onStart={start} />}
       <section className="card now-card" aria-label="Now">

@@ -1,13 +1,15 @@
 import { useSnapshot } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
 import type { SnapshotStore } from '../snapshots.ts';
 import { handOverWords } from './hand-over-words.ts';
 
 const shownForMs = 60_000;
 
 /** Why the line is in use though the work has stopped, and then how that went. */
-export function HandOverLine({ now }: { now: number }) {
+export function HandOverNotice({ now }: { now: number }) {
   const handOver = useSnapshot((snapshot) => snapshot.handOver);
-  return handOver === null || now - handOver.atMs > shownForMs ? null : <p className="sm">{handOverWords(handOver.value)}</p>;
+  if (handOver === null || now - handOver.atMs > shownForMs) return null;
+  return <Notice tone={handOver.value.state === 'done' ? 'tide' : 'dusk'}>{handOverWords(handOver.value)}</Notice>;
 }
 
 const warn = (event: Event) => event.preventDefault();

@@ -1,7 +1,7 @@
 // What is said of how a job stands in the group. Pure, so that every sentence has a test.
 import type { Journey, MemberStanding, Standing } from '../../sdk/types.ts';
 import type { Tone } from '../pieces/pieces.tsx';
-import { count, duration, percent, plural } from '../view/format.ts';
+import { count, duration, percent, plural, ticking } from '../view/format.ts';
 
 export interface Doing {
   readonly tone: Tone;
@@ -53,7 +53,7 @@ export function presentWords({ now }: Journey): string {
   if (now === undefined) return 'It is saved: the next donor goes on from there.';
   const where = `Now with ${now.name}${now.progress === null ? '' : `, at ${percent(now.progress)}`}`;
   if (now.moving) return `${where}, and being copied to another donor while it runs.`;
-  const atMost = duration(Math.max(1, Math.round(now.unsavedMsMax / 1_000)) * 1_000);
+  const atMost = ticking(now.unsavedMsMax);
   return `${where}. If that machine went off, up to ${atMost} of work would be lost.`;
 }
 
