@@ -35,8 +35,8 @@ export function TeamCard({ self }: { self: string }) {
             </Notice>
           )}
           <p className="sm">
-            A team is a link. Who opens it gives in the team’s name, and all who have it see what they gave together. What you give is yours
-            all the same, and you may leave whenever you like.
+            A team is a link. Whoever opens it gives in the team’s name, and all who have it see what they gave together. What you give is
+            yours all the same, and you may leave whenever you like.
           </p>
           <MakeTeam />
         </>

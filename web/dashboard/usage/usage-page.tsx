@@ -49,7 +49,7 @@ export function UsagePage() {
           <p className="mute">
             {given.since === null
               ? 'Whatever this machine gives is counted here.'
-              : `Counted in this browser ${sinceWords(given.since, at)}, and nowhere else.`}
+              : `Counted in this browser ${sinceWords(given.since, at)}.`}
           </p>
         </div>
         {given.jobs === 0 ? null : <Share given={given} name={nameOf(self.identity)} receipts={receipts} />}
