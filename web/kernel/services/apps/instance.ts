@@ -73,13 +73,13 @@ export class Instance {
   }
 
   /** Does the calls and notes what each caller was answered. */
-  async call(turns: readonly CallsTurn[]): Promise<{ readonly answers: Answers; readonly used: Used }[]> {
+  async call(turns: readonly CallsTurn[], careful = true): Promise<{ readonly answers: Answers; readonly used: Used }[]> {
     const items = turns.flatMap(({ calls, at, chance, failed }) =>
       calls.calls.flatMap((call, place): AppItem[] =>
         failed.some((one) => one.call === place) ? [] : [{ kind: 'call', call, caller: calls.identity, at, chance, place }],
       ),
     );
-    const results = await this.#stage.run(items);
+    const results = await this.#stage.run(items, careful);
     let next = 0;
     return turns.map(({ calls, failed }) => {
       const first = next;

@@ -17,7 +17,7 @@ import { SavePlan } from './save-plan.ts';
 import { messageOf, StageLost } from './stage.ts';
 import { Users, withTurns } from './usage.ts';
 
-export const sleepAfterMs = 60_000;
+const sleepAfterMs = 60_000;
 const queuedMax = 1_024;
 const turnsTogetherMax = 64;
 /** After so many failures in a row a copy counts as broken, and tries only now and then. */
@@ -307,7 +307,8 @@ export class Replica {
     const revision = turns.findIndex((turn) => turn?.kind === 'revised');
     if (revision >= 0) turns.length = Math.max(1, revision);
     if (turns[0]?.kind === 'revised') await instance.revise(turns[0]);
-    else await instance.call(turns.filter((turn) => turn?.kind === 'calls'));
+    // The primary has blamed and metered these already. A careful run is slower, but has more patience with a busy machine.
+    else await instance.call(turns.filter((turn) => turn?.kind === 'calls'), this.#failures.count > 0);
     this.#at = turns.findLast(changesState)?.at ?? this.#at;
     if (this.#instance === instance) this.#applied = from + turns.length;
   }

@@ -2,7 +2,7 @@
 import type { Clock } from '../../platform.ts';
 import type { Turn } from '../../protocol/app.ts';
 
-export const saveAfterMs = 30_000;
+const saveAfterMs = 30_000;
 const saveAfterBytes = 4 * 1024 * 1024;
 /** With so much in the log, calls are refused until a state is saved. */
 const logBytesMax = 64 * 1024 * 1024;

@@ -50,8 +50,8 @@ export class Stage {
     });
   }
 
-  /** One item after the other. @throws StageLost */
-  async run(items: readonly AppItem[]): Promise<ItemResult[]> {
+  /** One item after the other. `careful`: each is reported by itself, so that it can be blamed and metered. @throws StageLost */
+  async run(items: readonly AppItem[], careful = true): Promise<ItemResult[]> {
     if (items.length === 0) return [];
     const first = this.#next;
     this.#next += items.length;
@@ -60,7 +60,7 @@ export class Stage {
     let end = 0;
     const ends = Uint32Array.from(encoded, ({ length }) => (end += length));
     const inputs = { kind: 'packed', encoding: 'value', bytes: concatBytes(encoded), ends } as const;
-    await this.#until(() => this.#sandbox!.run({ first, end: this.#next, offset: 0, inputs, careful: true }));
+    await this.#until(() => this.#sandbox!.run({ first, end: this.#next, offset: 0, inputs, careful }));
     this.#items = [];
     return this.#results.splice(0);
   }
