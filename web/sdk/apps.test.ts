@@ -212,6 +212,16 @@ test('callers hear why code does not load, and a state that does not restore nev
   expect(await done(other.call(2))).toBe(2);
 });
 
+test('the apps of a donor take turns on its one core, and rest by its share of time', async () => {
+  const { app, done, owner, donors, clock } = await hosted(1, { callMs: 1_000 });
+  const apps = [app, await done(owner.lull.host('second', { callMs: 1_000 }))];
+  await done(Promise.all(apps.map((one) => one.call(1))));
+  await done(donors[0]!.bus.ask(resourcesContract, 'limits', 'update', { shareOfTime: 50 }));
+  const beganAt = clock.now();
+  await done(Promise.all(apps.map((one) => expect(one.call('hang')).rejects.toThrow(/too long/))));
+  expect(clock.now() - beganAt).toBeGreaterThan(3_000);
+});
+
 test('a stream yields its answers in order, up to the first call that fails', async () => {
   const { app, done } = await hosted(1, { callMs: 500 });
   const answers: unknown[] = [];

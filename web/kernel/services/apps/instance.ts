@@ -17,6 +17,7 @@ import {
 } from '../../protocol/app.ts';
 import type { SandboxJob } from '../../protocol/sandbox.ts';
 import type { UsageLine } from '../../protocol/usage.ts';
+import type { Cores } from './cores.ts';
 import { manifestIn, revised, type KnownApp } from './known.ts';
 import type { AppObjects } from './objects.ts';
 import { Stage } from './stage.ts';
@@ -39,6 +40,7 @@ export interface Saved {
 export interface InstanceNeeds {
   readonly platform: Platform;
   readonly objects: AppObjects;
+  readonly cores: Cores;
   /** Why this version of the app may not run here; undefined if it may. */
   whyDenied(app: KnownApp): string | undefined;
 }
@@ -47,14 +49,16 @@ export class Instance {
   /** With the revision that has been applied here, which need not be the latest. */
   app: KnownApp;
   readonly answered = new Map<PeerId, { readonly number: number; readonly answers: Answers }>();
-  #stage = new Stage();
+  #stage: Stage;
   /** Takes over at the next upgrade. It exists beforehand so that `kill` always reaches it. */
-  #spare = new Stage();
+  #spare: Stage;
 
   constructor(
     app: KnownApp,
     private readonly needs: InstanceNeeds,
   ) {
+    this.#stage = new Stage(needs.cores);
+    this.#spare = new Stage(needs.cores);
     this.app = { ...app, manifest: manifestIn(app.signed), revision: undefined };
   }
 
@@ -108,7 +112,7 @@ export class Instance {
       if (isUpgrade) await stage.ask({ kind: 'inherit', state, at, chance });
       else if (state !== null) await stage.ask({ kind: 'restore', state });
       this.#stage.kill();
-      [this.#stage, this.#spare] = [stage, new Stage()];
+      [this.#stage, this.#spare] = [stage, new Stage(this.needs.cores)];
     }
     this.app = next;
   }

@@ -308,7 +308,11 @@ export class Replica {
     if (revision >= 0) turns.length = Math.max(1, revision);
     if (turns[0]?.kind === 'revised') await instance.revise(turns[0]);
     // The primary has blamed and metered these already. A careful run is slower, but has more patience with a busy machine.
-    else await instance.call(turns.filter((turn) => turn?.kind === 'calls'), this.#failures.count > 0);
+    else
+      await instance.call(
+        turns.filter((turn) => turn?.kind === 'calls'),
+        this.#failures.count > 0,
+      );
     this.#at = turns.findLast(changesState)?.at ?? this.#at;
     if (this.#instance === instance) this.#applied = from + turns.length;
   }

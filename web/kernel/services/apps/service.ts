@@ -17,6 +17,7 @@ import { resourcesContract, type ResourceState } from '../../protocol/contracts/
 import { Denied, nothingDenied } from '../../protocol/deny-list.ts';
 import { WithBuffers, type Call, type ServiceFactory } from '../../service.ts';
 import { batchBytesMax, Caller } from './caller.ts';
+import { Cores } from './cores.ts';
 import { Keeper, type KeeperNeeds } from './keeper.ts';
 import { membersOf, opened, replacedState, revised, toldOf, type KnownApp } from './known.ts';
 import { AppObjects } from './objects.ts';
@@ -52,6 +53,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     return workersAllowed === 0 || anyway?.alone === true ? 'busy' : undefined;
   };
 
+  const cores = new Cores(clock);
   const objects = new AppObjects(context);
   const registry: Registry = new Registry(context, (app, before) => {
     const { history } = app.signed;
@@ -87,7 +89,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   /** Being named is not enough: a copy is made only where this tab was asked and has agreed. */
   const keep = (app: KnownApp, joining: boolean) => {
     if (cancels.length === 0 || kept.size >= keptMax || !promised.delete(app.id)) return;
-    const keeper = new Keeper(app, { context, platform, registry, objects, whyDenied, hindrance }, joining);
+    const keeper = new Keeper(app, { context, platform, registry, objects, cores, whyDenied, hindrance }, joining);
     kept.set(app.id, keeper);
     registry.remember(app.id);
     keeper.look();
@@ -260,6 +262,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         }),
         context.watch(resourcesContract, 'state', (state) => {
           resources = state;
+          cores.limit(state.workersAllowed, state.limits.shareOfTime);
           if (kept.size > 0) look();
         }),
       );

@@ -6,6 +6,7 @@ import { encodeValue } from '../../lib/value-codec.ts';
 import type { Sandbox, SandboxInstance } from '../../platform.ts';
 import { answerBytesMax, type AppItem } from '../../protocol/app.ts';
 import type { FileRange, SandboxEvent, SandboxJob } from '../../protocol/sandbox.ts';
+import type { Cores } from './cores.ts';
 
 /** The sandbox is gone, and its state with it. `done`: how many items had been answered before. */
 export class StageLost extends Error {
@@ -34,6 +35,8 @@ export class Stage {
   #waiting: { resolve(): void; reject(why: StageLost): void } | undefined;
   #lost: StageLost | undefined;
 
+  constructor(private readonly cores: Cores) {}
+
   /** @throws StageLost where the code cannot be loaded, or no sandbox can be had */
   open(sandbox: Sandbox, job: SandboxJob, read: (range: FileRange) => Promise<readonly Uint8Array[]>): Promise<void> {
     // The program must not see a read fail: on another member it may work, and their states would differ.
@@ -60,7 +63,7 @@ export class Stage {
     let end = 0;
     const ends = Uint32Array.from(encoded, ({ length }) => (end += length));
     const inputs = { kind: 'packed', encoding: 'value', bytes: concatBytes(encoded), ends } as const;
-    await this.#until(() => this.#sandbox!.run({ first, end: this.#next, offset: 0, inputs, careful }));
+    await this.cores.use(() => this.#until(() => this.#sandbox!.run({ first, end: this.#next, offset: 0, inputs, careful })));
     this.#items = [];
     return this.#results.splice(0);
   }
