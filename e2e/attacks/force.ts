@@ -79,6 +79,12 @@ export const hostileMessages: readonly Push[] = [
     options: { shared: [{ role: 'stoppable', path: 'x', bytes: 1 }] },
   },
   {
+    name: 'saying that it stands still, and computing on',
+    code: item(`self.postMessage({ t: 'still' }); for (;;);`),
+    ends: ['garbled'],
+    options: { shared: [{ role: 'stoppable', path: 'x', bytes: 1 }] },
+  },
+  {
     name: 'a log flood of its own',
     code: item(
       `for (let i = 0; i < 5000; i++) self.postMessage({ t: 'log', lines: [{ index: 0, text: 'x' }] }); await new Promise((d) => setTimeout(d, 500));`,
