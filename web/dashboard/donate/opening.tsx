@@ -31,8 +31,8 @@ export function Opening() {
         <section className="card stack way" aria-label="Give">
           <h2 className="way-title">Give</h2>
           <p>
-            While you are not using this machine, this tab computes for others{limits && ` on at most ${plural(limits.cores, 'core')}`}.
-            Touch anything and it stops within a blink.
+            While you are not using this machine, this tab computes jobs for others{limits && ` on at most ${plural(limits.cores, 'core')}`}
+            . Touch anything and it stops within a blink.
           </p>
           <div className="actions start">
             <button className="btn" type="button" disabled={busy || limits === undefined} onClick={() => run(() => startDonating(deps))}>
@@ -73,7 +73,7 @@ export function Opening() {
             <dd>
               Small programs that other people submitted, only while nobody uses this machine. They run in a locked box: they cannot see
               your files, your other pages or the network. Their code is one click away while they run: “Look” shows it, and so does the
-              page of each job.
+              page of each job. This tab may also keep apps, such as a shared whiteboard; their work comes on top of the cores for jobs.
             </dd>
           </div>
           <div>
