@@ -45,7 +45,6 @@ if (unknown.length > 0) {
   console.error(`There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them.`);
   process.exit(2);
 }
-const runs = (name: (typeof figures)[number]) => wanted.size === 0 || wanted.has(name);
 const pairs = 10;
 const server = await startServer();
 const profiles: Profile[] = [];
@@ -54,29 +53,35 @@ const open = async () => {
   profiles.push(profile);
   return { profile, page: await profile.tab(server.url) };
 };
+const measure = async (name: (typeof figures)[number], run: () => Promise<void>) => {
+  if (wanted.size > 0 && !wanted.has(name)) return;
+  // A donor left over from one figure would take part in the next.
+  await run().finally(() => Promise.allSettled(profiles.splice(0).map((profile) => profile.close())));
+};
 console.log(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, headless Chromium, 1 worker a donor`);
 try {
-  if (runs('efficiency')) await efficiency();
-  if (runs('noop')) await noop();
-  if (runs('calls')) await calling();
-  if (runs('return')) await returning();
-  if (runs('killed')) await killed();
-  if (runs('coding')) await coding();
-  if (runs('transfer')) await transfer();
-  if (runs('million')) await million(server);
-  if (runs('pages')) await pages(server);
-  if (runs('foreign')) await foreign(server);
-  if (runs('frames')) await frames(server);
-  if (runs('idle')) await idle(server);
-  if (runs('faults')) await faults(server);
-  if (runs('sockets')) await sockets();
-  if (runs('stoppable')) await stoppable();
-  if (runs('blackout')) await blackout(server);
-  if (runs('apps')) await apps();
+  await measure('efficiency', efficiency);
+  await measure('noop', noop);
+  await measure('calls', calling);
+  await measure('return', returning);
+  await measure('killed', killed);
+  await measure('coding', coding);
+  await measure('transfer', transfer);
+  await measure('million', () => million(server));
+  await measure('pages', () => pages(server));
+  await measure('foreign', () => foreign(server));
+  await measure('frames', () => frames(server));
+  await measure('idle', () => idle(server));
+  await measure('faults', () => faults(server));
+  await measure('sockets', sockets);
+  await measure('stoppable', stoppable);
+  await measure('blackout', () => blackout(server));
+  await measure('apps', apps);
 } finally {
-  await Promise.allSettled(profiles.map((profile) => profile.close()));
   await server.stop();
 }
+// A shared browser ends with this program, and would keep it alive.
+process.exit();
 
 /**
  * Work of a fixed number of steps, so that a slower place shows; the same text runs bare and in a job. Of 32-bit numbers with a sign: with others the
