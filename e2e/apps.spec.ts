@@ -47,7 +47,7 @@ test('through an upgrade and the loss of the tab that answered, every call is th
   expect(hashes).toEqual([hashes[0], hashes[0]]);
 });
 
-test('many calls at once are all answered, and one that never ends is the only one that fails', async ({ cluster }) => {
+test('many calls at once are all answered, and one that never ends is the only one that fails', { tag: '@soak' }, async ({ cluster }) => {
   const { submitter } = await cluster.donorsAndSubmitter(3);
   const said = await submitter.page.evaluate(async () => {
     const app = await globalThis.lull.host(
