@@ -55,8 +55,12 @@ const open = async () => {
 };
 const measure = async (name: (typeof figures)[number], run: () => Promise<void>) => {
   if (wanted.size > 0 && !wanted.has(name)) return;
-  // A donor left over from one figure would take part in the next.
-  await run().finally(() => Promise.allSettled(profiles.splice(0).map((profile) => profile.close())));
+  try {
+ await run();
+ } finally {
+ // A donor left over from one figure would take part in the next.
+ await Promise.allSettled(profiles.splice(0).map((profile) => profile.close()));
+ }
 };
 console.log(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, headless Chromium, 1 worker a donor`);
 try {
