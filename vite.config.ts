@@ -38,6 +38,8 @@ export default defineConfig({
   test: {
     root: '.',
     include: ['web/**/*.test.{ts,tsx}', 'worker/**/*.test.ts', 'signaling/**/*.test.ts'],
+    // These test the simulator itself, for over a minute: `npm run soak` runs them.
+    exclude: process.env['SOAK'] === undefined ? ['web/sim/plants.test.ts', 'web/sim/scale/scale.test.ts'] : [],
     environment: 'node',
     testTimeout: 60_000,
     // All cores: the default leaves one free, which on two is half of the machine.

@@ -31,7 +31,7 @@ test(
   },
 );
 
-test('a module of the submitter compares results, inside the sandbox', async ({ cluster }) => {
+test('a module of the submitter compares results, inside the sandbox', { tag: '@soak' }, async ({ cluster }) => {
   const { page } = (await cluster.donorsAndSubmitter(2)).submitter;
   const submit = (module: string) =>
     page.evaluate(

@@ -20,7 +20,7 @@ test(
   },
 );
 
-test('a tab whose data the browser clears while it gives goes on giving', async ({ cluster }) => {
+test('a tab whose data the browser clears while it gives goes on giving', { tag: '@soak' }, async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const { page } = donors[0]!;
   const devtools = await page.context().newCDPSession(page);

@@ -56,11 +56,11 @@ const open = async () => {
 const measure = async (name: (typeof figures)[number], run: () => Promise<void>) => {
   if (wanted.size > 0 && !wanted.has(name)) return;
   try {
- await run();
- } finally {
- // A donor left over from one figure would take part in the next.
- await Promise.allSettled(profiles.splice(0).map((profile) => profile.close()));
- }
+    await run();
+  } finally {
+    // A donor left over from one figure would take part in the next.
+    await Promise.allSettled(profiles.splice(0).map((profile) => profile.close()));
+  }
 };
 console.log(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, headless Chromium, 1 worker a donor`);
 try {
