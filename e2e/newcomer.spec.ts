@@ -49,7 +49,7 @@ test('a newcomer with a keyboard maps 10 000 lines and takes a CSV home', { tag:
   await press(page, /^Map over lines$/);
 
   // The code, typed: the editor takes it, and lets one out again.
-  await expect(page.getByLabel('Code')).toHaveAttribute('contenteditable', 'true');
+  await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
   await tabTo(page, /^Name$/);
   await page.keyboard.press('Control+a');
   await page.keyboard.type('Lengths');

@@ -7,7 +7,7 @@ test(
   { tag: '@soak' },
   async ({ cluster }) => {
     const { page, profile } = await cluster.join('/jobs/new');
-    await expect(page.getByLabel('Code')).toHaveAttribute('contenteditable', 'true');
+    await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
     await page.evaluate(async () => {
       await globalThis.lull.put('the tide comes in', { name: 'tide.txt', type: 'text/plain' });
       // Every part of the site is kept once it is there.
@@ -22,7 +22,7 @@ test(
     // Parts that are fetched only when they are needed are there as well.
     await again.getByRole('link', { name: 'Jobs', exact: true }).click();
     await again.getByRole('button', { name: 'New job' }).click();
-    await expect(again.getByLabel('Code')).toHaveAttribute('contenteditable', 'true');
+    await expect(again.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
     await cluster.server.restart();
     await expect(again.getByText('No other tab can be reached')).toHaveCount(0, { timeout: 40_000 });
   },

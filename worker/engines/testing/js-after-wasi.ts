@@ -11,8 +11,8 @@ const program = Uint8Array.from(atob('AGFzbQEAAAABBAFgAAADAgEABQMBAAEHEwIGbWVtb3
 export default {
   async open(around) {
     const shared = [{ role: 'program', path: 'nothing', bytes: program.length }] as const;
-    const { run } = await wasi.open({ ...around, code: 'nothing {}', shared, read: async () => program });
-    const { exitCode } = (await run(1, { now: () => 0, random: () => 0 })) as { readonly exitCode: number };
+    const opened = await wasi.open({ ...around, code: 'nothing {}', shared, read: async () => program });
+    const { exitCode } = (await opened.run(1, { now: () => 0, random: () => 0 })) as { readonly exitCode: number };
     if (exitCode !== 0) throw new Error('The program has not run.');
     return js.open(around);
   },
