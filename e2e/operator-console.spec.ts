@@ -77,6 +77,8 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await page.getByText('Code and upgrades').click();
       await writeCode(page, 'export const onCall = (vote, votes) => ({ tea: ++votes[vote], upgraded: true });');
       await look('an app');
+      // The new version counts on from a vote that the old one has taken.
+      await user.evaluate(() => globalThis.lull.app(globalThis.lull.apps().find(({ name }) => name === 'Poll')!.id).call('tea'));
       const calling = user.evaluate(async () => {
         const app = globalThis.lull.app(globalThis.lull.apps().find(({ name }) => name === 'Poll')!.id);
         const answers: { tea: number; upgraded?: true }[] = [];
@@ -85,7 +87,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       });
       await press('Upgrade');
       const counts = await calling;
-      expect(counts).toEqual(counts.map((_, at) => at + 1));
+      expect(counts).toEqual(counts.map((_, at) => at + 2));
       await press('All apps');
       await look('apps');
       await press('Manage Poll');
