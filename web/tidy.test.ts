@@ -236,7 +236,7 @@ const recorded = {
     frame: '8c93e7250dfad2cb',
     groups: '177ad5f4628c8c33',
     hello: '6a5894b741da523d',
-    ledger: '0ca50de6dbbaad33',
+    ledger: '4dd0504cbb0dfa91',
     lending: '9a92c66d10ab326d',
     membership: '75eee461507335fd',
     names: 'f74c82aefbbfbe8d',
@@ -244,7 +244,7 @@ const recorded = {
     queue: 'e72c7ff2e457497f',
     resources: '774f5484fac3f9ac',
     scheduler: '53a4949b014cc815',
-    signed: '19c757f9ba98668b',
+    signed: '9a1087e481bbd0c7',
   },
 };
 

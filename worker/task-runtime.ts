@@ -121,7 +121,7 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
       engine === undefined ? js : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
     const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
     const log = (line: string) => taskLog.line([line]);
-    const { epochMs, seed } = job;
+    const { epochMs, seed, version, checked, seeded } = job;
     const around = {
       url,
       code,
@@ -132,6 +132,9 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
       memoryMiB,
       epochMs,
       seed,
+      ...(version && { version }),
+      ...(checked && { checked }),
+      ...(seeded && { seeded }),
       app: job.app === true,
       elapsed: clockNow,
       pause,

@@ -82,6 +82,7 @@ const specEntries = {
   redundancy: v.optional(v.any()),
   compare: v.optional(v.any()),
   priority: v.optional(v.pipe(v.number(), v.safeInteger())),
+  seed: v.optional(v.any()),
   failuresMax: v.optional(natural),
   purpose: v.optional(v.any()),
   limits: v.optional(v.strictObject(limitEntries)),

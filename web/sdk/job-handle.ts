@@ -11,6 +11,7 @@ import { membershipContract, type Member } from '../kernel/protocol/contracts/me
 import { queueContract } from '../kernel/protocol/contracts/queue.ts';
 import { failedRangesMax, type EventBody } from '../kernel/protocol/event.ts';
 import { sharedFilesOf } from '../kernel/protocol/job-manifest.ts';
+import { reduceSemanticsOf, semanticsOf } from '../kernel/protocol/job-semantics.ts';
 import type { Range } from '../kernel/protocol/schemas.ts';
 import type { Runtime } from '../kernel/lib/runtimes.ts';
 import type { Bus } from '../kernel/service.ts';
@@ -207,11 +208,12 @@ export class JobHandle implements Job {
   }
 
   async reduced(options: ReduceOptions = {}): Promise<unknown> {
-    const { manifest } = await this.#known();
+    const { id, manifest } = await this.#known();
     if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     const bus = this.host.bus();
     const code = new TextDecoder().decode(await bytesOfObject(bus, manifest.reduce));
-    return runReduceStep(bus, reduceProgram(manifest, code), manifest.args, await allValues(this, options.onProgress));
+    const program = { ...reduceProgram(manifest, code), ...(manifest.v === 3 && { semantics: reduceSemanticsOf(id, manifest) }) };
+    return runReduceStep(bus, program, manifest.args, await allValues(this, options.onProgress));
   }
 
   reduce<A>(step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A> {
@@ -365,7 +367,7 @@ export class JobHandle implements Job {
       (await bus.ask(ledgerContract, 'events', 'create', { job: id, body: { kind: 'unloadable', message } })).ok;
     if (!this.host.runsCode) return say(theirs);
     const code = new TextDecoder().decode(await bytesOfObject(bus, manifest.code));
-    const request = { ...ownProgram(manifest, code), values: [], itemMs: confirmMs };
+    const request = { ...ownProgram(manifest, code), semantics: semanticsOf(id, manifest), values: [], itemMs: confirmMs };
     const tried = await bus.ask(executorContract, 'evaluations', 'submit', request, { timeoutMs: 60_000 });
     if (!tried.ok) return false;
     const { message } = tried.value.body;

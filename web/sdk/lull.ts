@@ -310,11 +310,16 @@ export function createLull(host: KernelHost): Lull {
       ...(await checkingFields(bus(), spec)),
       ...(spec.layers && { layers: [...spec.layers] }),
     };
-    // Tabs of the last release compute only jobs of version 1, so a job is written as one unless it needs more.
+    const version3Fields = {
+      ...(spec.seed !== undefined && { seed: String(spec.seed) }),
+    };
+    // Older tabs compute only the versions that they know, so a job gets the lowest that can express it.
     const manifest: JobManifest =
-      runtime === 'js' && redundancy === 1 && Object.keys(needed).length === 0
-        ? { v: 1, ...described, runtime, redundancy }
-        : { v: 2, ...described, ...needed };
+      runtime !== 'js' || Object.keys(version3Fields).length > 0
+        ? { v: 3, ...described, ...needed, ...version3Fields }
+        : redundancy === 1 && Object.keys(needed).length === 0
+          ? { v: 1, ...described, runtime, redundancy }
+          : { v: 2, ...described, ...needed };
     const known = [code.copies, reduce?.copies, copies, shared.copies].filter((count) => typeof count === 'number');
     return { manifest, acknowledgedCopies: Math.min(...known) };
   };

@@ -10,6 +10,7 @@ import {
   priorityMax,
   purposeCharsMax,
   redundancyMax,
+  seedCharsMax,
 } from '../kernel/limits.ts';
 import { isPurpose } from '../kernel/lib/purpose.ts';
 import { closeMax, closeMin } from '../kernel/lib/rounded.ts';
@@ -37,6 +38,7 @@ const options: Readonly<Record<keyof JobSpec, true>> = {
   compare: true,
   priority: true,
   purpose: true,
+  seed: true,
   failuresMax: true,
   limits: true,
   checkpoints: true,
@@ -68,9 +70,14 @@ export function checkSpec(spec: JobSpec): void {
   checkWhole('limits.itemMs', spec.limits?.itemMs, 1, itemMsMax);
   checkWhole('limits.totalMs', spec.limits?.totalMs, 1, jobTotalMsMax);
   checkWhole('limits.memoryMiB', spec.limits?.memoryMiB, 1, memoryMiBMax);
+  if (spec.seed !== undefined && !isSeed(spec.seed))
+    throw badInput(`"seed" must be a safe integer or a string of 1 to ${seedCharsMax} characters. Pass larger integers as strings.`);
   if (spec.purpose !== undefined && !isPurpose(spec.purpose))
     throw badInput(`purpose is { text, link? }: up to ${purposeCharsMax} characters, and a link that begins with https://.`);
 }
+
+const isSeed = (seed: unknown): boolean =>
+  typeof seed === 'string' ? seed !== '' && seed.length <= seedCharsMax : Number.isSafeInteger(seed);
 
 function checkChecking({ redundancy = 1, compare, runtime, checkpoints }: JobSpec): void {
   if (redundancy === 'intervals' && (runtime !== 'wasi' || checkpoints === false))

@@ -213,6 +213,11 @@ export interface JobSpec {
   readonly priority?: number;
   /** What the job is for: a sentence or two, and an https link. It is shown to the people whose machines compute it. */
   readonly purpose?: { readonly text: string; readonly link?: string };
+  /**
+   * Makes the job's random numbers repeatable: with the same seed, each item draws the same numbers in every run. An integer or a string;
+   * `42` and `'42'` are the same seed. Default: every job draws different numbers.
+   */
+  readonly seed?: number | string;
   /** How many items may fail before the job does. Default: all of them. */
   readonly failuresMax?: number;
   /**

@@ -1,7 +1,7 @@
 // How a job's code runs. Each runtime is an engine in a file beside this one; the task runtime gives it one item after the other, whatever it
 // is. JavaScript's is part of the sandbox's page. The others are scripts of their own, which a page fetches when it has a job for them.
 import type { Layer } from '../../web/kernel/lib/layer.ts';
-import type { ListedFile } from '../../web/kernel/protocol/sandbox.ts';
+import type { ListedFile, Semantics } from '../../web/kernel/protocol/sandbox.ts';
 import type { Meter } from '../meter.ts';
 
 export interface Program {
@@ -29,7 +29,7 @@ export interface SavedPiece {
 }
 
 /** What an engine has around it. There is nothing else: no network, no storage, none of the globals that `scrub.ts` takes away. */
-export interface Surroundings {
+export interface Surroundings extends Semantics {
   /** Where a module can be imported from: the code of a JavaScript job. */
   readonly url: string;
   /** The text of the code, for every other runtime. */
@@ -43,9 +43,6 @@ export interface Surroundings {
   log(line: string): void;
   /** How large a memory may grow. */
   readonly memoryMiB: number;
-  /** Where the clock and the chance of every item begin (`SandboxJob`). */
-  readonly epochMs: number;
-  readonly seed: string;
   /** An app, whose items are calls (`SandboxJob.app`). */
   readonly app: boolean;
   /** Milliseconds that pass. */

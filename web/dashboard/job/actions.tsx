@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'react';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
-import type { JobManifest } from '../../kernel/protocol/job-manifest.ts';
+import { columnsOf, type JobManifest } from '../../kernel/protocol/job-manifest.ts';
 import type { Job } from '../../sdk/types.ts';
 import { useCommand, useSnapshot } from '../shell/deps.ts';
 import { navigate } from '../shell/router.tsx';
@@ -18,7 +18,7 @@ export function Actions({ job, mine }: { job: Job; mine: boolean }) {
   const handed = job.state !== 'uploading';
   const columns = useSnapshot((snapshot) => {
     const manifest = snapshot.jobs?.find(({ id }) => id === job.id)?.manifest;
-    return manifest?.v === 2 ? manifest.columns : undefined;
+    return columnsOf(manifest);
   });
   const download = (kind: DownloadKind) => run(() => downloadResults(job, kind, mine, columns));
   return (
@@ -81,7 +81,7 @@ const otherKinds = (usual: DownloadKind) => kinds.filter((kind) => !mainKinds(us
 
 /** A table comes back as a table, and what programs print and write as text and files. */
 const usualKind = (manifest: JobManifest | undefined): DownloadKind =>
-  manifest?.runtime === 'wasi' ? 'zip' : manifest?.v === 2 && manifest.columns !== undefined ? 'csv' : 'json';
+  manifest?.runtime === 'wasi' ? 'zip' : columnsOf(manifest) !== undefined ? 'csv' : 'json';
 
 const priorities = [
   [10, 'before my other jobs'],

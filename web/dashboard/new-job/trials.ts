@@ -1,4 +1,5 @@
 // Runs a few items of a job that is not submitted yet, in this tab's sandbox. Components see plain values, no kernel.
+import { hexOf } from '../../kernel/lib/bytes.ts';
 import { pack } from '../../kernel/lib/packed.ts';
 import { decodeValue, encodeValue, encodeWithFiles } from '../../kernel/lib/value-codec.ts';
 import { segmentBytesMax } from '../../kernel/limits.ts';
@@ -6,7 +7,9 @@ import { objectId } from '../../kernel/lib/ids.ts';
 import type { Runtime } from '../../kernel/lib/runtimes.ts';
 import { executorContract, type OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { semanticsOf } from '../../kernel/protocol/job-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
+import type { JobSpec } from '../../sdk/types.ts';
 import { bytesOf, type DraftFile } from './draft-files.ts';
 import { generatorModule } from './generator.ts';
 
@@ -25,7 +28,7 @@ export interface Tried {
   readonly logs: readonly { readonly index: number; readonly text: string }[];
 }
 
-export interface TriedProgram {
+export interface TriedProgram extends Pick<JobSpec, 'seed' | 'redundancy'> {
   readonly runtime: Runtime;
   readonly code: string;
   readonly files: readonly DraftFile[];
@@ -45,8 +48,18 @@ export const triedItemMsMax = 20_000;
 const generateMsMax = 60_000;
 type SharedHere = NonNullable<OwnProgram['shared']>[number];
 
+/** The semantics that the job will have. It has no id yet, so a random one stands in. */
+const trialSemantics = ({ runtime, seed, redundancy = 1 }: TriedProgram) =>
+  semanticsOf(hexOf(crypto.getRandomValues(new Uint8Array(32))), {
+    v: runtime === 'js' && seed === undefined ? 2 : 3,
+    createdAt: Date.now(),
+    redundancy,
+    seed: seed?.toString(),
+  });
+
 export const trialSource = (bus: () => Bus): TrialSource => ({
-  async run({ runtime, code, files }, args, indices, values) {
+  async run(program, args, indices, values) {
+    const { runtime, code, files } = program;
     const packed = pack(await Promise.all(values.map((value) => encodeWithFiles(value, segmentBytesMax))));
     const buffers = [packed];
     // Nothing is stored for a try-out: what is a file here goes along.
@@ -61,6 +74,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
       'submit',
       {
         code,
+        semantics: trialSemantics(program),
         ...(runtime !== 'js' && { runtime }),
         ...(shared.length > 0 && { shared }),
         args: encodeValue(args),

@@ -66,7 +66,7 @@ export function TryBar({
       );
       if (chosen.values.length === 0) throw new Error('There is no item to try yet.');
       const tried = await trials.run(
-        { runtime: draft.runtime, code: codeOf(draft), files: await filesToSend(draft, deps) },
+        { ...checked.options, runtime: draft.runtime, code: codeOf(draft), files: await filesToSend(draft, deps) },
         checked.args,
         chosen.indices,
         chosen.values,

@@ -13,6 +13,7 @@ import {
   priorityMax,
   purposeCharsMax,
   redundancyMax,
+  seedCharsMax,
   sharedFilesMax,
   tableColumnCharsMax,
   tableColumnsMax,
@@ -123,37 +124,44 @@ const fieldsWith = <R extends v.GenericSchema<unknown, string>, N extends v.Gene
   memoryMiB: v.optional(v.pipe(positive, v.maxValue(memoryMiBMax))),
 });
 
+const version2Fields = {
+  ...fieldsWith(v.picklist(runtimes), redundancySchema),
+  purpose: v.optional(purposeSchema),
+  shared: v.optional(listOf(sharedFileSchema, sharedFilesMax)),
+  /** The items are rows of a table that had these columns, in this order. */
+  columns: v.optional(listOf(text(tableColumnCharsMax), tableColumnsMax)),
+  /** Its items save their state now and then, and go on from there elsewhere. */
+  checkpoints: v.optional(v.literal(true)),
+  /** Numbers that differ by less than this part of their size count as equal. Absent: answers are compared byte by byte. */
+  close: v.optional(v.pipe(v.number(), v.minValue(closeMin), v.maxValue(closeMax))),
+  /** An ES module that says whether two results agree: `export default (a, b, task) => boolean`. */
+  comparator: v.optional(text(comparatorCharsMax)),
+  /** Only tabs with this `mathFingerprint` compute the job. */
+  math: v.optional(natural),
+  /** The version of rule 14. Jobs without it have no closing checks, and their seals do not cover `near`. */
+  votes: v.optional(v.literal(2)),
+  /** With 'adaptive': people whom the submitter knows from earlier jobs. They are believed alone. */
+  known: v.optional(listOf(identityIdSchema, knownPeopleMax)),
+  layers: v.optional(listOf(layerSchema, layersMax)),
+};
+
 /**
- * Tabs refuse a manifest with fields that they do not know, and leave the job to others. So new fields are only in version 2. A job that
- * needs none of them is written as version 1, byte for byte as before, so that tabs of every age can compute it.
+ * Tabs refuse a manifest with a version or fields that they do not know, and leave the job to others. So new fields, and whatever changes a
+ * donor's answer, need a new version. A job is written with the lowest version that can express it, so that most tabs can compute it.
  */
 export const jobManifestSchema = v.variant('v', [
   v.strictObject({ v: v.literal(1), ...fieldsWith(v.literal('js'), v.literal(1)) }),
+  v.strictObject({ v: v.literal(2), ...version2Fields }),
   v.strictObject({
-    v: v.literal(2),
-    ...fieldsWith(v.picklist(runtimes), redundancySchema),
-    purpose: v.optional(purposeSchema),
-    shared: v.optional(listOf(sharedFileSchema, sharedFilesMax)),
-    /** The items are rows of a table that had these columns, in this order. */
-    columns: v.optional(listOf(text(tableColumnCharsMax), tableColumnsMax)),
-    /** Its items save their state now and then, and go on from there elsewhere. */
-    checkpoints: v.optional(v.literal(true)),
-    /** Numbers that differ by less than this part of their size count as equal. Absent: answers are compared byte by byte. */
-    close: v.optional(v.pipe(v.number(), v.minValue(closeMin), v.maxValue(closeMax))),
-    /** An ES module that says whether two results agree: `export default (a, b, task) => boolean`. */
-    comparator: v.optional(text(comparatorCharsMax)),
-    /** Only tabs with this `mathFingerprint` compute the job. */
-    math: v.optional(natural),
-    /** The version of rule 14. Jobs without it have no closing checks, and their seals do not cover `near`. */
-    votes: v.optional(v.literal(2)),
-    /** With 'adaptive': people whom the submitter knows from earlier jobs. They are believed alone. */
-    known: v.optional(listOf(identityIdSchema, knownPeopleMax)),
-    layers: v.optional(listOf(layerSchema, layersMax)),
+    v: v.literal(3),
+    ...version2Fields,
+    /** Replaces the job's id and creation time as the origin of its random numbers and clock. An integer is stored in decimal. */
+    seed: v.optional(v.pipe(text(seedCharsMax), v.minLength(1))),
   }),
 ]);
 export type JobManifest = v.InferOutput<typeof jobManifestSchema>;
 
-export const sharedFilesOf = (manifest: JobManifest): readonly SharedFile[] => (manifest.v === 2 ? (manifest.shared ?? []) : []);
+export const sharedFilesOf = (manifest: JobManifest): readonly SharedFile[] => (manifest.v !== 1 ? (manifest.shared ?? []) : []);
 
 export const isStoppableWith = (shared: readonly Pick<SharedFile, 'role'>[] = []): boolean =>
   shared.some(({ role }) => role === 'stoppable');
@@ -164,7 +172,7 @@ export const isChecked = ({ redundancy }: Pick<JobManifest, 'redundancy'>): bool
 export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): number => (typeof redundancy === 'number' ? redundancy : 2);
 
 export type Checking = Pick<Extract<JobManifest, { v: 2 }>, 'close' | 'comparator' | 'math' | 'votes' | 'known'>;
-export const checkingOf = (manifest: JobManifest): Checking => (manifest.v === 2 ? manifest : {});
+export const checkingOf = (manifest: JobManifest): Checking => (manifest.v !== 1 ? manifest : {});
 
 /** What a seal commits to. It covers the rounded hash too, or that could be copied from the first answer that is opened. */
 export const sealedHashOf = (manifest: JobManifest, answer: { readonly resultHash: string; readonly near?: string | undefined }): string =>
@@ -175,10 +183,14 @@ export const isStoppable = (manifest: JobManifest): boolean => isStoppableWith(s
 
 /** Whether unfinished items leave states that others can go on from. */
 export const hasCheckpoints = (manifest: JobManifest): boolean =>
-  isStoppable(manifest) || (manifest.v === 2 && manifest.checkpoints === true);
+  isStoppable(manifest) || (manifest.v !== 1 && manifest.checkpoints === true);
+
+/** The columns of the job's input table, if it has one. */
+export const columnsOf = (manifest: JobManifest | undefined): readonly string[] | undefined =>
+  manifest?.v === 1 ? undefined : manifest?.columns;
 
 /** Undefined for a job that cannot have any. */
-export const layersOf = (manifest: JobManifest): readonly Layer[] | undefined => (manifest.v === 2 ? manifest.layers : undefined);
+export const layersOf = (manifest: JobManifest): readonly Layer[] | undefined => (manifest.v !== 1 ? manifest.layers : undefined);
 
 /** The signature covers a tag and the job's id. */
 export const signedJobSchema = v.strictObject({ bytes: bytes(jobManifestBytesMax), signature: bytes(64) });

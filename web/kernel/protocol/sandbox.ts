@@ -15,7 +15,24 @@ export interface FileRange {
   readonly end: number;
 }
 
-export interface SandboxJob {
+/** Everything besides code and input that an item's result may depend on (job-semantics.ts). */
+export interface Semantics {
+  /** 64 hex digits. Together with the item's index this is the seed of task.random(). */
+  readonly seed: string;
+  /**
+   * Where task.now() starts for every item, in ms since 1970. It is the same everywhere, so that a result does not depend on who computed
+   * it.
+   */
+  readonly epochMs: number;
+  /** The manifest version. Absent for apps and for jobs of versions 1 and 2, which keep the semantics they began with. */
+  readonly version?: 3;
+  /** Version 3 only: results are compared between donors, so everything must be deterministic. */
+  readonly checked?: true;
+  /** Version 3 only: `seed` and `epochMs` derive from the user's `seed` option alone. */
+  readonly seeded?: true;
+}
+
+export interface SandboxJob extends Semantics {
   /** Which engine runs the code (worker/engines). */
   readonly runtime: Runtime;
   /** An ES module, a Python module or a command line. Bytes are UTF-8. */
@@ -24,13 +41,6 @@ export interface SandboxJob {
   readonly shared?: readonly ListedFile[];
   /** The encoded value that the code gets as `task.args`. */
   readonly args: Uint8Array;
-  /** 64 hex digits. Together with the item's index this is the seed of task.random(). */
-  readonly seed: string;
-  /**
-   * Where task.now() starts for every item, in ms since 1970. It is the same everywhere, so that a result does not depend on who computed
-   * it.
-   */
-  readonly epochMs: number;
   readonly itemMs: number;
   /** How large a WebAssembly memory may grow. Absent: `wasmMiBDefault`. */
   readonly memoryMiB?: number;

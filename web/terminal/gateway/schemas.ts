@@ -109,6 +109,10 @@ const spec: PropertiesOf<Omit<JobSpec, 'signal'>> = {
   purpose: object({ text: text(), link: text() }, ['text'], 'What the job is for. Donors see it.'),
   checkpoints: flag('Whether items save their state.'),
   layers: list(anything('A layer.'), 'What stands between programs and their files: { kind, path }.'),
+  seed: {
+    anyOf: [{ type: 'integer' }, { type: 'string' }],
+    description: 'With the same seed, each item draws the same random numbers in every run.',
+  },
   failuresMax: whole('The job fails when more items than this have failed.'),
   limits: object({ itemMs: whole(), totalMs: whole(), memoryMiB: whole() }, []),
   expiresAt: { type: 'string', format: 'date-time', description: 'When the job and its results are deleted.' },

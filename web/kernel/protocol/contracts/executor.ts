@@ -109,6 +109,16 @@ const ownProgram = {
   code: text(4_000_000),
   /** Default: 'js'. */
   runtime: v.optional(v.picklist(runtimes)),
+  /** Default: those of manifest versions 1 and 2, with a seed of zeros and the current time. */
+  semantics: v.optional(
+    v.strictObject({
+      seed: text(64),
+      epochMs: amount,
+      version: v.exactOptional(v.literal(3)),
+      checked: v.exactOptional(v.literal(true)),
+      seeded: v.exactOptional(v.literal(true)),
+    }),
+  ),
   /** What it may read: an object of the network, or bytes that come along in a buffer. */
   shared: v.optional(
     listOf(

@@ -44,7 +44,7 @@ function needsOfComparison({ own, other }: Extract<Check, { kind: 'comparison' }
     manifest: async (job) => {
       const manifest = await needs.manifest(job);
       const shared = sharedFilesOf(manifest).filter(({ role }) => role === 'data');
-      return { ...manifest, v: 2, runtime: 'js', shared, itemMs: itemMsDefault };
+      return { ...manifest, v: manifest.v === 3 ? 3 : 2, runtime: 'js', shared, itemMs: itemMsDefault };
     },
     code: async (manifest) => checkingOf(manifest).comparator ?? '',
     batches: async () => [{ batch: null, first: 0, input: { kind: 'range', items: range[1], offset: 0 } }],

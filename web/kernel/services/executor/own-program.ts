@@ -35,6 +35,7 @@ export function openOwn(
     ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
     seed: '0'.repeat(64),
     epochMs: platform.clock.wall(),
+    ...program.semantics,
   };
   return platform.sandbox.open(job, { event, read: sharedReader(sources, objectOf) });
 }

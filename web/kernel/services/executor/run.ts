@@ -14,6 +14,7 @@ import {
   type JobInput,
   type JobManifest,
 } from '../../protocol/job-manifest.ts';
+import { semanticsOf } from '../../protocol/job-semantics.ts';
 import type { Layer } from '../../lib/layer.ts';
 import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox.ts';
 import type { Range } from '../../protocol/schemas.ts';
@@ -349,8 +350,7 @@ export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | 
     runtime: manifest.runtime,
     code,
     args: manifest.args,
-    seed: id,
-    epochMs: manifest.createdAt,
+    ...semanticsOf(id, manifest),
     itemMs: manifest.itemMs,
     ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
     ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),

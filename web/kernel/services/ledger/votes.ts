@@ -82,7 +82,7 @@ export class Votes {
     const { redundancy, submitter } = manifest;
     this.#needed = quorumOf(manifest);
     this.#hasClosingChecks = redundancy === 'adaptive' && checkingOf(manifest).votes === 2;
-    this.#knownBefore = new Set(redundancy === 'adaptive' && manifest.v === 2 ? [submitter, ...(manifest.known ?? [])] : []);
+    this.#knownBefore = new Set(redundancy === 'adaptive' ? [submitter, ...(manifest.known ?? [])] : []);
   }
 
   remark(id: EventId, event: Remark): Turn[] {
