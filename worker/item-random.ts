@@ -8,11 +8,14 @@ export interface ItemRandom {
   state(): ChanceState;
 }
 
+/** Independent streams of one item: drawing from one never shifts another. */
+const streams = { task: 0, clock: 1, globals: 2 } as const;
+
 /** sfc32, seeded with the job's id (64 hex digits) and the item's index. Uniform in [0, 1). Goes on `from` where it was. */
-export function itemRandom(seed: string, index: number, from?: ChanceState): ItemRandom {
+export function itemRandom(seed: string, index: number, from?: ChanceState, stream: keyof typeof streams = 'task'): ItemRandom {
   let a = word(seed, 0) ^ index;
   let b = word(seed, 8) ^ Math.floor(index / 2 ** 32);
-  let c = word(seed, 16);
+  let c = word(seed, 16) ^ streams[stream];
   let counter = 1;
   const next = () => {
     const t = (((a + b) | 0) + counter) | 0;
