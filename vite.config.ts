@@ -13,6 +13,10 @@ import { serviceWorker } from './worker/service-worker-plugin.ts';
 
 const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.url));
 
+const sources = '{web,worker,signaling,e2e}';
+/** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
+const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts'];
+
 /** A fresh clone knows nothing of how long each file takes: the simulator's, which take longest, are not to be the last, each alone on one core. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -37,9 +41,11 @@ export default defineConfig({
   },
   test: {
     root: '.',
-    include: ['web/**/*.test.{ts,tsx}', 'worker/**/*.test.ts', 'signaling/**/*.test.ts'],
-    // These test the simulator itself, for over a minute: `npm run soak` runs them.
-    exclude: process.env['SOAK'] === undefined ? ['web/sim/plants.test.ts', 'web/sim/scale/scale.test.ts'] : [],
+    projects: [
+      { extends: true, root: '.', test: { name: 'quick', include: [`${sources}/**/*.test.{ts,tsx}`], exclude: fullSuite } },
+      { extends: true, root: '.', test: { name: 'full', include: fullSuite } },
+    ],
+    reporters: ['default', './e2e/failure-reporter.ts'],
     environment: 'node',
     testTimeout: 60_000,
     // All cores: the default leaves one free, which on two is half of the machine.

@@ -156,7 +156,7 @@ test('a tab that closes is noticed by the other side', async () => {
   expect(Date.now() - began).toBeLessThan(3_000);
 });
 
-test('a tab whose process dies is noticed by the transport alone, in bounded time', { tag: '@soak' }, async () => {
+test('a tab whose process dies is noticed by the transport alone, in bounded time', async () => {
   const { near, far } = await linkedTabs(await browser.newContext());
   const began = Date.now();
   const session = await far.context().newCDPSession(far);
@@ -246,7 +246,7 @@ test('a newer site in another tab closes this one’s database, and this tab say
   });
 });
 
-test('writes that hold a promise are flushed to a real disk, and what that costs', { tag: '@soak' }, async () => {
+test('writes that hold a promise are flushed to a real disk, and what that costs', async () => {
   // A profile on disk: contexts made by newContext keep their data in memory.
   const profile = await mkdtemp(join(tmpdir(), 'lull-disk-'));
   const onDisk = await chromium.launchPersistentContext(profile, { executablePath: findBrowser()!, args: chromiumArgs });

@@ -8,7 +8,7 @@ import { writeCode } from './harness/code-field.ts';
 
 test.use({ browsers: 'shared' });
 
-test('two people share the SQL sample and the whiteboard, and the donor sees what it keeps', { tag: '@soak' }, async ({ cluster }) => {
+test('two people share the SQL sample and the whiteboard, and the donor sees what it keeps', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const [owner, other] = [submitter.page, donors[0]!.page];
   await hostSample(owner, 'SQL database');
@@ -27,7 +27,7 @@ test('two people share the SQL sample and the whiteboard, and the donor sees wha
   await expect(other.getByRole('img', { name: 'A board with 1 stroke' })).toBeVisible();
 });
 
-test('somebody alone hosts their own code, upgrades it, invites a guest and revokes them', { tag: '@soak' }, async ({ cluster }) => {
+test('somebody alone hosts their own code, upgrades it, invites a guest and revokes them', async ({ cluster }) => {
   test.setTimeout(240_000);
   const { page } = await cluster.join('/apps/new');
   const owners = await accessibilityOf(page);
@@ -73,7 +73,7 @@ test('somebody alone hosts their own code, upgrades it, invites a guest and revo
   expect([...owners.wrong, ...guests.wrong]).toEqual([]);
 });
 
-test('a compiled program is hosted from its file, and answers lines', { tag: '@soak' }, async ({ cluster }) => {
+test('a compiled program is hosted from its file, and answers lines', async ({ cluster }) => {
   test.setTimeout(180_000);
   const { page } = (await cluster.donorsAndSubmitter(1)).submitter;
   await page.getByRole('link', { name: 'Apps' }).click();
@@ -86,26 +86,22 @@ test('a compiled program is hosted from its file, and answers lines', { tag: '@s
   for (const count of ['1', '2']) await expect(await typeCall(page, '42')).toHaveText(count);
 });
 
-test(
-  'the SQL sample, with three people writing, loses nothing when its primary is killed ten times',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    test.setTimeout(15 * 60_000);
-    await writeWhileKilling(cluster, {
-      async host(page) {
-        const id = await hostSample(page, 'SQL database');
-        await expect(await typeCall(page, 'create table notes (text)')).toHaveText('Done.');
-        return id;
-      },
-      write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
-      read: 'select json_group_array(text order by rowid) from notes',
-      rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
-      kills: 10,
-    });
-  },
-);
+test('the SQL sample, with three people writing, loses nothing when its primary is killed ten times', async ({ cluster }) => {
+  test.setTimeout(15 * 60_000);
+  await writeWhileKilling(cluster, {
+    async host(page) {
+      const id = await hostSample(page, 'SQL database');
+      await expect(await typeCall(page, 'create table notes (text)')).toHaveText('Done.');
+      return id;
+    },
+    write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
+    read: 'select json_group_array(text order by rowid) from notes',
+    rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
+    kills: 10,
+  });
+});
 
-test('the link to an app works for a visitor in the neighbouring group', { tag: '@soak' }, async () => {
+test('the link to an app works for a visitor in the neighbouring group', async () => {
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '2' }, 'shared');
   try {
     const id = await hostSample((await cluster.donorsAndSubmitter(1)).submitter.page, 'SQL database');

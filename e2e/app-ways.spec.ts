@@ -15,7 +15,6 @@ import { donate } from './harness/profile.ts';
 const program = fileURLToPath(new URL('../web/terminal/lull.mjs', import.meta.url));
 const PYTHONPATH = fileURLToPath(new URL('../public', import.meta.url));
 const run = promisify(execFile);
-const soak = { tag: '@soak' };
 
 /** `home`: a folder with notes.wasm, and the environment that leads to the site. */
 const test = base.extend<{ home: { cwd: string; env: NodeJS.ProcessEnv } }>({
@@ -30,7 +29,7 @@ test.use({ browsers: 'shared' });
 test.setTimeout(360_000);
 test.beforeEach(async ({ cluster }) => donate((await cluster.join()).page));
 
-test('a page of another site hosts an app, and more calls than it may make at once stay in order', soak, async ({ cluster }) => {
+test('a page of another site hosts an app, and more calls than it may make at once stay in order', async ({ cluster }) => {
   const site = await otherSite();
   try {
     const page = await (await cluster.profile()).context.newPage();
@@ -60,7 +59,7 @@ test('a page of another site hosts an app, and more calls than it may make at on
   }
 });
 
-test('a terminal hosts a compiled program, invites a caller, upgrades it and lists it', soak, async ({ home }) => {
+test('a terminal hosts a compiled program, invites a caller, upgrades it and lists it', async ({ home }) => {
   const script = `
     lull() { "${process.execPath}" "${program}" "$@"; }
     app=$(lull host notes --invited)
@@ -93,7 +92,7 @@ app.end()
 print(lull.host("notes", programs=["notes.wasm"]).call("a"), [one["name"] for one in lull.apps()])
 `;
 
-test('Python hosts, calls and manages apps through the gateway', soak, async ({ home }) => {
+test('Python hosts, calls and manages apps through the gateway', async ({ home }) => {
   const gateway = spawn(process.execPath, [program, 'gateway'], { ...home, stdio: ['ignore', 'pipe', 'inherit'] });
   const ended = once(gateway, 'exit');
   try {

@@ -12,10 +12,10 @@ import { cut, heal, mayBeCut } from './harness/cut.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 import { releasedServer } from './harness/released.ts';
 import { startServer } from './harness/server.ts';
+import { sized } from './harness/size.ts';
 
 test.use({ browsers: 'shared' });
 
-const soak = { tag: '@soak' };
 const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 const infoOf = (page: Page, id: string) => page.evaluate((app) => globalThis.lull.app(app).info, id);
 const hashesOf = (page: Page, id: string) =>
@@ -47,7 +47,7 @@ test('through an upgrade and the loss of the tab that answered, every call is th
   expect(hashes).toEqual([hashes[0], hashes[0]]);
 });
 
-test('many calls at once are all answered, and one that never ends is the only one that fails', { tag: '@soak' }, async ({ cluster }) => {
+test('many calls at once are all answered, and one that never ends is the only one that fails', async ({ cluster }) => {
   const { submitter } = await cluster.donorsAndSubmitter(3);
   const said = await submitter.page.evaluate(async () => {
     const app = await globalThis.lull.host(
@@ -100,30 +100,26 @@ async function runExamples(page: Page, compiled: boolean): Promise<void> {
   expect(await page.evaluate(script)).toBe([...code.matchAll(/→ (.*)$/gm)].map(([, printed]) => printed).join(' '));
 }
 
-test('the examples of the manual do what they say', async ({ cluster }) => {
+test('the examples of the manual do what they say', { tag: '@quick' }, async ({ cluster }) => {
   await runExamples((await cluster.donorsAndSubmitter(1)).submitter.page, false);
 });
 
-test(
-  'two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points',
-  soak,
-  async ({ cluster }) => {
-    test.setTimeout(5 * 60_000);
-    const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
-    const id = await hostCommand(page, 'notes | contenders', { notes: await notesProgram(), contenders: contendersProgram() });
-    await keptBy(page, id, 3);
-    const states = new Set<unknown>();
-    for (const n of upTo(100)) {
-      expect(await called(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
-      const hashes = await hashesOf(page, id);
-      expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
-      states.add(hashes[0]);
-    }
-    expect(states.size).toBe(100);
-  },
-);
+test('two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points', async ({ cluster }) => {
+  test.setTimeout(5 * 60_000);
+  const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
+  const id = await hostCommand(page, 'notes | contenders', { notes: await notesProgram(), contenders: contendersProgram() });
+  await keptBy(page, id, 3);
+  const states = new Set<unknown>();
+  for (const n of upTo(100)) {
+    expect(await called(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
+    const hashes = await hashesOf(page, id);
+    expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
+    states.add(hashes[0]);
+  }
+  expect(states.size).toBe(100);
+});
 
-test('a program of 64 MiB is moved while it is talked to, sleeps, wakes, and leaves a donor who comes back', soak, async ({ cluster }) => {
+test('a program of 64 MiB is moved while it is talked to, sleeps, wakes, and leaves a donor who comes back', async ({ cluster }) => {
   test.setTimeout(7 * 60_000);
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   const { page } = submitter;
@@ -155,7 +151,7 @@ test('a program of 64 MiB is moved while it is talked to, sleeps, wakes, and lea
   await expect.poll(() => infoOf(keeper.page, id), { timeout: 20_000 }).toMatchObject({ here: false, members: [before] });
 });
 
-test('of a group that is cut in two, one side answers and the other says why not', soak, async ({ cluster }) => {
+test('of a group that is cut in two, one side answers and the other says why not', async ({ cluster }) => {
   test.setTimeout(4 * 60_000);
   const donors = await Promise.all(
     upTo(3).map(async () => {
@@ -182,7 +178,7 @@ test('of a group that is cut in two, one side answers and the other says why not
   expect(await called(alone.page, id, 'all')).toEqual(['before', 'meanwhile']);
 });
 
-test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', soak, async ({ cluster }) => {
+test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', async ({ cluster }) => {
   test.setTimeout(3 * 60_000);
   const profile = await cluster.profile();
   await profile.context.addInitScript(`{
@@ -212,7 +208,7 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
   expect(await called(page, id, 13)).toBe(13);
 });
 
-test('tabs of the first version with apps keep and call them beside new ones', soak, async ({ cluster }) => {
+test('tabs of the first version with apps keep and call them beside new ones', async ({ cluster }) => {
   test.setTimeout(6 * 60_000);
   const before = await startServer({}, undefined, await releasedServer('5abd921'));
   const joined = async (): Promise<Page> => {
@@ -242,20 +238,24 @@ test('tabs of the first version with apps keep and call them beside new ones', s
   }
 });
 
-test('SQLite’s own shell, with three people writing, loses nothing when its primary is killed ten times', soak, async ({ cluster }) => {
-  test.setTimeout(20 * 60_000);
-  const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
-  await promisify(execFile)(fileURLToPath(new URL('programs/build.sh', import.meta.url)), [folder], { maxBuffer: 2 ** 26 });
-  await writeWhileKilling(cluster, {
-    async host(page) {
-      const program = readFileSync(`${folder}/sqlite3.wasm`).toString('base64');
-      await page.evaluate(`void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`);
-      await runExamples(page, true);
-      return page.evaluate(() => globalThis.lull.apps()[0]!.id);
-    },
-    write: (text) => `INSERT INTO notes VALUES ('${text}');`,
-    read: 'SELECT text FROM notes ORDER BY rowid;',
-    rows: (answer) => String(answer).split('\n'),
-    kills: 10,
-  });
-});
+test(
+  'SQLite’s own shell, with three people writing, loses nothing when its primary is killed repeatedly',
+  { tag: '@soak' },
+  async ({ cluster }) => {
+    test.setTimeout(20 * 60_000);
+    const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
+    await promisify(execFile)(fileURLToPath(new URL('programs/build.sh', import.meta.url)), [folder], { maxBuffer: 2 ** 26 });
+    await writeWhileKilling(cluster, {
+      async host(page) {
+        const program = readFileSync(`${folder}/sqlite3.wasm`).toString('base64');
+        await page.evaluate(`void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`);
+        await runExamples(page, true);
+        return page.evaluate(() => globalThis.lull.apps()[0]!.id);
+      },
+      write: (text) => `INSERT INTO notes VALUES ('${text}');`,
+      read: 'SELECT text FROM notes ORDER BY rowid;',
+      rows: (answer) => String(answer).split('\n'),
+      kills: sized({ ci: 2, soak: 10 }),
+    });
+  },
+);

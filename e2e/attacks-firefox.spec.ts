@@ -30,7 +30,7 @@ async function openRange(): Promise<Page> {
   return page;
 }
 
-test('in Firefox no escape that works in a plain Worker works in a job', { tag: '@soak' }, async () => {
+test('in Firefox no escape that works in a plain Worker works in a job', async () => {
   test.setTimeout(300_000);
   const [page, witness] = [rangePage(await openRange()), rangePage(await openRange())];
   const secret = Math.random().toString(36).slice(2).padEnd(12, 'x');
@@ -61,6 +61,6 @@ test('in Firefox no escape that works in a plain Worker works in a job', { tag: 
   ).toBe(true);
 });
 
-test('a Firefox that brings something new into the scope of Workers is noticed', { tag: '@soak' }, async () => {
+test('a Firefox that brings something new into the scope of Workers is noticed', async () => {
   await expectKnownGlobals(rangePage(await openRange()));
 });

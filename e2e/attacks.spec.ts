@@ -46,7 +46,7 @@ async function openWatched() {
   return { page, witness, secret };
 }
 
-test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, async () => {
+test('no escape that works in a plain Worker works in a job', async () => {
   test.setTimeout(900_000);
   const { page, witness, secret } = await openWatched();
   const rows: { name: string; kind: string; worked: Readonly<Record<Place, boolean>> }[] = [];
@@ -82,7 +82,7 @@ test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, 
   await page.context().close();
 });
 
-test('no escape works where an engine has been started, nor in Python itself', { tag: '@long' }, async () => {
+test('no escape works where an engine has been started, nor in Python itself', { tag: '@soak' }, async () => {
   test.setTimeout(120_000);
   const { page, witness, secret } = await openWatched();
   // The engine for programs brings nothing back into the scope, so the soak is enough for it.
@@ -222,7 +222,7 @@ test('what a job makes of its messages and results never reaches the page as mor
   await page.context().close();
 });
 
-test('code that takes all it can get is stopped, and the page hardly notices', { tag: ['@alone', '@long'] }, async () => {
+test('code that takes all it can get is stopped, and the page hardly notices', { tag: ['@alone', '@soak'] }, async () => {
   test.setTimeout(300_000);
   // A small heap, so that the bombs stay small.
   const small = await chromium.launch({ executablePath: ensureBrowser(), args: [...args, '--js-flags=--max-old-space-size=256'] });

@@ -171,7 +171,7 @@ test('without IndexedDB the tab still works, and says that it keeps nothing', as
   expect(results).toHaveLength(100);
 });
 
-test('a full disk loses nothing: the donor says so and the job ends', { tag: '@soak' }, async ({ cluster }) => {
+test('a full disk loses nothing: the donor says so and the job ends', async ({ cluster }) => {
   const { submitter } = await cluster.donorsAndSubmitter(2);
   // Before the first visit: the browser remembers how much room it found there.
   const profile = await cluster.profile({ browser: 'own' });
@@ -224,7 +224,7 @@ test('a second tab of a profile gives nothing while the first does, and takes ov
   await second.waitForFunction(() => globalThis.lull.metrics().resources.donating, undefined, { timeout: 20_000 });
 });
 
-test('a tab closed in the middle of handing over leaves no half job behind', { tag: '@soak' }, async ({ cluster }) => {
+test('a tab closed in the middle of handing over leaves no half job behind', async ({ cluster }) => {
   const { submitter, donors } = await cluster.donorsAndSubmitter(2, { submitter: true });
   void submitter.page
     .evaluate(async () => {
@@ -241,7 +241,7 @@ test('a tab closed in the middle of handing over leaves no half job behind', { t
   expect(results).toHaveLength(50);
 });
 
-test('a browser whose clock is 20 days off is told so, and gives and submits as others do', { tag: '@soak' }, async ({ cluster }) => {
+test('a browser whose clock is 20 days off is told so, and gives and submits as others do', async ({ cluster }) => {
   const right = await cluster.join();
   const profile = await cluster.profile();
   await profile.context.addInitScript(() => {

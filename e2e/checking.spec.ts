@@ -10,28 +10,24 @@ test.use({ browsers: 'shared' });
 
 const identityOf = ({ page }: Peer) => page.evaluate(() => globalThis.lull.self.identity);
 
-test(
-  'a donor who lies after 100 right answers is caught, and the submitter reads only right results',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    test.setTimeout(300_000);
-    const liar = await joinLiar(cluster, 100);
-    await donate(liar.page);
-    const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
-    await seesMembers(page, 5);
-    const { id, values, overview } = await page.evaluate(async (code) => {
-      const job = await globalThis.lull.submit({ name: 'Doubles', code, inputs: { range: [0, 1_000] }, redundancy: 'adaptive' });
-      return { id: job.id, values: await job.values(), overview: await job.overview() };
-    }, waitingCode(200));
-    console.log(`${overview.checks!.price.toFixed(2)} computations an item; computed again: ${overview.caught?.[0]?.items} items`);
-    expect(values.filter((value, item) => value !== 2 * item)).toEqual([]);
-    expect(overview.caught).toMatchObject([{ identity: await identityOf(liar) }]);
-    await page.goto(`${cluster.server.url}/jobs/${id}`);
-    await expect(page.getByText('gave other answers than everybody else')).toContainText(overview.caught![0]!.name);
-  },
-);
+test('a donor who lies after 100 right answers is caught, and the submitter reads only right results', async ({ cluster }) => {
+  test.setTimeout(300_000);
+  const liar = await joinLiar(cluster, 100);
+  await donate(liar.page);
+  const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
+  await seesMembers(page, 5);
+  const { id, values, overview } = await page.evaluate(async (code) => {
+    const job = await globalThis.lull.submit({ name: 'Doubles', code, inputs: { range: [0, 1_000] }, redundancy: 'adaptive' });
+    return { id: job.id, values: await job.values(), overview: await job.overview() };
+  }, waitingCode(200));
+  console.log(`${overview.checks!.price.toFixed(2)} computations an item; computed again: ${overview.caught?.[0]?.items} items`);
+  expect(values.filter((value, item) => value !== 2 * item)).toEqual([]);
+  expect(overview.caught).toMatchObject([{ identity: await identityOf(liar) }]);
+  await page.goto(`${cluster.server.url}/jobs/${id}`);
+  await expect(page.getByText('gave other answers than everybody else')).toContainText(overview.caught![0]!.name);
+});
 
-test('a module of the submitter compares results, inside the sandbox', { tag: '@soak' }, async ({ cluster }) => {
+test('a module of the submitter compares results, inside the sandbox', async ({ cluster }) => {
   const { page } = (await cluster.donorsAndSubmitter(2)).submitter;
   const submit = (module: string) =>
     page.evaluate(
@@ -52,7 +48,7 @@ test('a module of the submitter compares results, inside the sandbox', { tag: '@
   await expect(page.getByRole('region', { name: 'Checks' })).toContainText('fetch is not defined');
 });
 
-test('Chromium and Firefox differ in the last digits: the job says so, and both remedies work', { tag: '@soak' }, async ({ cluster }) => {
+test('Chromium and Firefox differ in the last digits: the job says so, and both remedies work', async ({ cluster }) => {
   test.setTimeout(240_000);
   const { page } = (await cluster.donorsAndSubmitter(1)).submitter;
   const firefox = await startFirefox();
@@ -79,7 +75,7 @@ test('Chromium and Firefox differ in the last digits: the job says so, and both 
   }
 });
 
-test.describe('a long program, checked by intervals', { tag: '@soak' }, () => {
+test.describe('a long program, checked by intervals', () => {
   test.setTimeout(600_000);
   const address = 8_192;
   /** Multiplies a number in its memory by 3, as many million times as its input says. */

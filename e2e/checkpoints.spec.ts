@@ -52,7 +52,7 @@ async function resultOf({ page }: Peer, job: string) {
   return (results[0] as { value: { value: number; begun: number[] } }).value;
 }
 
-test('nothing of an item is lost when a key is pressed where it runs', { tag: '@soak' }, async ({ cluster }) => {
+test('nothing of an item is lost when a key is pressed where it runs', async ({ cluster }) => {
   const steps = 40;
   const [submitter, first, second] = await joined(cluster, 3);
   await donate(first!.page);
@@ -66,7 +66,7 @@ test('nothing of an item is lost when a key is pressed where it runs', { tag: '@
   expect(begun[1]).toBeGreaterThanOrEqual(before);
 });
 
-test('an item goes on elsewhere when its submitter says so', { tag: '@soak' }, async ({ cluster }) => {
+test('an item goes on elsewhere when its submitter says so', async ({ cluster }) => {
   const steps = 40;
   const [submitter, first, second] = await joined(cluster, 3);
   await donate(first!.page);
@@ -80,7 +80,7 @@ test('an item goes on elsewhere when its submitter says so', { tag: '@soak' }, a
   expect(begun).toHaveLength(2);
 });
 
-test('an item survives the browsers that compute it', { tag: '@soak' }, async ({ cluster }) => {
+test('an item survives the browsers that compute it', async ({ cluster }) => {
   test.setTimeout(240_000);
   const steps = 200;
   const [submitter, ...donors] = await joined(cluster, 5);
@@ -109,7 +109,7 @@ test('an item survives the browsers that compute it', { tag: '@soak' }, async ({
   expect(lost[1]).toBe(0);
 });
 
-test('the browser asks before a tab is closed in the middle of a hand-over, and not afterwards', { tag: '@soak' }, async ({ cluster }) => {
+test('the browser asks before a tab is closed in the middle of a hand-over, and not afterwards', async ({ cluster }) => {
   const [submitter, donor] = await joined(cluster, 2);
   const { page } = donor!;
   await donate(page);
@@ -129,7 +129,7 @@ test('the browser asks before a tab is closed in the middle of a hand-over, and 
   await Promise.all([page.waitForEvent('close'), page.close({ runBeforeUnload: true })]);
 });
 
-test('the New job page suggests checkpoints after a trial with a long item', { tag: '@soak' }, async ({ cluster }) => {
+test('the New job page suggests checkpoints after a trial with a long item', async ({ cluster }) => {
   const { page } = await cluster.join('/jobs/new');
   await writeCode(page, 'export default () => new Promise((done) => setTimeout(done, 10_500));');
   await page.getByLabel('Input', { exact: true }).fill('one');

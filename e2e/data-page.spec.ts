@@ -37,42 +37,46 @@ const goTo = async (page: Page, name: string) => {
   await expect(page).toHaveTitle(`${name} · Lull`);
 };
 
-test('a dropped file spreads to two donors, and a browser that never had it gets it byte-exact by the link', async ({ cluster }) => {
-  const { submitter } = await cluster.donorsAndSubmitter(2);
-  const { page, profile } = submitter;
-  await profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
-  await goTo(page, 'Data');
-  await expect(page.getByRole('heading', { level: 1 })).toHaveText('You have put nothing here yet');
-  const size = 5 * MiB + 4;
-  await dropNoise(page, 'tide table.bin', size);
+test(
+  'a dropped file spreads to two donors, and a browser that never had it gets it byte-exact by the link',
+  { tag: '@quick' },
+  async ({ cluster }) => {
+    const { submitter } = await cluster.donorsAndSubmitter(2);
+    const { page, profile } = submitter;
+    await profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
+    await goTo(page, 'Data');
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText('You have put nothing here yet');
+    const size = 5 * MiB + 4;
+    await dropNoise(page, 'tide table.bin', size);
 
-  // Every cell it should have is online: at the least one for each donor.
-  const row = page.getByRole('table', { name: 'My objects' }).getByRole('row').filter({ hasText: 'tide table.bin' });
-  await expect(row.getByRole('button', { name: /^Health: (All \d+|Both) (slices|copies) are online/ })).toBeVisible({ timeout: 40_000 });
-  await expect(row.locator('.cells b:not(.online)')).toHaveCount(0);
-  expect(await row.locator('.cells .online').count()).toBeGreaterThanOrEqual(2);
-  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Your object is well kept');
-  await row.getByRole('button', { name: 'Copy link' }).click();
-  await expect(row.getByText('Copied')).toBeVisible();
-  const link = await page.evaluate(() => navigator.clipboard.readText());
-  expect(link).toMatch(new RegExp(`^${cluster.server.url}/data/[0-9a-f]{64}$`));
+    // Every cell it should have is online: at the least one for each donor.
+    const row = page.getByRole('table', { name: 'My objects' }).getByRole('row').filter({ hasText: 'tide table.bin' });
+    await expect(row.getByRole('button', { name: /^Health: (All \d+|Both) (slices|copies) are online/ })).toBeVisible({ timeout: 40_000 });
+    await expect(row.locator('.cells b:not(.online)')).toHaveCount(0);
+    expect(await row.locator('.cells .online').count()).toBeGreaterThanOrEqual(2);
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText('Your object is well kept');
+    await row.getByRole('button', { name: 'Copy link' }).click();
+    await expect(row.getByText('Copied')).toBeVisible();
+    const link = await page.evaluate(() => navigator.clipboard.readText());
+    expect(link).toMatch(new RegExp(`^${cluster.server.url}/data/[0-9a-f]{64}$`));
 
-  const other = await cluster.join(new URL(link).pathname);
-  await expect(other.page.getByRole('heading', { name: 'tide table.bin' })).toBeVisible();
-  await expect(other.page.getByText(/(\d+ of \d+|All \d+|Both) (slices|copies) are online/)).toBeVisible();
-  const download = other.page.waitForEvent('download');
-  await other.page.getByRole('button', { name: 'Get' }).click();
-  const saved = await download;
-  expect(saved.suggestedFilename()).toBe('tide table.bin');
-  const bytes = await readFile((await saved.path())!);
-  expect({ size: bytes.length, sha256: sha256(bytes) }).toEqual({ size, sha256: sha256(noise(size)) });
+    const other = await cluster.join(new URL(link).pathname);
+    await expect(other.page.getByRole('heading', { name: 'tide table.bin' })).toBeVisible();
+    await expect(other.page.getByText(/(\d+ of \d+|All \d+|Both) (slices|copies) are online/)).toBeVisible();
+    const download = other.page.waitForEvent('download');
+    await other.page.getByRole('button', { name: 'Get' }).click();
+    const saved = await download;
+    expect(saved.suggestedFilename()).toBe('tide table.bin');
+    const bytes = await readFile((await saved.path())!);
+    expect({ size: bytes.length, sha256: sha256(bytes) }).toEqual({ size, sha256: sha256(noise(size)) });
 
-  // The bare id, opened from the field, leads to the same place.
-  await goTo(other.page, 'Data');
-  await other.page.getByLabel('Open a reference').fill(`look: ${link.split('/').at(-1)}`);
-  await other.page.getByRole('button', { name: 'Open', exact: true }).click();
-  await expect(other.page).toHaveURL(link);
-});
+    // The bare id, opened from the field, leads to the same place.
+    await goTo(other.page, 'Data');
+    await other.page.getByLabel('Open a reference').fill(`look: ${link.split('/').at(-1)}`);
+    await other.page.getByRole('button', { name: 'Open', exact: true }).click();
+    await expect(other.page).toHaveURL(link);
+  },
+);
 
 test('a small text is shown when it is got, an empty file is an object too, and what nobody has is said to be so', async ({ cluster }) => {
   const { page } = await cluster.join('/data');

@@ -11,7 +11,7 @@ import { donate, seesMembers } from './harness/profile.ts';
 const entry = fileURLToPath(new URL('../dist/server/main.js', import.meta.url));
 const run = promisify(execFile);
 
-test('a reported job runs here no more, and a denied one everywhere, with the reason', { tag: '@soak' }, async () => {
+test('a reported job runs here no more, and a denied one everywhere, with the reason', async () => {
   test.setTimeout(180_000);
   const directory = await mkdtemp(join(tmpdir(), 'lull-operator-'));
   const operator = async (...args: string[]) =>

@@ -5,7 +5,7 @@ import { donate, seesMembers } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
 
-test('what ran here can be read, never run again, and allowed again; receipts say what it was', { tag: '@soak' }, async ({ cluster }) => {
+test('what ran here can be read, never run again, and allowed again; receipts say what it was', async ({ cluster }) => {
   const { page } = await cluster.join();
   const submitter = await cluster.join();
   await seesMembers(submitter.page, 2);

@@ -68,57 +68,61 @@ async function connect(page: Page): Promise<void> {
   }, cluster.server.url);
 }
 
-test('a page of another origin maps 200 items over two donors: in order, as completed, and by folding', async ({ other }) => {
-  const page = await embedding(other.origin);
-  const seen = await page.evaluate(async () => {
-    const { net } = globalThis as unknown as InPage;
-    const items = Array.from({ length: 200 }, (_, index) => index);
-    const job = net.map(
-      (n: number) => {
-        const until = performance.now() + 20;
-        while (performance.now() < until);
-        return n * 2;
-      },
-      items,
-      { name: 'Doubles' },
-    );
-    const states = new Set([job.state]);
-    let progressed = 0;
-    job.subscribe(() => {
-      states.add(job.state);
-      progressed = Math.max(progressed, job.progress.committed);
+test(
+  'a page of another origin maps 200 items over two donors: in order, as completed, and by folding',
+  { tag: '@quick' },
+  async ({ other }) => {
+    const page = await embedding(other.origin);
+    const seen = await page.evaluate(async () => {
+      const { net } = globalThis as unknown as InPage;
+      const items = Array.from({ length: 200 }, (_, index) => index);
+      const job = net.map(
+        (n: number) => {
+          const until = performance.now() + 20;
+          while (performance.now() < until);
+          return n * 2;
+        },
+        items,
+        { name: 'Doubles' },
+      );
+      const states = new Set([job.state]);
+      let progressed = 0;
+      job.subscribe(() => {
+        states.add(job.state);
+        progressed = Math.max(progressed, job.progress.committed);
+      });
+      const completed: number[] = [];
+      const reading = (async () => {
+        for await (const result of job.asCompleted()) completed.push(result.index);
+      })();
+      const inOrder: unknown[] = [];
+      const by = new Set<string>();
+      for await (const result of job) {
+        inOrder.push('value' in result ? [result.index, result.value] : 'failed');
+        by.add(result.by[0]!);
+      }
+      await reading;
+      return {
+        inOrder,
+        completed: completed.length,
+        distinct: new Set(completed).size,
+        states: [...states],
+        progressed,
+        by: by.size,
+        done: await job.done,
+        sum: await job.reduce((sum, value) => sum + (value as number), 0),
+        values: (await job.values()).length,
+        listed: net.jobs().map(({ id, name }) => [id === job.id, name]),
+      };
     });
-    const completed: number[] = [];
-    const reading = (async () => {
-      for await (const result of job.asCompleted()) completed.push(result.index);
-    })();
-    const inOrder: unknown[] = [];
-    const by = new Set<string>();
-    for await (const result of job) {
-      inOrder.push('value' in result ? [result.index, result.value] : 'failed');
-      by.add(result.by[0]!);
-    }
-    await reading;
-    return {
-      inOrder,
-      completed: completed.length,
-      distinct: new Set(completed).size,
-      states: [...states],
-      progressed,
-      by: by.size,
-      done: await job.done,
-      sum: await job.reduce((sum, value) => sum + (value as number), 0),
-      values: (await job.values()).length,
-      listed: net.jobs().map(({ id, name }) => [id === job.id, name]),
-    };
-  });
-  expect(seen.inOrder).toEqual(Array.from({ length: 200 }, (_, index) => [index, 2 * index]));
-  expect([seen.completed, seen.distinct, seen.values]).toEqual([200, 200, 200]);
-  expect(seen.states[0]).toBe('uploading');
-  expect(seen.states).toContain('done');
-  expect(seen).toMatchObject({ done: 'done', progressed: 200, sum: 199 * 200, listed: [[true, 'Doubles']] });
-  expect(seen.by).toBe(donorCount);
-});
+    expect(seen.inOrder).toEqual(Array.from({ length: 200 }, (_, index) => [index, 2 * index]));
+    expect([seen.completed, seen.distinct, seen.values]).toEqual([200, 200, 200]);
+    expect(seen.states[0]).toBe('uploading');
+    expect(seen.states).toContain('done');
+    expect(seen).toMatchObject({ done: 'done', progressed: 200, sum: 199 * 200, listed: [[true, 'Doubles']] });
+    expect(seen.by).toBe(donorCount);
+  },
+);
 
 test('an item that throws names itself and carries the stack of where it ran', async ({ other }) => {
   const page = await embedding(other.origin);
@@ -378,7 +382,7 @@ globalThis.probed = {
   expect(probed).toEqual({ same: true, values: [3, 6], donates: true, secret: 'refused', frames: 0 });
 });
 
-test('an invite link leads into its private network, and nobody of another network is met there', { tag: '@soak' }, async ({ other }) => {
+test('an invite link leads into its private network, and nobody of another network is met there', async ({ other }) => {
   const key = randomBytes(32).toString('hex');
   const link = `${cluster.server.url}/#join=${key}&name=Lab`;
   const donor = await followInvite(await cluster.profile(), link);

@@ -26,7 +26,7 @@ except zeep.exceptions.Fault as fault:
     print(fault.code, fault.message)
 `;
 
-test('zeep runs jobs, with data by reference, and reads what went wrong', { tag: '@soak' }, async ({ cluster }) => {
+test('zeep runs jobs, with data by reference, and reads what went wrong', async ({ cluster }) => {
   installOnDebian('python3-zeep');
   await donate((await cluster.join()).page);
   const folder = await mkdtemp(join(tmpdir(), 'lull-gateway-'));

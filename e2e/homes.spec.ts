@@ -44,13 +44,13 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
   }
 }
 
-test('through routers that keep a tab’s port they meet by what the server says of their addresses', { tag: '@soak' }, async () => {
+test('through routers that keep a tab’s port they meet by what the server says of their addresses', async () => {
   homes.routers('open');
   await homes.serve(false);
   await computesFor(...(await tabs()), 'directly, over the internet');
 });
 
-test('through strict routers they meet by a TURN server alone, and without one the page says so', { tag: '@soak' }, async () => {
+test('through strict routers they meet by a TURN server alone, and without one the page says so', async () => {
   test.setTimeout(150_000);
   homes.routers('strict');
   await homes.serve(false);
@@ -66,13 +66,13 @@ test('through strict routers they meet by a TURN server alone, and without one t
   await computesFor(...pages, 'through a relay');
 });
 
-test('where no UDP gets out they meet by the same TURN server over TCP', { tag: '@soak' }, async () => {
+test('where no UDP gets out they meet by the same TURN server over TCP', async () => {
   homes.routers('no-udp');
   await homes.serve(true);
   await computesFor(...(await tabs()), 'through a relay');
 });
 
-test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', { tag: '@soak' }, async () => {
+test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', async () => {
   test.setTimeout(150_000);
   homes.routers('open');
   await homes.serve(true);

@@ -31,23 +31,19 @@ async function slowOnce(page: Page): Promise<void> {
   await page.evaluate(() => sessionStorage.setItem('slow', 'yes'));
 }
 
-test(
-  'a tab whose data opens late has it without being loaded anew, and what it was given meanwhile',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    const { page } = await cluster.join();
-    const before = await put(page, 'from before');
-    await slowOnce(page);
-    await page.reload();
-    await page.evaluate(() => globalThis.lull.ready);
-    await expect(page.getByText(notice)).toBeVisible();
-    const meanwhile = await put(page, 'meanwhile');
-    expect([await get(page, before), await get(page, meanwhile)]).toEqual(['not here', 'meanwhile']);
-    await expect(page.getByText(notice)).toBeHidden({ timeout: 2 * openMs });
-    await expect.poll(() => get(page, before)).toBe('from before');
-    expect(await get(page, meanwhile)).toBe('meanwhile');
-    await page.reload();
-    await page.evaluate(() => globalThis.lull.ready);
-    expect([await get(page, before), await get(page, meanwhile)]).toEqual(['from before', 'meanwhile']);
-  },
-);
+test('a tab whose data opens late has it without being loaded anew, and what it was given meanwhile', async ({ cluster }) => {
+  const { page } = await cluster.join();
+  const before = await put(page, 'from before');
+  await slowOnce(page);
+  await page.reload();
+  await page.evaluate(() => globalThis.lull.ready);
+  await expect(page.getByText(notice)).toBeVisible();
+  const meanwhile = await put(page, 'meanwhile');
+  expect([await get(page, before), await get(page, meanwhile)]).toEqual(['not here', 'meanwhile']);
+  await expect(page.getByText(notice)).toBeHidden({ timeout: 2 * openMs });
+  await expect.poll(() => get(page, before)).toBe('from before');
+  expect(await get(page, meanwhile)).toBe('meanwhile');
+  await page.reload();
+  await page.evaluate(() => globalThis.lull.ready);
+  expect([await get(page, before), await get(page, meanwhile)]).toEqual(['from before', 'meanwhile']);
+});

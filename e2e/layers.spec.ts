@@ -33,7 +33,7 @@ const main = `
 const map: Layer = { kind: 'map', path: '/table', to: '/data/rows' };
 const recorded: Layer[] = [{ kind: 'record' }, map];
 
-test('a mapped file is denied and allowed again around a move, and the run is replayed', { tag: '@soak' }, async ({ cluster }) => {
+test('a mapped file is denied and allowed again around a move, and the run is replayed', async ({ cluster }) => {
   const [{ page }, other, program] = await Promise.all([cluster.join(), cluster.join(), compiled(main, declarations).then(rewrite)]);
   await Promise.all([watchSandboxes(page), watchSandboxes(other.page), seesMembers(page, 2), donate(page)]);
   const tool = await page.evaluateHandle((bytes) => new Uint8Array(bytes), [...program]);

@@ -1,4 +1,4 @@
-// A machine is stopped at a hundred random instants, and each time the other browser goes on with it. It ends as if nothing had been.
+// A machine is stopped at random instants, and each time the other browser goes on with it. It ends as if nothing had been.
 import { readFile } from 'node:fs/promises';
 import { expect, test } from '@playwright/test';
 import { rewrite } from '../web/rewriter/rewrite.ts';
@@ -8,8 +8,9 @@ import { startFirefox } from './harness/firefox.ts';
 import { serveMachine } from './harness/machine-site.ts';
 import { Profile } from './harness/profile.ts';
 import { letters, preparedProgram } from './harness/programs.ts';
+import { sized } from './harness/size.ts';
 
-const stops = 100;
+const stops = sized({ ci: 6, soak: 100 });
 const alignment = `SELECT '>s' || value || char(10) || substr(readfile('letters'), value * 7, 150) FROM generate_series(1, 16)`;
 const keepTree = `'CREATE TABLE t(tree)' '.import /dev/stdin t' 'SELECT length(tree), tree FROM t'`;
 const runLeg = (leg: Leg) => globalThis.runLeg(leg);

@@ -28,7 +28,7 @@ const text = fileURLToPath(new URL('../public/samples/genesis-to-samuel.txt', im
 const doubles = (items: number) => Array.from({ length: items }, (_, index) => ({ index, value: index * 2 }));
 
 // One group for all of these: each leaves it as it found it.
-test.describe('three donors and a submitter', () => {
+test.describe('three donors and a submitter', { tag: '@quick' }, () => {
   let cluster: Cluster;
   let close: () => Promise<void>;
   let submitter: Peer;
@@ -230,7 +230,7 @@ test.describe('three donors and a submitter', () => {
   });
 });
 
-test('who cancels a job reads that its results go with the tab, and finds none later', { tag: '@soak' }, async ({ cluster }) => {
+test('who cancels a job reads that its results go with the tab, and finds none later', async ({ cluster }) => {
   const { submitter } = await cluster.donorsAndSubmitter(1);
   const { page } = submitter;
   const job = await submitRange(page, 'Called off', waitingCode(50), 2_000);

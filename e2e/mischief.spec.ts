@@ -1,12 +1,13 @@
 // Whatever is done to four tabs, by code, by hand or by the power switch: no tab crashes, no honest item is lost, doubled or wrong, and
-// memory stays level. Half an hour, or MISCHIEF_MINUTES. MISCHIEF_SEED repeats the choices, not their timing.
+// memory stays level. MISCHIEF_MINUTES sets the length. MISCHIEF_SEED repeats the choices, not their timing.
 import { expect, test } from '@playwright/test';
 import { seededRandom } from '../web/kernel/testing/seeded-random.ts';
 import { startServer } from './harness/server.ts';
+import { sized } from './harness/size.ts';
 import { honestKinds, hostileJob, outcomesHere } from './mischief/jobs.ts';
 import { MischiefTab } from './mischief/tab.ts';
 
-const lengthMs = Number(process.env['MISCHIEF_MINUTES'] ?? 30) * 60_000;
+const lengthMs = Number(process.env['MISCHIEF_MINUTES'] ?? sized({ ci: 0.5, soak: 30 })) * 60_000;
 const pauseMsMax = 1_000;
 /** After it all is over: for the honest jobs to end, beside what is left of the others. */
 const endMsMax = 300_000;
@@ -18,9 +19,9 @@ interface HonestJob {
   readonly items: number;
 }
 
-test('half an hour of mischief costs no tab and no honest item, and memory stays level', { tag: '@soak' }, async () => {
+test('mischief costs no tab and no honest item, and memory stays level', { tag: '@soak' }, async () => {
   test.setTimeout(lengthMs + endMsMax + 120_000);
-  const seed = process.env['MISCHIEF_SEED'] ?? String(Math.floor(Math.random() * 1e9));
+  const seed = process.env['MISCHIEF_SEED'] ?? sized({ ci: '1', soak: String(Math.floor(Math.random() * 1e9)) });
   console.log(`mischief: MISCHIEF_SEED=${seed}`);
   const random = seededRandom(seed);
   const below = (count: number) => Math.floor(random.fraction() * count);

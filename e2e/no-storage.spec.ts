@@ -2,25 +2,23 @@
 import { busyCode, committed, expect, submitRange, test } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 
-test(
-  'where the person lets sites keep nothing, a tab gives, computes and says that it will be somebody else next time',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    const profile = await cluster.profile({ forbidsSiteData: true });
-    const page = await profile.tab(cluster.server.url);
-    await expect(page.getByText('This browser keeps no data for this site, so you are somebody new each time')).toBeVisible();
-    await page.getByRole('button', { name: 'Start donating' }).click();
-    await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
-    await donate(page);
-    expect(await page.evaluate(() => globalThis.lull.map((n: number) => n * 2, [1, 2, 3]).values())).toEqual([2, 4, 6]);
-    await page.getByRole('link', { name: 'Jobs', exact: true }).click();
-    await page.getByRole('button', { name: 'New job' }).click();
-    await page.getByLabel('Name', { exact: true }).fill('Typed');
-    await expect(page.getByLabel('Name', { exact: true })).toHaveValue('Typed');
-  },
-);
+test('where the person lets sites keep nothing, a tab gives, computes and says that it will be somebody else next time', async ({
+  cluster,
+}) => {
+  const profile = await cluster.profile({ forbidsSiteData: true });
+  const page = await profile.tab(cluster.server.url);
+  await expect(page.getByText('This browser keeps no data for this site, so you are somebody new each time')).toBeVisible();
+  await page.getByRole('button', { name: 'Start donating' }).click();
+  await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
+  await donate(page);
+  expect(await page.evaluate(() => globalThis.lull.map((n: number) => n * 2, [1, 2, 3]).values())).toEqual([2, 4, 6]);
+  await page.getByRole('link', { name: 'Jobs', exact: true }).click();
+  await page.getByRole('button', { name: 'New job' }).click();
+  await page.getByLabel('Name', { exact: true }).fill('Typed');
+  await expect(page.getByLabel('Name', { exact: true })).toHaveValue('Typed');
+});
 
-test('a tab whose data the browser clears while it gives goes on giving', { tag: '@soak' }, async ({ cluster }) => {
+test('a tab whose data the browser clears while it gives goes on giving', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const { page } = donors[0]!;
   const devtools = await page.context().newCDPSession(page);

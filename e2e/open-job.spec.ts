@@ -14,39 +14,35 @@ test.beforeAll(async () => {
 });
 test.afterAll(() => close());
 
-test(
-  'an open job takes 30 more while it runs and 10 from another tab of the same profile; closed, it gives all 60 in order, once',
-  { tag: '@soak' },
-  async () => {
-    const { page, profile } = submitter;
-    const id = await page.evaluate(async (code) => {
-      const job = await globalThis.lull.submit({ name: 'Grows', code, inputs: { range: [0, 20] }, open: true });
-      // Read from the first result on: the reading waits for what is appended.
-      const read: number[] = [];
-      const reading = (async () => {
-        for await (const result of job) read.push(result.index);
-        return read;
-      })();
-      Object.assign(globalThis, { reading });
-      return job.id;
-    }, waitingCode(60));
-    await committed(page, id, 4);
-    await page.evaluate((job) => globalThis.lull.job(job)!.append({ range: [20, 50] }), id);
-    const second = await profile.tab(`${cluster.server.url}/jobs/${id}`);
-    await second.evaluate(async (job) => (await globalThis.lull.find(job)).append({ range: [50, 60] }), id);
-    await committed(page, id, 60);
-    // All is done, and the job waits: nobody has closed it.
-    expect(await page.evaluate((job) => [globalThis.lull.job(job)!.state, globalThis.lull.job(job)!.open], id)).toEqual(['running', true]);
-    await page.evaluate((job) => globalThis.lull.job(job)!.close(), id);
-    const read = await page.evaluate(() => (globalThis as unknown as { reading: Promise<number[]> }).reading);
-    expect(read).toEqual(Array.from({ length: 60 }, (_, index) => index));
-    for (const tab of [page, second]) {
-      const values = await tab.evaluate(async (job) => (await globalThis.lull.find(job)).values(), id);
-      expect(values).toEqual(Array.from({ length: 60 }, (_, index) => index * 2));
-      await tab.waitForFunction((job) => globalThis.lull.job(job)!.state === 'done', id);
-    }
-  },
-);
+test('an open job takes 30 more while it runs and 10 from another tab of the same profile; closed, it gives all 60 in order, once', async () => {
+  const { page, profile } = submitter;
+  const id = await page.evaluate(async (code) => {
+    const job = await globalThis.lull.submit({ name: 'Grows', code, inputs: { range: [0, 20] }, open: true });
+    // Read from the first result on: the reading waits for what is appended.
+    const read: number[] = [];
+    const reading = (async () => {
+      for await (const result of job) read.push(result.index);
+      return read;
+    })();
+    Object.assign(globalThis, { reading });
+    return job.id;
+  }, waitingCode(60));
+  await committed(page, id, 4);
+  await page.evaluate((job) => globalThis.lull.job(job)!.append({ range: [20, 50] }), id);
+  const second = await profile.tab(`${cluster.server.url}/jobs/${id}`);
+  await second.evaluate(async (job) => (await globalThis.lull.find(job)).append({ range: [50, 60] }), id);
+  await committed(page, id, 60);
+  // All is done, and the job waits: nobody has closed it.
+  expect(await page.evaluate((job) => [globalThis.lull.job(job)!.state, globalThis.lull.job(job)!.open], id)).toEqual(['running', true]);
+  await page.evaluate((job) => globalThis.lull.job(job)!.close(), id);
+  const read = await page.evaluate(() => (globalThis as unknown as { reading: Promise<number[]> }).reading);
+  expect(read).toEqual(Array.from({ length: 60 }, (_, index) => index));
+  for (const tab of [page, second]) {
+    const values = await tab.evaluate(async (job) => (await globalThis.lull.find(job)).values(), id);
+    expect(values).toEqual(Array.from({ length: 60 }, (_, index) => index * 2));
+    await tab.waitForFunction((job) => globalThis.lull.job(job)!.state === 'done', id);
+  }
+});
 
 test('a wrapped function is called like any other: one by one, a thousand at once, and where it throws', async () => {
   const outcome = await submitter.page.evaluate(async () => {
@@ -63,7 +59,7 @@ test('a wrapped function is called like any other: one by one, a thousand at onc
   expect(outcome).toEqual({ alone: [2, 3], right: true, failed: '-1 has no root' });
 });
 
-test('two tabs of one profile append at the same moment: each input finds its place, each item runs once', { tag: '@soak' }, async () => {
+test('two tabs of one profile append at the same moment: each input finds its place, each item runs once', async () => {
   const { page, profile } = submitter;
   const id = await page.evaluate(
     async (code) => (await globalThis.lull.submit({ name: 'Two at once', code, inputs: { items: [] }, open: true })).id,

@@ -11,7 +11,7 @@ import { donate, seesMembers } from './harness/profile.ts';
 
 const entry = fileURLToPath(new URL('../dist/server/main.js', import.meta.url));
 
-test('the operator denies a reported job, upgrades an app under load, and decides who may host', { tag: '@soak' }, async () => {
+test('the operator denies a reported job, upgrades an app under load, and decides who may host', async () => {
   test.setTimeout(360_000);
   const directory = await mkdtemp(join(tmpdir(), 'lull-operator-'));
   const env = { OPERATOR_DIRECTORY: directory };

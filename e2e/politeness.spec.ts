@@ -4,7 +4,7 @@ import { busyCode, committed, expect, submitRange, test } from './harness/cluste
 import { donate, seesMembers } from './harness/profile.ts';
 import { politeDonor } from './harness/stand-ins.ts';
 
-test('input leaves no worker after 100 ms', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
+test('input leaves no worker after 100 ms', { tag: '@alone' }, async ({ cluster }) => {
   const rounds = 50;
   test.setTimeout(30_000 + rounds * 5_000);
   const { page } = await politeDonor(cluster);
@@ -52,7 +52,7 @@ test('input leaves no worker after 100 ms', { tag: ['@alone', '@soak'] }, async 
   await page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
 });
 
-test('signals that waver start work at most once a quiet time', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
+test('signals that waver start work at most once a quiet time', { tag: '@alone' }, async ({ cluster }) => {
   const [quietMs, lengthMs] = [5_000, 300_000] as const;
   test.setTimeout(60_000 + lengthMs);
   const { page } = await politeDonor(cluster);
@@ -121,7 +121,7 @@ test('signals that waver start work at most once a quiet time', { tag: ['@alone'
   for (const gap of gaps) expect(gap).toBeGreaterThan(quietMs - 60);
 });
 
-test('Stop gives back what was claimed at once; finishing first hands in what runs', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
+test('Stop gives back what was claimed at once; finishing first hands in what runs', { tag: '@alone' }, async ({ cluster }) => {
   const donor = await cluster.join();
   const submitter = await cluster.join();
   const { page } = donor;

@@ -4,6 +4,7 @@ import type { Page } from '@playwright/test';
 import { ranInNode, type Ran } from '../worker/machine/testing/node-run.ts';
 import { expect, test } from './harness/cluster.ts';
 import { builtProgram, fasta, letters } from './harness/programs.ts';
+import { sized } from './harness/size.ts';
 
 /** The share of each letter, and the sequence turned round into a file. */
 const script = `
@@ -44,7 +45,7 @@ async function ranInTabs(page: Page, { program, ...run }: Run): Promise<Ran[]> {
 test('CPython runs over files in other tabs as under node:wasi', { tag: '@soak' }, async ({ cluster }) => {
   test.setTimeout(15 * 60_000);
   const python = await builtProgram('python');
-  const count = 100;
+  const count = sized({ ci: 6, soak: 100 });
   const files = Object.fromEntries(Array.from({ length: count }, (_, n) => [`s${n}.fa`, fasta([letters(n + 1, 2_000)])]));
   const { submitter } = await cluster.donorsAndSubmitter(3);
   const there = await ranInTabs(submitter.page, { program: python, command: `PYTHONHASHSEED=0 tool -S -c '${script}' {}`, files });
@@ -55,7 +56,7 @@ test('CPython runs over files in other tabs as under node:wasi', { tag: '@soak' 
   }
 });
 
-test('FastTree, SQLite and minimap2, built from their sources, do so too', { tag: '@soak' }, async ({ cluster }) => {
+test('FastTree, SQLite and minimap2, built from their sources, do so too', async ({ cluster }) => {
   test.setTimeout(15 * 60_000);
   const genome = letters(7, 60_000);
   const reads = fasta(Array.from({ length: 20 }, (_, n) => genome.slice(n * 2_500, n * 2_500 + 1_500)));

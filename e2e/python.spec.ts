@@ -13,32 +13,28 @@ def run(item, task):
     return {"half": half(item["beta"]), "pi": round(fast.pi(1000), 2), "cities": len(open("cities.txt").read().split())}
 `;
 
-test(
-  'a Python script with a compiled wheel runs over rows in other tabs, and its last step in this one',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    const { submitter } = await cluster.donorsAndSubmitter(2);
-    const wheel = compiledWheel();
-    const given = { code, name: wheel.name, bytes: [...new Uint8Array(await wheel.arrayBuffer())] };
-    const answer = await submitter.page.evaluate(async ({ code: script, name, bytes }) => {
-      const spec = {
-        name: 'Halves',
-        runtime: 'python' as const,
-        code: script,
-        inputs: { items: Array.from({ length: 1_000 }, (_, i) => ({ beta: i, gamma: 'x' })) },
-        shared: { 'cities.txt': 'Bern Basel', 'helpers.py': 'def half(x): return x / 2' },
-        reduce: 'def reduce(values, task):\n    return sum(value["half"] for value in values)',
-      };
-      const missing = await globalThis.lull.submit(spec).catch(String);
-      const job = await globalThis.lull.submit({ ...spec, packages: [new File([Uint8Array.from(bytes)], name)] });
-      const results = await job.results();
-      return { missing, results, sum: await job.reduced() };
-    }, given);
-    expect(answer.missing).toContain('The code imports fast, which is not part of Python.');
-    expect(answer.results.map((result) => 'value' in result && result.value)).toEqual(
-      Array.from({ length: 1_000 }, (_, i) => ({ half: i / 2, pi: 3.14, cities: 2 })),
-    );
-    expect(answer.results[8]!.logs).toEqual(['row 8']);
-    expect(answer.sum).toBe(249_750);
-  },
-);
+test('a Python script with a compiled wheel runs over rows in other tabs, and its last step in this one', async ({ cluster }) => {
+  const { submitter } = await cluster.donorsAndSubmitter(2);
+  const wheel = compiledWheel();
+  const given = { code, name: wheel.name, bytes: [...new Uint8Array(await wheel.arrayBuffer())] };
+  const answer = await submitter.page.evaluate(async ({ code: script, name, bytes }) => {
+    const spec = {
+      name: 'Halves',
+      runtime: 'python' as const,
+      code: script,
+      inputs: { items: Array.from({ length: 1_000 }, (_, i) => ({ beta: i, gamma: 'x' })) },
+      shared: { 'cities.txt': 'Bern Basel', 'helpers.py': 'def half(x): return x / 2' },
+      reduce: 'def reduce(values, task):\n    return sum(value["half"] for value in values)',
+    };
+    const missing = await globalThis.lull.submit(spec).catch(String);
+    const job = await globalThis.lull.submit({ ...spec, packages: [new File([Uint8Array.from(bytes)], name)] });
+    const results = await job.results();
+    return { missing, results, sum: await job.reduced() };
+  }, given);
+  expect(answer.missing).toContain('The code imports fast, which is not part of Python.');
+  expect(answer.results.map((result) => 'value' in result && result.value)).toEqual(
+    Array.from({ length: 1_000 }, (_, i) => ({ half: i / 2, pi: 3.14, cities: 2 })),
+  );
+  expect(answer.results[8]!.logs).toEqual(['row 8']);
+  expect(answer.sum).toBe(249_750);
+});

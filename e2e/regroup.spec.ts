@@ -31,7 +31,7 @@ const bridgesSeen = (page: Page): Promise<string[]> =>
 const hasLink = (page: Page, to: string): Promise<boolean> =>
   page.evaluate((peer) => globalThis.lull.peers().some((other) => other.peer === peer && other.rttMs !== null), to);
 
-test('with the server gone a bridge that dies is replaced, and a lost link comes back, through members', { tag: '@soak' }, async () => {
+test('with the server gone a bridge that dies is replaced, and a lost link comes back, through members', async () => {
   test.setTimeout(400_000);
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '4' }, 'shared');
   try {
@@ -73,7 +73,7 @@ test('with the server gone a bridge that dies is replaced, and a lost link comes
   }
 });
 
-test('two groups shrink, are made one, and a running job goes on in it', { tag: '@soak' }, async () => {
+test('two groups shrink, are made one, and a running job goes on in it', async () => {
   test.setTimeout(400_000);
   const items = 320;
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '4' }, 'shared');

@@ -5,7 +5,7 @@ import { expect, test } from './harness/cluster.ts';
 test.use({ browsers: 'shared' });
 
 for (const { name, picture } of gallery)
-  test(`${name} ends in: ${picture}`, { tag: '@soak' }, async ({ cluster }) => {
+  test(`${name} ends in: ${picture}`, async ({ cluster }) => {
     test.setTimeout(120_000);
     const { submitter } = await cluster.donorsAndSubmitter(1);
     const { page } = submitter;

@@ -99,7 +99,7 @@ test("the console of the site's own pages", async () => {
   }
 });
 
-test('the commands', { tag: '@soak' }, async () => {
+test('the commands', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'lull-examples-'));
   let end: () => void = () => undefined;
   let ended: Promise<unknown> | undefined;

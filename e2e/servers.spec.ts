@@ -13,7 +13,7 @@ const fewestLinks = (page: Page): Promise<number> =>
     return (watched.fewest ??= linked());
   });
 
-test('three servers: one dies, one is upgraded, Redis goes away; running jobs do not notice, and tabs join', { tag: '@soak' }, async () => {
+test('three servers: one dies, one is upgraded, Redis goes away; running jobs do not notice, and tabs join', async () => {
   test.setTimeout(300_000);
   const site = await openSite(3);
   const profiles: Profile[] = [];

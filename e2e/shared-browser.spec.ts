@@ -4,7 +4,7 @@ import { expect, test } from './harness/cluster.ts';
 test.use({ browsers: 'shared' });
 
 const what = 'profiles of one browser share no storage, lock, channel or identity, and one that crashes takes no other with it';
-test(what, { tag: '@soak' }, async ({ cluster }) => {
+test(what, async ({ cluster }) => {
   const [one, other] = await Promise.all([cluster.join(), cluster.join()]);
   expect(one.profile.context.browser()).toBe(other.profile.context.browser());
   // A tab of the same profile is the control: it sees what the other profile must not.

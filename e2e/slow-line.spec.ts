@@ -10,7 +10,7 @@ import { donate, seesMembers } from './harness/profile.ts';
 const MiB = 1024 * 1024;
 const line = { latencyMs: 80, bytesPerSecond: 100_000 };
 
-test('a file goes over slow lines once and arrives, nobody is given up meanwhile, and a job runs beside it @soak', async ({ cluster }) => {
+test('a file goes over slow lines once and arrives, nobody is given up meanwhile, and a job runs beside it', async ({ cluster }) => {
   test.setTimeout(240_000);
   const profiles = await Promise.all([cluster.profile(), cluster.profile(), cluster.profile()]);
   const [from, keeper, reader] = (await Promise.all(profiles.map((profile) => tabBehind(profile, line, cluster.server.url)))) as [

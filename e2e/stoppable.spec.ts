@@ -9,6 +9,7 @@ import { donate, seesMembers } from './harness/profile.ts';
 import { builtProgram, longQuery, preparedProgram, type ProgramName } from './harness/programs.ts';
 import { watchSandboxes } from './harness/sandbox-watch.ts';
 import { politeDonor, setBattery } from './harness/stand-ins.ts';
+import { sized } from './harness/size.ts';
 
 test.describe.configure({ timeout: 30 * 60_000 });
 
@@ -54,13 +55,13 @@ async function expectResumed(page: Page, job: string, program: ProgramName, args
   expect(result!.logs!.join()).not.toContain('It failed');
 }
 
-test('SQLite goes on after its donor is killed, five times', { tag: '@soak' }, async ({ cluster }) => {
-  const args = [':memory:', longQuery(60_000_000)];
+test('SQLite goes on after its donor is killed', { tag: '@soak' }, async ({ cluster }) => {
+  const args = [':memory:', longQuery(sized({ ci: 30_000_000, soak: 60_000_000 }))];
   const { page } = await cluster.join();
   const job = await submit(page, await builtProgram('sqlite3'), args);
   const beganAt = Date.now();
   const lost: number[] = [];
-  for (let n = 0; n < 5; n++) {
+  for (let n = 0; n < sized({ ci: 1, soak: 5 }); n++) {
     const donor = await cluster.join();
     await seesMembers(donor.page, 2);
     const worked = (await saved(page, job)) + (await works(donor.page, 12_000));
@@ -85,7 +86,7 @@ const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
   stop: (page) => page.getByRole('button', { name: 'Stop donating' }).click(),
 };
 
-test('SQLite loses no work when its donors leave politely', { tag: '@soak' }, async ({ cluster }) => {
+test('SQLite loses no work when its donors leave politely', async ({ cluster }) => {
   const args = [':memory:', longQuery(30_000_000)];
   const { page } = await cluster.join();
   const job = await submit(page, await preparedProgram('sqlite3'), args);
@@ -102,7 +103,7 @@ test('SQLite loses no work when its donors leave politely', { tag: '@soak' }, as
   await expectResumed(page, job, 'sqlite3', args);
 });
 
-test('SQLite is moved from Chromium to Firefox on the job page', { tag: '@soak' }, async ({ cluster }) => {
+test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluster }) => {
   const args = [':memory:', longQuery(30_000_000)];
   const [{ page }, firefox] = await Promise.all([cluster.join(), startFirefox()]);
   try {
@@ -125,7 +126,7 @@ test('SQLite is moved from Chromium to Firefox on the job page', { tag: '@soak' 
   }
 });
 
-test('CPython, prepared once, goes on elsewhere in a script that knows nothing of it', { tag: '@soak' }, async ({ cluster }) => {
+test('CPython, prepared once, goes on elsewhere in a script that knows nothing of it', async ({ cluster }) => {
   const args = ['-c', 'import math, random\nrandom.seed(5)\nprint(sum(math.sin(i) * random.random() for i in range(12_000_000)))'];
   const program = await preparedProgram('python');
   const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);

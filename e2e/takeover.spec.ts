@@ -31,19 +31,15 @@ test('a second tab that takes over has what it alone was given while it waited: 
   expect(await second.evaluate(async (id) => (await globalThis.lull.find(id)).state, job)).toBe('done');
 });
 
-test(
-  'what a second tab is given the first one keeps: it may be closed, and the first goes on alone',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    const { page: first, profile } = await cluster.join();
-    const second = await profile.tab(cluster.server.url);
-    await seesMembers(second, 2);
-    const ref = await put(second, 'given to the second');
-    const job = await submitRange(second, 'Handed to the second', busyCode(1), 20);
-    await mayClose(second, job);
-    await second.close();
-    expect(await get(first, ref)).toBe('given to the second');
-    await donate(first);
-    await committed(first, job, 20);
-  },
-);
+test('what a second tab is given the first one keeps: it may be closed, and the first goes on alone', async ({ cluster }) => {
+  const { page: first, profile } = await cluster.join();
+  const second = await profile.tab(cluster.server.url);
+  await seesMembers(second, 2);
+  const ref = await put(second, 'given to the second');
+  const job = await submitRange(second, 'Handed to the second', busyCode(1), 20);
+  await mayClose(second, job);
+  await second.close();
+  expect(await get(first, ref)).toBe('given to the second');
+  await donate(first);
+  await committed(first, job, 20);
+});

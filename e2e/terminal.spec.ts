@@ -62,26 +62,30 @@ function start(path: string, args: readonly string[], site: string): Running {
   };
 }
 
-test('in a pipe: values come out in order while lines still come in, one a line, and what fails is told apart', async () => {
-  await module('three.ts', "export const three = (n: number) => {\n  if (n === 3) throw new RangeError('three is no good');\n};");
-  const code = `import { three } from './three.ts';
+test(
+  'in a pipe: values come out in order while lines still come in, one a line, and what fails is told apart',
+  { tag: '@quick' },
+  async () => {
+    await module('three.ts', "export const three = (n: number) => {\n  if (n === 3) throw new RangeError('three is no good');\n};");
+    const code = `import { three } from './three.ts';
     export default (n, task) => {
       three(n);
       return { n, times: n * task.args.by };
     };`;
-  const running = lull('map', await module('times.mjs', code), '--args', '{"by":7}');
-  running.child.stdin.write('1\n2\n3\n');
-  await running.lines(2);
-  running.child.stdin.end('4\n\n5');
-  expect(await running.exitCode).toBe(1);
-  expect(running.out()).toBe('{"n":1,"times":7}\n{"n":2,"times":14}\nnull\n{"n":4,"times":28}\n{"n":5,"times":35}\n');
-  expect(running.complaints()).toContain('Item 2: RangeError: three is no good (three.ts:2:');
-  expect(running.complaints()).toContain('1 item failed.');
-  // Nobody sees it, so no bar is drawn.
-  expect(running.complaints()).not.toContain('\u001B');
-});
+    const running = lull('map', await module('times.mjs', code), '--args', '{"by":7}');
+    running.child.stdin.write('1\n2\n3\n');
+    await running.lines(2);
+    running.child.stdin.end('4\n\n5');
+    expect(await running.exitCode).toBe(1);
+    expect(running.out()).toBe('{"n":1,"times":7}\n{"n":2,"times":14}\nnull\n{"n":4,"times":28}\n{"n":5,"times":35}\n');
+    expect(running.complaints()).toContain('Item 2: RangeError: three is no good (three.ts:2:');
+    expect(running.complaints()).toContain('1 item failed.');
+    // Nobody sees it, so no bar is drawn.
+    expect(running.complaints()).not.toContain('\u001B');
+  },
+);
 
-test('a table in, a table out: the columns that were there, then what Python makes of them', async () => {
+test('a table in, a table out: the columns that were there, then what Python makes of them', { tag: '@quick' }, async () => {
   const code =
     'import os\n\ndef run(row, task):\n    return {"r0": row["beta"] / row["gamma"], "people": int(open("town/people.txt").read())}\n';
   await mkdir(join(folder, 'town'));
@@ -97,7 +101,7 @@ test('a table in, a table out: the columns that were there, then what Python mak
 /** Three sequences, two of them alike, and the tree that the site's own program makes of them. */
 const alignment = (...[a, b, c]: string[]) => `>${a}\nACGTACGTAC\n>${b}\nACGTACGTAA\n>${c}\nTTGTACCTAC\n`;
 
-test('a compiled program runs for each file behind :::, and what it prints comes in their order', async () => {
+test('a compiled program runs for each file behind :::, and what it prints comes in their order', { tag: '@quick' }, async () => {
   const files = ['дуб ü.fa', '漢字.fa', 'broken.fa'].map((name) => join(folder, name));
   await writeFile(files[0]!, alignment('oak', 'elm', 'ash'));
   await writeFile(files[1]!, alignment('cat', 'dog', 'cow'));
@@ -108,7 +112,7 @@ test('a compiled program runs for each file behind :::, and what it prints comes
   expect(running.complaints()).toContain(`Item 2, ${files[2]}: Exit code 1: `);
 });
 
-test('handed over now, collected later by its id, with who ran each item', { tag: '@soak' }, async () => {
+test('handed over now, collected later by its id, with who ran each item', async () => {
   const input = join(folder, 'words.txt');
   await writeFile(input, 'one\ntwo words\nthree\n');
   const detached = lull('map', await module('length.mjs', 'export default (line) => line.length;'), input, '--lines', '--detach');
@@ -129,7 +133,7 @@ test('handed over now, collected later by its id, with who ran each item', { tag
   expect(await readFile(join(folder, 'identity'), 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
 });
 
-test('^C calls the job off', { tag: '@soak' }, async () => {
+test('^C calls the job off', async () => {
   const running = lull('map', await module('busy.mjs', busyCode(100)), '--range', '0..100000');
   await running.lines(1);
   process.kill(-running.child.pid!, 'SIGINT');
@@ -151,7 +155,7 @@ test('what is wrong is said before anybody is troubled, with exit code 2; a site
   expect(nowhere.complaints()).toContain('is it a Lull site');
 });
 
-test('a reader that has had enough: the job is paused in silence, and goes on when asked', { tag: '@soak' }, async () => {
+test('a reader that has had enough: the job is paused in silence, and goes on when asked', async () => {
   const running = lull('map', await module('patient.mjs', busyCode(20)), '--range', '0..500');
   await running.lines(1);
   running.child.stdout.destroy();
@@ -167,7 +171,7 @@ test('a reader that has had enough: the job is paused in silence, and goes on wh
   expect(results.out().trim().split('\n')).toHaveLength(500);
 });
 
-test('installed in an empty folder from its package, it serves a site, donates and computes', { tag: '@soak' }, async () => {
+test('installed in an empty folder from its package, it serves a site, donates and computes', async () => {
   test.setTimeout(300_000);
   const place = await mkdtemp(join(tmpdir(), 'lull-installed-'));
   const npm = (cwd: string, ...args: string[]) => promisify(execFile)('npm', args, { cwd });
@@ -200,7 +204,7 @@ test('installed in an empty folder from its package, it serves a site, donates a
   }
 });
 
-test('lines that keep coming are checked, by a module that compares them', { tag: '@soak' }, async () => {
+test('lines that keep coming are checked, by a module that compares them', async () => {
   test.setTimeout(300_000);
   for (let n = 0; n < 2; n++) await donate((await cluster.join()).page);
   const noisy = await module('noisy.mjs', 'export default (n) => new Promise((done) => setTimeout(done, 600, n + Math.random() / 10));');

@@ -80,7 +80,7 @@ test('givers and taker have the same statement of a compiled program, and can sa
   expect(await readFile(await download.path(), 'utf8')).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
 });
 
-test("Python's memory is measured, and its files are not", { tag: '@soak' }, async () => {
+test("Python's memory is measured, and its files are not", async () => {
   const { total } = await taker.evaluate(async () => {
     const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], { runtime: 'python' });
     await job.values();
@@ -90,7 +90,7 @@ test("Python's memory is measured, and its files are not", { tag: '@soak' }, asy
   expect(total.readBytes).toBeNull();
 });
 
-test("lull usage prints what its own identity has used, and nobody else's", { tag: '@soak' }, async () => {
+test("lull usage prints what its own identity has used, and nobody else's", async () => {
   const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
   const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity') };
   const lull = async (...args: string[]) =>
@@ -105,7 +105,7 @@ test("lull usage prints what its own identity has used, and nobody else's", { ta
   expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
 });
 
-test('a slow donor is named on the page, and its last part moves before a lease would end', { tag: '@soak' }, async () => {
+test('a slow donor is named on the page, and its last part moves before a lease would end', async () => {
   const slow = givers[0]!;
   // A changed tab, whose sandboxes get other code: nine times as slow, and after ten items stuck for most of a minute.
   await slow.evaluate(() => {

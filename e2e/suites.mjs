@@ -1,0 +1,39 @@
+// The steps of each test command. Between them, `quick` and `full` run every test once; suites.full.test.ts checks that.
+
+/** @typedef {{ readonly name: string, readonly command: readonly string[], readonly env?: Readonly<Record<string, string>> }} Step */
+
+const npx = ['npx', '--no-install'];
+export const vitest = [...npx, 'vitest'];
+export const playwright = [...npx, 'playwright', 'test', '--config', 'e2e/playwright.config.ts'];
+const simulator = ['node', 'e2e/run.mjs', '--plain', '../web/sim/main.ts'];
+
+/** `npm test`: needs only Node and Chromium. @type {readonly Step[]} */
+export const quick = [
+  { name: 'types', command: [...npx, 'tsc', '-b'] },
+  { name: 'lint', command: [...npx, 'oxlint', '--config', '.oxlintrc.json', '--type-aware', '--deny-warnings'] },
+  { name: 'format', command: [...npx, 'oxfmt', '--check', '.'] },
+  { name: 'unit', command: [...vitest, 'run', '--project', 'quick'] },
+  { name: 'browser', command: [...playwright, '--project', 'quick', '--workers', '2'] },
+];
+
+/** `npm run test:full`: needs what .ci/run installs. @type {readonly Step[]} */
+export const full = [
+  { name: 'unit', command: [...vitest, 'run', '--project', 'full'] },
+  { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },
+  { name: 'browser-alone', command: [...playwright, '--project', 'alone', '--workers', '1'] },
+];
+
+const env = { SOAK: '1' };
+
+/** `npm run soak`: the same tests at their large size, and repeated to expose flakiness. @type {readonly Step[]} */
+export const soak = [
+  { name: 'unit', command: [...vitest, 'run'], env },
+  { name: 'seeds', command: [...simulator, '--seeds', '300'] },
+  { name: 'plants', command: [...simulator, '--plants', '--seeds', '1000'] },
+  { name: 'scale', command: [...simulator, '--peers', '10000', '--groups', '500', '--churn', '0.3'] },
+  { name: 'browser', command: [...playwright, '--workers', '1', '--grep', '@soak'], env },
+  { name: 'browser-repeated', command: [...playwright, '--workers', '1', '--grep-invert', '@soak', '--repeat-each', '3'] },
+];
+
+/** One spec file, by its name without the extension. @param {string} name @param {boolean} large @returns {Step} */
+export const specStep = (name, large) => ({ name, command: [...playwright, '--workers', '1', `/${name}.spec.ts`], ...(large && { env }) });
