@@ -157,7 +157,7 @@ test('what the server and the command line import is installed with them, and no
     for (const { to, typeOnly } of importsOf(file)) {
       if (typeOnly || /^(node|virtual):/.test(to)) continue;
       if (/^(web|signaling|worker)\//.test(to)) reached.add(to);
-      else packages.add(to);
+      else packages.add(to.split('/', to.startsWith('@') ? 2 : 1).join('/'));
     }
   const { dependencies } = JSON.parse(read('package.json')) as { dependencies: Record<string, string> };
   expect([...packages].toSorted()).toEqual(Object.keys(dependencies).toSorted());

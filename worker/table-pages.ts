@@ -1,11 +1,17 @@
-// The rows of a table as pages of items: donors know nothing of tables.
+// The rows of a table as pages of items.
+import { pack } from '../web/kernel/lib/packed.ts';
+import { encodeRow } from '../web/kernel/lib/table-row.ts';
 import type { TableOptions } from '../web/text/table-options.ts';
 import { TableError } from '../web/text/table-rows.ts';
-import { readCertainTable } from '../web/text/table.ts';
-import { packPage } from './item-pages.ts';
+import { readCertainTable, type Table } from '../web/text/table.ts';
+
+interface Page {
+  readonly page: Uint8Array;
+  readonly items: number;
+}
 
 export type PackedTable =
-  | { readonly columns: readonly string[]; readonly pages: readonly { readonly page: Uint8Array; readonly items: number }[] }
+  | { readonly columns: readonly string[]; readonly notes: readonly string[]; readonly pages: readonly Page[] }
   | { readonly sentence: string };
 
 /** A sentence for what is no table, or may mean two things. */
@@ -16,17 +22,31 @@ export async function packTable(
   itemBytesMax: number,
 ): Promise<PackedTable> {
   try {
-    const { columns, rows } = readCertainTable(source, options);
-    const pages = [];
-    for (let at = 0; at < rows.length;) {
-      const packed = await packPage(rows.slice(at), bytesMax, itemBytesMax);
-      if (!packed.ok) return { sentence: `Item ${at + packed.index} ${packed.message}.` };
-      pages.push(packed);
-      at += packed.items;
-    }
-    return { columns: columns.map(({ name }) => name), pages };
+    const table = await readCertainTable(source, options);
+    return { columns: table.columns.map(({ name }) => name), notes: table.notes, pages: [...pagesOf(table, bytesMax, itemBytesMax)] };
   } catch (error) {
-    if (error instanceof TableError) return { sentence: error.message };
-    throw error;
+    if (!(error instanceof TableError)) throw error;
+    const { message, question } = error;
+    if (question === undefined) return { sentence: message };
+    const choices = question.choices.map(
+      ({ value, words }) => `${question.option}: ${JSON.stringify(value)}${words === value ? '' : ` (${words})`}`,
+    );
+    return { sentence: `${message} Say so with ${choices.join(' or ')}.` };
   }
+}
+
+function* pagesOf({ lines, cellsAt }: Table, bytesMax: number, itemBytesMax: number): Generator<Page> {
+  let rows: Uint8Array[] = [];
+  let size = 4;
+  for (const line of lines) {
+    const bytes = encodeRow(cellsAt(line));
+    if (bytes.length > itemBytesMax) throw new TableError(`Row ${line} has ${bytes.length} bytes; an item may have ${itemBytesMax}.`);
+    if (rows.length > 0 && size + 4 + bytes.length > bytesMax) {
+      yield { page: pack(rows), items: rows.length };
+      [rows, size] = [[], 4];
+    }
+    rows.push(bytes);
+    size += 4 + bytes.length;
+  }
+  yield { page: pack(rows), items: rows.length };
 }

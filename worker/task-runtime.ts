@@ -207,7 +207,7 @@ async function runSpan(span: SentSpan): Promise<void> {
       const from = index === span.first && saved.length > 0 ? saved : undefined;
       // What a program saves by itself is one value; the rest is its engine's business.
       const context = itemContext(index, job, program.save ? undefined : from?.at(-1));
-      const input = inputOf(span, index);
+      const input = inputOf(span, index, job.version);
       let result = span.check
         ? runCheck(span.check, program, input, context.task, saved)
         : program.run(input, context.task, program.save && from);

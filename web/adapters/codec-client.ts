@@ -12,7 +12,7 @@ export interface CodecClient {
   countLines(bytes: Uint8Array, before: TextSoFar): Promise<LineCount>;
   packPage(values: readonly unknown[], bytesMax: number, itemBytesMax: number): Promise<PackedPage>;
   readonly packTable: Tables['packTable'];
-  readonly summarizeTable: (...asked: Parameters<Tables['summarizeTable']>) => Promise<ReturnType<Tables['summarizeTable']>>;
+  readonly summarizeTable: Tables['summarizeTable'];
   readonly coder: Coder;
   /** Whether slices have been coded with SIMD so far, or in plain arithmetic, which is about twenty times slower. */
   codingMethod(): Promise<CodingMethod>;

@@ -238,6 +238,7 @@ export class EmbedHost {
       case 'standing':
       case 'findings':
       case 'inputs':
+      case 'cells':
       case 'source':
         if (key === null) throw new LullError('malformed', `Of which job is ${method} asked?`);
         return this.#ofJob(method, key, args);
@@ -279,6 +280,7 @@ export class EmbedHost {
         return job.retry(argsOf(method, args)[0]);
       case 'peek':
       case 'inputs':
+      case 'cells':
         return job[method](...argsOf(method, args));
     }
   }

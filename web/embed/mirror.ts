@@ -10,8 +10,8 @@ export interface MirroredJob {
 }
 
 export function snapshotOf({ job, key }: MirroredJob): JobSnapshot {
-  const { id, name, state, reason, open, progress, closable, hasReduce, createdAt, submitter } = job;
-  return { key, id, name, state, reason, open, progress, closable, hasReduce, createdAt, submitter };
+  const { id, name, state, reason, open, progress, closable, notes, hasReduce, createdAt, submitter } = job;
+  return { key, id, name, state, reason, open, progress, closable, notes, hasReduce, createdAt, submitter };
 }
 
 export class Mirror {

@@ -127,6 +127,7 @@ export const argsSchemas = {
   standing: nothing,
   findings: nothing,
   inputs: window,
+  cells: window,
   source: nothing,
   start: v.strictTuple([positive, specSchema]),
   /** Of list number n: more values, and whether they are the last. */

@@ -6,7 +6,7 @@ import { monteCarlo } from './monte-carlo.ts';
 import { penguins } from './penguins.ts';
 import type { Sample } from './sample.ts';
 import { load } from './testing/load.ts';
-import { readTable } from '../text/table.ts';
+import { readText } from '../text/testing/read-text.ts';
 import { weatherTable } from './weather-table.ts';
 import { wordCount, type WordCounts } from './word-count.ts';
 
@@ -142,7 +142,7 @@ describe('the Monte Carlo estimate', () => {
 describe('the table', () => {
   /** As the New job page reads the file. */
   const byMonth = async (text: string) => {
-    const reduced = await run(weatherTable, readTable(text).rows);
+    const reduced = await run(weatherTable, readText(text).rows);
     return reduced as { days: number; years: number; byMonth: { month: string; 'rain, mm': number }[] };
   };
 

@@ -85,7 +85,7 @@ describe('inputs', () => {
 
   it.each<[string, Inputs, string]>([
     ['a table that may mean two things', { table: 'a;b\nx;1,234' }, 'Say so with decimal: "."'],
-    ['a wrong option', { table: 'a\n1', separator: ':' as ',' }, 'The separator of a table is one of'],
+    ['a wrong option', { table: 'a\n1', separator: ':' as ',' }, 'The separator of a table must be'],
     ['no table', { table: 5 as never }, 'A table is a File'],
     ['no file', { files: ['a.txt'] as never }, 'Files are Files or Blobs; number 0 is none.'],
     ['a file too large for an item', { files: [new File([new Uint8Array(2 ** 24)], 'a.fa')] }, 'a.fa has 16 MiB'],

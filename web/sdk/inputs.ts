@@ -17,6 +17,8 @@ export interface UploadedInput {
   readonly input: JobInput;
   /** Of a table whose rows cannot tell in which order they are. */
   readonly columns?: readonly string[];
+  /** Of a table: what was left out or left as text. */
+  readonly notes?: readonly string[];
   /** How many other stores have just acknowledged the input: 0 for what was stored before, null if there is nothing to store. */
   readonly copies: number | null;
 }
@@ -41,7 +43,10 @@ export interface InputCodec {
     options: TableOptions,
     bytesMax: number,
     itemBytesMax: number,
-  ): Promise<{ readonly columns: readonly string[]; readonly pages: readonly Page[] } | { readonly sentence: string }>;
+  ): Promise<
+    | { readonly columns: readonly string[]; readonly notes: readonly string[]; readonly pages: readonly Page[] }
+    | { readonly sentence: string }
+  >;
 }
 
 const lineFeed = 0x0a;
@@ -111,12 +116,12 @@ async function uploadTable(upload: Upload, inputs: Extract<Inputs, { table: unkn
   );
   const packed = await upload.codec.packTable(source, options, segmentBytes, itemBytesMax);
   if ('sentence' in packed) throw badInput(packed.sentence);
-  const { columns, pages } = packed;
+  const { columns, notes, pages } = packed;
   const rows = pages.reduce((sum, { items }) => sum + items, 0);
   const uploaded = await uploadPages(upload, pages, rows);
   // More than fits the manifest come back in the order in which an object has them.
   const fits = columns.length <= tableColumnsMax && columns.join('').length <= tableColumnCharsMax;
-  return fits ? { ...uploaded, columns } : uploaded;
+  return { ...uploaded, notes, ...(fits && { columns }) };
 }
 
 const uploadItems = (upload: Upload, items: readonly unknown[]) => uploadPages(upload, pagesOf(upload, items), items.length);

@@ -1,6 +1,6 @@
 // The input value of one item, to be shown beside its failure. It is found as the executor finds it, but for a single item.
 import { unpack, type Packed } from '../kernel/lib/packed.ts';
-import { decodeValue } from '../kernel/lib/value-codec.ts';
+import { decodeItem } from '../kernel/lib/table-row.ts';
 import { segmentBytes } from '../kernel/limits.ts';
 import type { JobId } from '../kernel/lib/ids.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
@@ -32,7 +32,7 @@ async function valueIn(bus: Bus, input: JobInput, index: number, pages: Pages): 
         if (!pages.has(key)) pages.set(key, segmentOf(bus, input.object, segment).then(unpack));
         const page = await pages.get(key);
         if (page === undefined) return unknownInput;
-        return decodeValue(page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!));
+        return decodeItem(page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!));
       }
       case 'lines': {
         const { segment, within } = placeOf(input.perSegment, index);

@@ -2,6 +2,8 @@
 import type { IdentityId, JobId, ObjectId } from '../kernel/lib/ids.ts';
 import { hasEnded, wasStopped } from '../kernel/lib/job-ends.ts';
 import { RangeSet } from '../kernel/lib/ranges.ts';
+import type { TableCell } from '../kernel/lib/table-cell.ts';
+import { cellsOf } from '../kernel/lib/table-row.ts';
 import { decodeValue } from '../kernel/lib/value-codec.ts';
 import { itemAttemptsMax, jobsPublishEveryMs } from '../kernel/limits.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
@@ -54,6 +56,7 @@ export interface JobHost {
 }
 
 export class JobHandle implements Job {
+  notes: readonly string[] = [];
   #summary: JobSummary | undefined;
   #handedOver = false;
   #refusal = '';
@@ -71,7 +74,11 @@ export class JobHandle implements Job {
   readonly #appends = new Appends(
     () => this.host.bus(),
     () => this.#id(),
-    async (inputs) => this.host.upload(inputs, (await this.#known()).manifest.expires),
+    async (inputs) => {
+      const uploaded = await this.host.upload(inputs, (await this.#known()).manifest.expires);
+      this.addNotes(uploaded.notes ?? []);
+      return uploaded;
+    },
     () => {
       this.#tooLate = true;
       this.#changed();
@@ -143,6 +150,10 @@ export class JobHandle implements Job {
   say(sentence: string): void {
     this.#said = sentence;
     this.#changed();
+  }
+
+  addNotes(notes: readonly string[]): void {
+    this.notes = [...new Set([...this.notes, ...notes])];
   }
 
   /** Code, input and records are held by everybody who can hold them. */
@@ -247,6 +258,10 @@ export class JobHandle implements Job {
     const indices = Array.from({ length: Math.max(0, Math.min(items, from + max) - from) }, (_, i) => from + i);
     const pages: Pages = new Map();
     return Promise.all(indices.map((index) => itemInput(this.host.bus(), this.#id(), manifest, index, pages)));
+  }
+
+  async cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]> {
+    return (await this.inputs(from, max)).map((item) => cellsOf(item) ?? null);
   }
 
   get args(): unknown {

@@ -202,7 +202,8 @@ export function createLull(host: KernelHost): Lull {
     checkLayers(spec);
     await checkPrograms(spec);
     const files = await programsFor(spec, (sentence) => handle.say(sentence));
-    const { manifest, acknowledgedCopies } = await wholly(() => manifestFor(spec, files));
+    const { manifest, acknowledgedCopies, notes } = await wholly(() => manifestFor(spec, files));
+    handle.addNotes(notes);
     throwIfAborted(spec.signal);
     underWay.set(manifest.nonce, handle);
     try {
@@ -257,7 +258,7 @@ export function createLull(host: KernelHost): Lull {
   const manifestFor = async (
     given: JobSpec,
     programs: readonly GivenFile[] | undefined,
-  ): Promise<{ manifest: JobManifest; acknowledgedCopies: number }> => {
+  ): Promise<{ manifest: JobManifest; acknowledgedCopies: number; notes: readonly string[] }> => {
     const spec = given.runtime === 'python' ? await (await import('./python-packages.ts')).withPythonPackages(given) : given;
     const now = host.clock.wall();
     const expires = checkedExpiry(spec, now);
@@ -267,7 +268,7 @@ export function createLull(host: KernelHost): Lull {
     const storing = new AbortController();
     const signal = spec.signal === undefined ? storing.signal : AbortSignal.any([spec.signal, storing.signal]);
     const expiresAt = new Date(expires);
-    const [code, reduce, { input, copies, columns }, shared] = await Promise.all([
+    const [code, reduce, { input, copies, columns, notes = [] }, shared] = await Promise.all([
       storedCode(spec.code, `${name}.mjs`, expires, signal),
       spec.reduce === undefined || spec.reduce.trim() === '' ? null : storedCode(spec.reduce, `${name}.reduce.mjs`, expires, signal),
       uploadInputs({ bus: bus(), codec: host.codec, expires, signal, mayBeEmpty: open }, spec.inputs),
@@ -321,7 +322,7 @@ export function createLull(host: KernelHost): Lull {
           ? { v: 1, ...described, runtime, redundancy }
           : { v: 2, ...described, ...needed };
     const known = [code.copies, reduce?.copies, copies, shared.copies].filter((count) => typeof count === 'number');
-    return { manifest, acknowledgedCopies: Math.min(...known) };
+    return { manifest, acknowledgedCopies: Math.min(...known), notes };
   };
 
   const storedCode = async (code: string | ObjectRef, name: string, expires: number, signal: AbortSignal): Promise<StoredObject> => {

@@ -6,6 +6,7 @@ import type { Member } from '../kernel/protocol/contracts/membership.ts';
 import type { Limits, ResourceState } from '../kernel/protocol/contracts/resources.ts';
 import type { Running } from '../kernel/protocol/contracts/executor.ts';
 import type { Layer } from '../kernel/lib/layer.ts';
+import type { TableCell } from '../kernel/lib/table-cell.ts';
 import type { TableOptions } from '../text/table-options.ts';
 import type { Finding, Usage, UsageOptions } from './usage-types.ts';
 
@@ -279,6 +280,10 @@ export interface Job extends AsyncIterable<Result> {
   source(): Promise<{ readonly runtime: 'js' | 'python' | 'wasi'; readonly code: string; readonly reduce: string | null }>;
   /** The input values of items [from, from + max), in order; `undefined` for an input that cannot be fetched now. */
   inputs(from: number, max: number): Promise<unknown[]>;
+  /** The same items as table cells, in column order and with their text as written; null for an item that is not a table row. */
+  cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]>;
+  /** What was left out of the input table or left as text, a sentence each. Set once `ready` resolves, on the page that submitted it. */
+  readonly notes: readonly string[];
   /** The arguments that were given with the job: `task.args`. */
   readonly args: unknown;
   /** Who submitted the job. Only this identity may pause, resume or cancel it. */

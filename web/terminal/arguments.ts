@@ -1,6 +1,7 @@
 // What was asked for on the command line, as data. usage.txt tells people; `start` and `operator` are the server's (signaling/arguments.ts).
 import { parseArgs } from 'node:util';
-import type { TableOptions } from '../text/table-options.ts';
+import { separatorNames, separators } from '../text/separators.ts';
+import type { ColumnType, TableOptions } from '../text/table-options.ts';
 import type { UsageOptions } from '../sdk/usage-types.ts';
 import { appCommandOf, type AppCommand } from './app-arguments.ts';
 import { jsonOf, siteOf, UsageError, wholeOf } from './argument-values.ts';
@@ -100,7 +101,6 @@ export interface PrepareCommand {
   readonly to: string;
 }
 
-const separators = [',', ';', '|', 'tab', '\t'] as const;
 /** Each is a browser. */
 const donorsMax = 64;
 
@@ -219,17 +219,19 @@ function otherInput(given: string | undefined, values: Values): Input | undefine
   return values.table === undefined ? undefined : { table: values.table, options: tableOptions(values) };
 }
 
-function tableOptions({ separator, encoding, decimal, header, skip, type = [] }: Values): TableOptions {
-  if (separator !== undefined && !isOneOf(separators, separator))
-    throw new UsageError(`--separator is one of , ; | and tab, not "${separator}".`);
+function tableOptions({ separator: given, sheet, encoding, decimal, header, skip, type = [] }: Values): TableOptions {
+  const separator = separators.find((each) => each === given || separatorNames[each] === given);
+  if (given !== undefined && separator === undefined)
+    throw new UsageError(`--separator must be one of , ; | tab, space and none, not "${given}".`);
   if (decimal !== undefined && decimal !== '.' && decimal !== ',') throw new UsageError(`--decimal is . or , and not "${decimal}".`);
   const types = type.map((text) => {
-    const [, name, kind] = /^(.+)=(number|text)$/.exec(text) ?? [];
-    if (name === undefined) throw new UsageError(`--type is written as zip=text or as size=number, not "${text}".`);
-    return [name, kind as 'number' | 'text'] as const;
+    const [, name, kind] = /^(.+)=(number|text|boolean)$/.exec(text) ?? [];
+    if (name === undefined) throw new UsageError(`--type is written as zip=text, size=number or done=boolean, not "${text}".`);
+    return [name, kind as ColumnType] as const;
   });
   return {
-    ...(separator !== undefined && { separator: separator === 'tab' ? '\t' : separator }),
+    ...(separator !== undefined && { separator }),
+    ...(sheet !== undefined && { sheet }),
     ...(encoding !== undefined && { encoding }),
     ...(decimal !== undefined && { decimal }),
     ...(header !== undefined && { header: header === 'none' ? 0 : wholeOf('--header', header, 0) }),
@@ -297,6 +299,7 @@ function parsed(argv: readonly string[]) {
         lines: flag,
         files: flag,
         table: text,
+        sheet: text,
         separator: text,
         encoding: text,
         decimal: text,
@@ -344,8 +347,6 @@ function parsed(argv: readonly string[]) {
     throw new UsageError(error instanceof Error ? error.message : String(error));
   }
 }
-
-const isOneOf = <T extends string>(all: readonly T[], text: string): text is T => (all as readonly string[]).includes(text);
 
 function rangeOf(text: string): [number, number] {
   const [, first, end] = /^(-?\d+)\.\.(-?\d+)$/.exec(text) ?? [];

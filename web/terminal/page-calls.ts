@@ -17,6 +17,8 @@ export interface Status {
   readonly progress: Job['progress'];
   /** Members besides this page. */
   readonly others: number;
+  /** On the input table; absent if there are none. */
+  readonly notes?: readonly string[];
 }
 
 /** @throws Error with code 'unreachable' where the site has none */
@@ -27,9 +29,10 @@ export async function sdkOf(url: string): Promise<{ readonly connect: typeof con
   }) as Promise<{ readonly connect: typeof connect }>;
 }
 
-export function statusOf({ id, name, state, reason, closable, progress }: Job, net: Net): Status {
+export function statusOf({ id, name, state, reason, closable, progress, notes }: Job, net: Net): Status {
   const others = net.peers().filter(({ self }) => !self).length;
-  return { id, name, state, reason, closable, progress, others };
+  // The SDK of an older site has no notes.
+  return { id, name, state, reason, closable, progress, others, ...(notes?.length > 0 && { notes }) };
 }
 
 /** connection.ts calls the methods of `here` by name. */

@@ -89,7 +89,8 @@ async function prepared(command: StartCommand, { stdin, env, stderr }: Surroundi
     );
   const program = await programOf(command, files, env);
   const compare = await comparisonOf(command);
-  const source = await sourceOf(command.input, stdin, files, (sentence) => void (command.quiet || stderr.write(`lull: ${sentence}\n`)));
+  const warn = (sentence: string) => void stderr.write(`lull: ${sentence}\n`);
+  const source = await sourceOf(command.input, stdin, files, command.quiet ? () => undefined : warn, warn);
   return { files, program, compare, source, first: await source.take(sleep(gatherMs(0), undefined, { ref: false })) };
 }
 

@@ -33,20 +33,22 @@ export interface Source {
   nameOf(index: number): string | undefined;
 }
 
-/** `stdin`: what '-' is. `say` tells what a table was taken for. */
+/** `stdin`: what '-' is. `say` tells what a table was taken for, `warn` what was left out of it or left as text. */
 export async function sourceOf(
   input: Input,
   stdin: AsyncIterable<Uint8Array>,
   files: GivenFiles,
   say: (sentence: string) => void,
+  warn = say,
 ): Promise<Source> {
   if ('range' in input) return whole({ range: input.range });
   if ('table' in input) {
     const isPiped = input.table === '-';
     const bytes = await buffer(isPiped ? stdin : createReadStream(input.table)).catch((error: unknown) => asUsage(error, input.table));
     const name = isPiped ? 'The table' : input.table;
-    const table = tableIn(name, bytes, input.options);
+    const table = await tableIn(name, bytes, input.options);
     say(takenFor(name, table));
+    for (const note of table.notes) warn(note);
     return whole({
       table: await files.addContent('table.csv', bytes),
       options: table.taken,

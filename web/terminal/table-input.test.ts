@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { rowsIn } from '../text/testing/read-text.ts';
 import { commandOf, type StartCommand } from './arguments.ts';
 import { tableIn, takenFor } from './table-input.ts';
 
@@ -7,21 +8,28 @@ const read = (text: string, ...argv: string[]) => {
   return tableIn('sweep.csv', Buffer.from(text), (input as Extract<typeof input, { table: unknown }>).options);
 };
 
-test('one line tells what a table was taken for', () => {
+test('one line tells what a table was taken for', async () => {
   const german = 'Messung vom Montag\n\nStadt;beta;gamma\nUlm;1,5;2\nJena;0,25;3\n';
-  expect(takenFor('sweep.csv', read(german))).toBe(
-    'sweep.csv has 2 rows; names of columns in row 3; cells parted by semicolons; decimal commas; numbers: beta, gamma; text: Stadt',
+  expect(takenFor('sweep.csv', await read(german))).toBe(
+    'sweep.csv has 2 rows; names of columns in row 3; semicolon-separated; decimal commas; numbers: beta, gamma; text: Stadt',
   );
 });
 
-test('what could mean two things names the option that decides, and with it is certain', () => {
+test('what could mean two things names the option that decides, and with it is certain', async () => {
   const text = 'a;b\n5,678;x\n';
-  expect(() => read(text)).toThrow(
+  await expect(read(text)).rejects.toThrow(
     'sweep.csv: Row 2 has "5,678" in the column "a". Which is the decimal sign? Say so: --decimal . (A point: "5,678" is 5678), or --decimal , (A comma: "5,678" is 5.678).',
   );
-  expect(read(text, '--decimal', ',').rows).toEqual([{ a: 5.678, b: 'x' }]);
-  expect(read('1;2\n3;4\n', '--header', 'none', '--separator', ';', '--type', 'column_1=text').rows).toEqual([
+  expect(rowsIn(await read(text, '--decimal', ','))).toEqual([{ a: 5.678, b: 'x' }]);
+  expect(rowsIn(await read('1;2\n3;4\n', '--header', 'none', '--separator', ';', '--type', 'column_1=text'))).toEqual([
     { column_1: '1', column_2: 2 },
     { column_1: '3', column_2: 4 },
   ]);
+});
+
+test('the flags that a question offers are accepted', async () => {
+  const text = 'ok n\nyes 1\n';
+  await expect(read(text)).rejects.toThrow(/--separator none .* --separator space /);
+  expect(rowsIn(await read(text, '--separator', 'none'))).toEqual([{ 'ok n': 'yes 1' }]);
+  expect(rowsIn(await read(text, '--separator', 'space', '--type', 'ok=boolean'))).toEqual([{ ok: true, n: 1 }]);
 });

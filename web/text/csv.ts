@@ -27,9 +27,20 @@ export function columnsOf(values: readonly unknown[]): string[] | null {
   return columns.size === 0 ? null : [...columns];
 }
 
-export const csvLine = (cells: readonly unknown[]) => `${cells.map(cell).join(',')}\r\n`;
+export interface CsvOptions {
+  /** Prefixes text that a spreadsheet would evaluate with an apostrophe. Default: true. */
+  readonly formulaGuard?: boolean | undefined;
+}
 
-function cell(value: unknown): string {
+export const csvLine = (cells: readonly unknown[], { formulaGuard = true }: CsvOptions = {}) =>
+  `${cells.map((value) => cell(value, formulaGuard)).join(',')}\r\n`;
+
+/** Bare signs and signed numbers, which can neither call a function nor refer to a cell. */
+const inert = /^(?:[-+/]+|=+|@|[-+](?:[$€£]?[\d.,][\d.,'’ \u00a0\u2009\u202f]*(?:e[-+]?\d+)?[%€]?|inf(?:inity)?))$/i;
+/** Some spreadsheets trim a cell before they evaluate it. */
+const isFormula = (text: string) => /^\s*[=+\-@]/.test(text) && !inert.test(text.trim());
+
+function cell(value: unknown, formulaGuard: boolean): string {
   if (value === undefined || value === null) return '';
   // A date that is none is an empty cell, as in JSON it is null.
   const text =
@@ -40,7 +51,6 @@ function cell(value: unknown): string {
         : Object.is(value, -0)
           ? '-0'
           : String(value);
-  // A spreadsheet would run what begins like a formula: strings (never numbers) get an apostrophe before it.
-  const safe = typeof value === 'string' && /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
+  const safe = formulaGuard && isFormula(text) ? `'${text}` : text;
   return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }

@@ -14,7 +14,7 @@ const shapeOf = (decimal: string, thousands: string) =>
     'i',
   );
 const shapes: Record<DecimalSign, RegExp> = { '.': shapeOf('.', ','), ',': shapeOf(',', '.') };
-const simple = /^-?(?:0|[1-9]\d{0,14})$/;
+const simple = /^-?(?:0|[1-9]\d{0,14})(?:\.\d{1,20})?$/;
 /** Most cells of a large table are text, and need no closer look. */
 const mayBe = /^[-+\u2212]?[.,\di\uff0b-\uff19]/i;
 const wide = /[\uff0b-\uff19\u2212]/;
@@ -22,7 +22,7 @@ const infinite = /^([+-]?)inf(?:inity)?$/i;
 
 /** undefined for what is none. */
 export function numberIn(cell: string, decimal: DecimalSign): number | undefined {
-  if (simple.test(cell)) return Number(cell);
+  if (simple.test(cell) && (decimal === '.' || !cell.includes('.'))) return Number(cell);
   if (!mayBe.test(cell)) return undefined;
   const written = wide.test(cell) ? narrow(cell) : cell;
   const match = shapes[decimal].exec(written);
@@ -31,8 +31,13 @@ export function numberIn(cell: string, decimal: DecimalSign): number | undefined
     return sign === undefined ? undefined : sign === '-' ? -Infinity : Infinity;
   }
   const [, sign, whole = '0', thousands, fraction = '0', exponent = ''] = match;
-  return Number(`${sign}${thousands === undefined ? whole : whole.replaceAll(thousands, '')}.${fraction}${exponent}`);
+  const value = Number(`${sign}${thousands === undefined ? whole : whole.replaceAll(thousands, '')}.${fraction}${exponent}`);
+  // An id such as 12E4567 would overflow.
+  return !Number.isFinite(value) || (value === 0 && /[1-9]/.test(whole + fraction)) ? undefined : value;
 }
+
+/** With either decimal sign. */
+export const isNumeric = (cell: string): boolean => numberIn(cell, '.') !== undefined || numberIn(cell, ',') !== undefined;
 
 /** Input methods for Chinese and Japanese type full-width digits, typesetting has a minus of its own. */
 const narrow = (cell: string): string =>

@@ -33,7 +33,7 @@ it('leaves a column of the rows its name where we have one of that name too', ()
 });
 
 it('keeps the order that objects cannot keep, and lets no text become a formula', () => {
-  expect(csv([{ 2020: 1, place: '=cmd()' }], [{ value: '+1' }], ['place', '2020'])).toBe("place,2020,result,error\n'=cmd(),1,'+1,\n");
+  expect(csv([{ 2020: 1, place: '=cmd()' }], [{ value: '+A1' }], ['place', '2020'])).toBe("place,2020,result,error\n'=cmd(),1,'+A1,\n");
 });
 
 it('has all rows without a result where all have failed', () => {

@@ -1,5 +1,7 @@
 // What came of the rows of a table, as a table again: the columns they had, then what was computed.
-import { columnsOf, csvLine } from './csv.ts';
+import type { TableCell } from '../kernel/lib/table-cell.ts';
+import { cellsOf, rowOf } from '../kernel/lib/table-row.ts';
+import { columnsOf, csvLine, type CsvOptions } from './csv.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 /** As much of a result as is written. */
@@ -12,6 +14,19 @@ export const isRow = (item: unknown): item is Row =>
   Object.getPrototypeOf(item) === Object.prototype &&
   Object.values(item).every((cell) => cell === null || typeof cell !== 'object');
 
+interface InputSource {
+  inputs(from: number, max: number): Promise<unknown[]>;
+  /** The SDK of an older site lacks it. */
+  cells?(from: number, max: number): Promise<(readonly TableCell[] | null)[]>;
+}
+
+/** Like `job.inputs`, but table rows keep their cells, so that `resultsTable` can reproduce them as written. */
+export async function inputsWithCells(job: InputSource, from: number, max: number): Promise<unknown[]> {
+  const cells = await job.cells?.(from, max);
+  if (cells?.every((row) => row !== null)) return cells.map(rowOf);
+  return (await job.inputs(from, max)).map((item, i) => (cells?.[i] ? rowOf(cells[i]) : item));
+}
+
 /**
  * CSV in pieces: the rows' columns, then an object's keys or `result`, then `error`. `outcomes[i]` belongs to `rows[i]`. A result that
  * only repeats a column, as `{ ...row, sum }` does, is not written twice.
@@ -21,6 +36,7 @@ export function* resultsTable(
   rows: readonly unknown[],
   outcomes: readonly Outcome[],
   columns: readonly string[] = keysOf(rows),
+  options: CsvOptions = {},
 ): Generator<string> {
   const valueOf = (outcome: Outcome, key: string) => ('error' in outcome ? undefined : (outcome.value as Row)[key]);
   const cellOf = (row: unknown, column: string) => (isRow(row) ? row[column] : undefined);
@@ -38,20 +54,24 @@ export function* resultsTable(
   name('error', 'item_');
   const isChecked = outcomes.some(({ checked }) => checked !== undefined);
   if (isChecked) name('checked', 'item_');
-  yield csvLine(names);
+  yield csvLine(names, options);
   for (const [i, outcome] of outcomes.entries()) {
     const isFailed = 'error' in outcome;
-    yield csvLine([
-      ...columns.map((column) => cellOf(rows[i], column)),
-      ...(added?.map((key) => valueOf(outcome, key)) ?? [isFailed ? undefined : outcome.value]),
-      isFailed ? outcome.error.message : '',
-      ...(isChecked ? [outcome.checked] : []),
-    ]);
+    const written = new Map(cellsOf(rows[i])?.map(({ column, text }) => [column, text]));
+    yield csvLine(
+      [
+        ...columns.map((column) => written.get(column) ?? cellOf(rows[i], column)),
+        ...(added?.map((key) => valueOf(outcome, key)) ?? [isFailed ? undefined : outcome.value]),
+        isFailed ? outcome.error.message : '',
+        ...(isChecked ? [outcome.checked] : []),
+      ],
+      options,
+    );
   }
 }
 
 function keysOf(rows: readonly unknown[]): string[] {
   const keys = new Set<string>();
-  for (const row of rows) if (isRow(row)) for (const key of Object.keys(row)) keys.add(key);
+  for (const row of rows) if (isRow(row)) for (const key of cellsOf(row)?.map(({ column }) => column) ?? Object.keys(row)) keys.add(key);
   return [...keys];
 }

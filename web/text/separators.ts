@@ -1,3 +1,12 @@
-/** The likelier one is first where two fit equally well: a text may hold commas, and a decimal comma is one. */
-export const separators = ['\t', '|', ';', ','] as const;
+/** 'none': each line is one cell. */
+export const separators = [',', ';', '\t', '|', ' ', 'none'] as const;
 export type Separator = (typeof separators)[number];
+
+export const separatorNames: Readonly<Record<Separator, string>> = {
+  ',': 'comma',
+  ';': 'semicolon',
+  '\t': 'tab',
+  '|': 'bar',
+  ' ': 'space',
+  none: 'none',
+};

@@ -8,9 +8,12 @@ const row = v.pipe(v.number(rowWords), v.safeInteger(rowWords), v.minValue(0, ro
 /** For options that come from elsewhere. */
 export const tableOptionsEntries = {
   encoding: v.optional(v.pipe(v.string(), v.maxLength(40))),
-  separator: v.optional(v.picklist(separators, 'The separator of a table is one of , ; | and the tab.')),
+  sheet: v.optional(v.string('"sheet" must be the name of a sheet.')),
+  separator: v.optional(v.picklist(separators, 'The separator of a table must be ",", ";", "|", a tab, a space or "none".')),
   decimal: v.optional(v.picklist(['.', ','], 'The decimal sign of a table is "." or ",".')),
   header: v.optional(row),
   skip: v.optional(v.array(row)),
-  types: v.optional(v.record(v.string(), v.picklist(['number', 'text'], 'A column is "number" or "text".'))),
+  types: v.optional(
+    v.record(v.string(), v.picklist(['number', 'text', 'boolean'], 'A column type must be "number", "text" or "boolean".')),
+  ),
 } satisfies Record<keyof TableOptions, v.GenericSchema>;

@@ -1,132 +1,127 @@
-// Which rows of a table are its data, and which are titles, names, units, totals and notes.
-import { isNoNumber, numberIn } from './numbers.ts';
-import type { Place, Question } from './table.ts';
+// Which rows below the header are data. A row is left out only on structural evidence or on request; any other doubt becomes a question.
+import { isNoNumber, isNumeric, numberIn, type DecimalSign } from './numbers.ts';
+import type { Separator } from './separators.ts';
+import type { Place } from './table-header.ts';
+import { rowExcerpt, rowList } from './table-notes.ts';
+import { fill, rowsSampled, usualFill, type Cells } from './table-rows.ts';
+import type { Question } from './table.ts';
 
-type Cells = readonly (readonly string[])[];
+const isRule = (row: readonly string[]) => row.every((cell) => /^(?:[-–—=_:+]{3,})?$/.test(cell)) && fill(row) > 0;
 
-/** Rows that are looked at to know what the others are like. */
-const lookedAt = 500;
-
-/** Lines drawn between names and data, as in Markdown and from databases, are no data either, nor is the fence around pasted code. */
-export const isEmptyRow = (row: readonly string[]): boolean => row.every((cell) => /^(?:[-–—=_:+]*|```\w*)$/.test(cell));
-
-const fill = (row: readonly string[]): number => row.reduce((count, cell) => (cell === '' ? count : count + 1), 0);
-
-/** Half of the rows have as many cells filled, or more. */
-function usualFill(cells: Cells, rows: readonly number[]): number {
-  const fills = rows.slice(0, lookedAt).map((i) => fill(cells[i]!));
-  return fills.toSorted((a, b) => a - b)[Math.floor(fills.length / 2)] ?? 0;
+/** The fence around pasted code, rules above the header, and the borders of Markdown and database output. Rows count from 0. */
+export function markupRows(cells: Cells, filled: readonly number[], separator: Separator): ReadonlySet<number> {
+  const isFence = (i: number) => cells[i]!.length === 1 && /^```\w*$/.test(cells[i]![0]!);
+  const first = filled.findIndex((i) => !isFence(i) && !isRule(cells[i]!));
+  if (first < 0) return new Set();
+  const markup = new Set(filled.slice(0, first));
+  if (isFence(filled[0]!) && isFence(filled.at(-1)!)) markup.add(filled.at(-1)!);
+  if (separator !== '|') return markup;
+  const below = filled.filter((i) => cells[i]!.length > 1)[1];
+  // Without outer bars, "-|-" is more likely a row of signs than Markdown's delimiter row.
+  if (below !== undefined && /^(?:(?:\|:?-+:?)+\||:?---+:?(?:\|:?---+:?)+)$/.test(cells[below]!.join('|'))) markup.add(below);
+  for (const i of filled) if (cells[i]!.length === 1 && /^[-+=]*[-=]\+[-=][-+=]*$/.test(cells[i]![0]!)) markup.add(i);
+  return markup;
 }
 
-const isNumeric = (cell: string) => numberIn(cell, '.') !== undefined || numberIn(cell, ',') !== undefined;
-const isYear = (cell: string) => /^(?:1[5-9]|20)\d\d$/.test(cell);
+const equalsHeader = (row: readonly string[], names: readonly string[]) =>
+  names.every((name, i) => name === (row[i] ?? '')) && fill(row) === fill(names) && fill(names) > 1;
 
-/** The first row that is about as full as the others: titles fill a cell or two. @param filled the rows that have any cell, from 0 */
-export function headerOf(cells: Cells, filled: readonly number[]): { readonly header: number; readonly question: Question | null } {
-  const usual = usualFill(cells, filled);
-  // R leaves out the name above its row names.
-  const isFull = (cellsOfRow: readonly string[]) => fill(cellsOfRow) * 2 > usual || (cellsOfRow[0] === '' && fill(cellsOfRow) + 1 >= usual);
-  const at = filled.findIndex((i) => isFull(cells[i]!));
-  const [row, below] = [filled[at]!, filled.slice(at + 1, at + 1 + lookedAt)];
-  const question = (sentence: string, values: readonly number[]) => ({
-    header: values[0]!,
-    question: {
-      option: 'header' as const,
-      sentence,
-      choices: values.map((value) => ({
-        value,
-        words: value === 0 ? 'There are none: it is data' : `Row ${value}: ${cells[value - 1]!.filter((cell) => cell !== '').join(', ')}`,
-      })),
-    },
-  });
-  const next = cells[below[0] ?? -1];
-  // A row of groups above the names leaves some of them out. Years name columns too.
-  if (
-    next?.some((cell, i) => cell !== '' && (cells[row]![i] ?? '') === '') === true &&
-    !next.some((cell) => isNumeric(cell) && !isYear(cell))
-  )
-    return question('Which row has the names of the columns?', [below[0]! + 1, row + 1]);
-  // Where the cells below a year are years too, it may be one of them.
-  const isName = (cell: string, column: number) =>
-    !isNumeric(cell) || (isYear(cell) && below.some((i) => (cells[i]![column] ?? '') !== '' && !isYear(cells[i]![column]!)));
-  if (cells[row]!.every(isName)) return { header: row + 1, question: null };
-  const isData = below.length === 0 || cells[row]!.every((cell) => cell === '' || isNumeric(cell));
-  return question(`Row ${row + 1} has numbers. Are they names of columns?`, isData ? [0, row + 1] : [row + 1, 0]);
+/** As in concatenated files. Only a name amid numbers proves that such a row is not data. */
+export function repeatedHeaders(cells: Cells, rows: readonly number[], names: readonly string[]): ReadonlySet<number> {
+  const repeated = new Set(rows.filter((i) => equalsHeader(cells[i]!, names)));
+  const others = rows.filter((i) => !repeated.has(i));
+  return repeated.size > 0 && names.some((name, at) => !isNoNumber(name) && !isNumeric(name) && hasOnlyNumbers(cells, others, at))
+    ? repeated
+    : new Set();
 }
 
-/** As where files were put together that have the same names above. */
-export const repeatsHeader = (row: readonly string[], names: readonly string[]): boolean =>
-  fill(names) > 1 &&
-  Math.max(row.length, names.length) > 0 &&
-  names.every((name, i) => name === (row[i] ?? '')) &&
-  fill(row) === fill(names);
+const hasOnlyNumbers = (cells: Cells, rows: readonly number[], at: number) =>
+  rows.some((i) => isNumeric(cells[i]![at] ?? '')) && rows.every((i) => isNoNumber(cells[i]![at] ?? '') || isNumeric(cells[i]![at]!));
 
-type NumberAt = (row: number, column: number) => number | undefined;
+const totalLabel =
+  /^(?:grand |sub-?)?(?:totals?|totale|totaal|sum|suma|summe|gesamt|gesamtsumme|insgesamt|somme|razem|итого|всего|合计|总计|合計|計)(?![\p{L}_])/iu;
 
-const totals =
-  /^(?:grand |sub-?)?(?:totals?|totale|totaal|sum|suma|summe|gesamt|gesamtsumme|insgesamt|somme|razem|итого|всего|合计|总计|合計|計)(?!\p{L})/iu;
+interface Suspects {
+  /** Rows count from 0. A verified total, if there is one. */
+  readonly total: readonly number[];
+  /** Labelled like a total, and otherwise like data. */
+  readonly labelled: readonly number[];
+  readonly question?: Question;
+}
 
-/** The rows below the names that are no data, from 1. @param data rows from 0 */
-export function rowsOutside(
+export function suspectRows(
   cells: Cells,
   data: readonly number[],
+  names: readonly string[],
   columns: readonly Place[],
-  numberAt: NumberAt,
-): { readonly rows: readonly number[]; readonly question: Question | null } {
-  const certain = unitsBelow(cells, data, columns, numberAt) ? [data[0]! + 1] : [];
-  const doubtful: number[] = [];
-  let last = data.length - 1;
-  // A note fills one cell; so does an item of which nothing else is known.
-  const usual = usualFill(cells, data);
-  while (usual > 2 && last > 0 && fill(cells[data[last]!]!) === 1) doubtful.unshift(data[last--]! + 1);
-  const row = data[last]!;
-  if (last > 0 && totals.test(cells[row]!.find((cell) => cell !== '') ?? ''))
-    (isSum(data.slice(certain.length, last), row, columns, cells, numberAt) ? certain : doubtful).unshift(row + 1);
-  certain.sort((a, b) => a - b);
-  const all = [...certain, ...doubtful].toSorted((a, b) => a - b);
-  if (doubtful.length === 0) return { rows: certain, question: null };
-  const first = doubtful[0]!;
-  const begins = `begins with "${cells[first - 1]!.find((cell) => cell !== '')}"`;
+  sign: DecimalSign,
+): Suspects {
+  const doubts = new Map<number, string>();
+  for (const i of data) {
+    if (isRule(cells[i]!)) doubts.set(i, 'a ruled line');
+    else if (equalsHeader(cells[i]!, names)) doubts.set(i, 'a repeated header');
+  }
+  const rows = data.filter((i) => !doubts.has(i));
+  // A footnote fills one cell; so does an item of which nothing else is known.
+  const usual = usualFill(cells, rows);
+  while (usual > 2 && rows.length > 1 && fill(cells[rows.at(-1)!]!) === 1) doubts.set(rows.pop()!, 'a footnote');
+  if (mayStartWithUnits(cells, rows, columns)) doubts.set(rows.shift()!, 'units');
+
+  const labelled = rows.filter((i) => totalLabel.test(cells[i]!.find((cell) => cell !== '') ?? '') && cells[i]!.some(isNumeric));
+  const total: number[] = [];
+  if (rows.length > 1 && labelled.at(-1) === rows.at(-1)) {
+    const { sums, others, breaksPattern } = totalEvidence(cells, rows.slice(0, -1), cells[rows.at(-1)!]!, columns, sign);
+    if (sums > 0 && others === 0 && breaksPattern) total.push(labelled.pop()!);
+    else if (sums > 0 || breaksPattern || /total/i.test(cells[rows.at(-1)!]!.join())) doubts.set(labelled.pop()!, 'a total');
+  }
+  return { total, labelled, ...(doubts.size > 0 && { question: skipQuestion(cells, doubts, total) }) };
+}
+
+function skipQuestion(cells: Cells, doubts: ReadonlyMap<number, string>, certain: readonly number[]): Question {
+  const rows = [...doubts.keys()].sort((a, b) => a - b);
+  const described = rows.slice(0, 3).map((i) => `Row ${i + 1} (${rowExcerpt(cells[i]!)}) may be ${doubts.get(i)}.`);
+  const option = (skipped: readonly number[]) => skipped.map((i) => i + 1).sort((a, b) => a - b);
+  const pronoun = rows.length === 1 ? 'it' : 'them';
   return {
-    rows: all,
-    question: {
-      option: 'skip',
-      sentence:
-        doubtful.length === 1
-          ? `Row ${first} ${begins}. Is it data?`
-          : `The last rows differ from the others: row ${first} ${begins}. Are the ${doubtful.length} of them data?`,
-      choices: [
-        { value: all, words: doubtful.length === 1 ? 'No, leave it out' : 'No, leave them out' },
-        { value: certain, words: doubtful.length === 1 ? 'Yes, it is an item' : 'Yes, they are items' },
-      ],
-    },
+    option: 'skip',
+    sentence: `${described.join(' ')} ${rows.length === 1 ? 'Is it' : `Are ${rowList(rows)}`} data?`,
+    choices: [
+      { value: option(certain), words: `Yes, keep ${pronoun}` },
+      { value: option([...certain, ...rows]), words: `No, leave ${pronoun} out` },
+    ],
   };
 }
 
-/** kg, m/s: words in columns that are numbers from the next row on, and nothing in the others. */
-function unitsBelow(cells: Cells, data: readonly number[], columns: readonly Place[], numberAt: NumberAt): boolean {
-  const [first, ...rest] = data.slice(0, lookedAt);
-  if (first === undefined || rest.length === 0) return false;
-  let units = 0;
-  for (const { at } of columns) {
-    const cell = cells[first]![at] ?? '';
-    if (isNoNumber(cell)) continue;
-    const isNumbers =
-      rest.some((i) => numberAt(i, at) !== undefined) &&
-      rest.every((i) => isNoNumber(cells[i]![at] ?? '') || numberAt(i, at) !== undefined);
-    if (!isNumbers || numberAt(first, at) !== undefined) return false;
-    units++;
-  }
-  return units > 0;
+/** The first row has no number, and a word in a column that has only numbers below it. */
+function mayStartWithUnits(cells: Cells, rows: readonly number[], columns: readonly Place[]): boolean {
+  const [first, ...rest] = rows.slice(0, rowsSampled);
+  if (first === undefined || columns.length < 2) return false;
+  return (
+    columns.every(({ at }) => isNoNumber(cells[first]![at] ?? '') || hasOnlyNumbers(cells, rest, at)) &&
+    !cells[first]!.some(isNumeric) &&
+    !cells[first]!.every(isNoNumber)
+  );
 }
 
-/** Whether any number of the row is the sum of those above it, as exactly as it is written. */
-function isSum(above: readonly number[], row: number, columns: readonly Place[], cells: Cells, numberAt: NumberAt): boolean {
-  return columns.some(({ at }) => {
-    const total = numberAt(row, at);
-    if (total === undefined) return false;
-    const sum = above.reduce((so, i) => so + (numberAt(i, at) ?? 0), 0);
-    const decimals = /[.,](\d+)$/.exec(cells[row]![at]!)?.[1]!.length ?? 0;
-    return Math.abs(sum - total) <= 0.5 * 10 ** -decimals + 1e-9 * Math.abs(sum);
-  });
+/**
+ * Counts the cells after the label that are the sum of their column, and those that are not. Small numbers add up by chance, so a total must
+ * also break the table's pattern: its label stands in a column of digits, or it has a gap in a column that has none.
+ */
+function totalEvidence(cells: Cells, above: readonly number[], row: readonly string[], columns: readonly Place[], sign: DecimalSign) {
+  const labelAt = row.findIndex((cell) => cell !== '');
+  const evidence = { sums: 0, others: 0, breaksPattern: false };
+  for (const { at } of columns) {
+    const cell = row[at] ?? '';
+    const column = above.map((i) => cells[i]![at] ?? '');
+    if (at === labelAt) evidence.breaksPattern ||= column.every((other) => /^\d+$/.test(other));
+    else if (cell === '') evidence.breaksPattern ||= !column.includes('');
+    else {
+      const sum = column.reduce((partial, other) => partial + (numberIn(other, sign) ?? 0), 0);
+      const decimals = cell.split(sign)[1]?.length ?? 0;
+      const matches = Math.abs(sum - (numberIn(cell, sign) ?? NaN)) <= 0.5 * 10 ** -decimals + 1e-9 * Math.abs(sum);
+      if (!matches) evidence.others++;
+      else if (sum !== 0 && above.length > 1) evidence.sums++;
+    }
+  }
+  return evidence;
 }

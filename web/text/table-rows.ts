@@ -2,12 +2,43 @@
 import Papa from 'papaparse';
 import { readingsOf, type Reading } from './code-pages.ts';
 import { encodingOf, linesOf, NotTextError, textIn } from './lines.ts';
-import { separators, type Separator } from './separators.ts';
+import type { Separator } from './separators.ts';
+import type { Question } from './table.ts';
 
 /** A table that cannot be read. The message names the place and the cause. */
-export class TableError extends Error {}
+export class TableError extends Error {
+  constructor(
+    message: string,
+    /** Present if an option would settle it. */
+    readonly question?: Question,
+  ) {
+    super(message);
+  }
+}
 
-const headChars = 256 * 1024;
+export type Cells = readonly (readonly string[])[];
+
+/** Row i + 1 of the table, as a spreadsheet counts, is at index i. */
+export interface Grid {
+  /** Trimmed, with composed accents. */
+  readonly cells: Cells;
+  readonly written: Cells;
+  /** Which cells were quoted or, in a workbook, stored as text. */
+  readonly quoted: readonly (readonly boolean[] | undefined)[];
+  /** From a workbook, which stores the type of each cell. */
+  readonly typed: boolean;
+}
+
+/** How many rows detection looks at. */
+export const rowsSampled = 500;
+
+export const fill = (row: readonly string[]): number => row.reduce((count, cell) => (cell === '' ? count : count + 1), 0);
+
+/** The median number of filled cells. */
+export function usualFill(cells: Cells, rows: readonly number[]): number {
+  const fills = rows.slice(0, rowsSampled).map((i) => fill(cells[i]!));
+  return fills.toSorted((a, b) => a - b)[Math.floor(fills.length / 2)] ?? 0;
+}
 
 export interface TableText {
   readonly text: string;
@@ -19,9 +50,6 @@ export interface TableText {
 /** @throws TableError */
 export function tableText(source: Uint8Array | string, encoding: string | undefined): TableText {
   if (typeof source === 'string') return { text: linesOf(source).join('\n'), encoding: 'utf-8', readings: [] };
-  const [first, second, third] = source;
-  if ((first === 0x50 && second === 0x4b && third === 3) || (first === 0xd0 && second === 0xcf && third === 0x11))
-    throw new TableError('This is a workbook of a spreadsheet, not a table as text. Open it there, and save the sheet as CSV.');
   try {
     const text = textIn(source, encoding);
     return {
@@ -38,45 +66,61 @@ export function tableText(source: Uint8Array | string, encoding: string | undefi
   }
 }
 
-/** The rows as a spreadsheet counts them, each cell without the spaces around it. @throws TableError */
-export function cellsOf(given: string, wanted: Separator | undefined): { readonly cells: string[][]; readonly separator: Separator } {
-  // Excel's own word for it.
-  const said = /^sep=([\t|;,])\n/.exec(given);
-  const text = withComposed(said === null ? given : given.slice(said[0].length));
-  const separator = wanted ?? (said?.[1] as Separator | undefined) ?? separatorOf(text);
-  const { data, errors } = parsed(text, separator);
-  const wrong = errors.find(({ type }) => type === 'Quotes');
+/** @param linesBefore lines of the file that precede `given` @throws TableError */
+export function parseGrid(given: string, separator: Separator, linesBefore: number): Grid {
+  const { text, data, wrong } = parsed(given, separator);
   if (wrong !== undefined) {
-    const line = text.slice(0, wrong.index).split('\n').length + (said === null ? 0 : 1);
+    const line = text.slice(0, wrong.index).split('\n').length + linesBefore;
     throw new TableError(
       `Line ${line.toLocaleString('en')} has a cell that begins with a quote, and ${wrong.code === 'MissingQuotes' ? 'no quote ends it' : 'goes on after the quote that ends it'}. A quote inside of a cell is written twice.`,
     );
   }
-  for (const row of data) for (let i = 0; i < row.length; i++) row[i] = row[i]!.trim();
-  return { cells: data, separator };
+  return { cells: data.map(normalized), written: data, quoted: text.includes('"') ? quotedCells(text, data, separator) : [], typed: false };
 }
 
-function parsed(text: string, delimiter: Separator, preview = 0): Papa.ParseResult<string[]> {
+export const sampleRows = (text: string, separator: Separator): Cells => parsed(text, separator, rowsSampled).data.map(normalized);
+
+export function normalized(row: readonly string[]): readonly string[] {
+  const cells = row.map((cell) => composed(cell.trim()));
+  // Most rows are unchanged, and need no second copy in memory.
+  return cells.every((cell, i) => cell === row[i]) ? row : cells;
+}
+
+function parsed(given: string, separator: Separator, preview = 0) {
+  const text = withoutAlignment(given, separator);
+  const parse = (escapeChar: string) => {
+    const delimiter = separator === 'none' ? '\0' : separator;
+    const { data, errors } = Papa.parse<string[]>(text, { delimiter, newline: '\n', preview, escapeChar });
+    return { text, data, wrong: errors.find(({ type }) => type === 'Quotes') };
+  };
+  const standard = parse('"');
+  // R's write.table escapes quotes with a backslash. Between spaces, as in "5\" pipe", that is no syntax error.
+  if ((standard.wrong === undefined && separator !== ' ') || !text.includes('\\"')) return standard;
+  const escaped = parse('\\');
+  return escaped.wrong === undefined ? escaped : standard;
+}
+
+function withoutAlignment(text: string, separator: Separator): string {
+  if (separator === ' ') return text.replaceAll(/("(?:\\"|[^"])*")|^ +| +$|( ) +/gm, '$1$2');
+  if (separator === 'none' || !text.includes(`${separator} "`)) return text;
   // Some programs write a space after each separator; a quote after it begins a cell all the same.
-  const spaced = new RegExp(`"[^"]*"|([${delimiter}]) +(?=")`, 'g');
-  const tight = text.includes(`${delimiter} "`) ? text.replaceAll(spaced, (found, before?: string) => before ?? found) : text;
-  return Papa.parse<string[]>(tight, { delimiter, newline: '\n', preview });
+  return text.replaceAll(new RegExp(`("[^"]*")|([${separator}]) +(?=")`, 'g'), '$1$2');
 }
 
-/** The one that most rows agree on. */
-function separatorOf(text: string): Separator {
-  const head = text.length > headChars ? text.slice(0, text.lastIndexOf('\n', headChars) + 1 || headChars) : text;
-  let best: { readonly separator: Separator; readonly share: number } = { separator: ',', share: 0 };
-  for (const separator of separators) {
-    const widths = new Map<number, number>();
-    const rows = parsed(head, separator, 500).data.filter((row) => row.some((cell) => cell.trim() !== ''));
-    for (const { length } of rows) if (length > 1) widths.set(length, (widths.get(length) ?? 0) + 1);
-    const share = Math.max(0, ...widths.values()) / rows.length;
-    if (share > best.share) best = { separator, share };
-  }
-  return best.separator;
+/** Papa Parse does not report which cells were quoted, so this follows its cells through the text. */
+function quotedCells(text: string, rows: Cells, separator: Separator): boolean[][] {
+  let at = 0;
+  return rows.map((row) =>
+    row.map((cell, column) => {
+      const isQuoted = text[at] === '"';
+      // Each quote inside the cell took two characters, and spaces may follow the closing one.
+      const length = isQuoted ? cell.length + cell.split('"').length + 1 : cell.length;
+      at = text.indexOf(column === row.length - 1 ? '\n' : separator, at + length) + 1;
+      return isQuoted;
+    }),
+  );
 }
 
 /** macOS keeps accents apart from their letters: a column is found by its name either way. */
-const withComposed = (text: string): string =>
+export const composed = (text: string): string =>
   !/[\u0300-\u036f]/.test(text) ? text : text.replaceAll(/\p{L}[\u0300-\u036f]+/gu, (letter) => letter.normalize('NFC'));

@@ -1,17 +1,17 @@
 // What a form needs to know of a table. It is small whatever the table's size, so a Worker can do the reading.
 import { spread } from '../kernel/lib/spread.ts';
+import type { TableCell } from '../kernel/lib/table-cell.ts';
 import type { TableOptions } from './table-options.ts';
 import { TableError } from './table-rows.ts';
-import { readTable, type Table, type TableRow } from './table.ts';
+import { openTable, openText } from './table-source.ts';
+import { readTable, type Question, type Table } from './table.ts';
 
-export interface TableSummary extends Pick<Table, 'columns' | 'taken' | 'questions'> {
+export interface TableSummary extends Pick<Table, 'columns' | 'taken' | 'questions' | 'notes'> {
   /** How many rows are data, and how many the file has. */
   readonly dataRows: number;
   readonly fileRows: number;
   /** The first, the middle and the last row of data. */
-  readonly sample: readonly TableRow[];
-  /** The rows above the names of the columns. */
-  readonly above: readonly (readonly string[])[];
+  readonly sample: readonly (readonly TableCell[])[];
   /** The first and the last rows below the names. */
   readonly preview: readonly PreviewRow[];
 }
@@ -20,40 +20,53 @@ interface PreviewRow {
   /** As a spreadsheet counts. */
   readonly row: number;
   readonly cells: readonly string[];
-  /** null for a row that is left out. */
-  readonly values: TableRow | null;
+  /** By column; null for a row that is left out. */
+  readonly values: readonly TableCell['value'][] | null;
   readonly afterGap: boolean;
 }
 
 const firstRows = 5;
 const lastRows = 2;
 
-/** A sentence where it is no table. */
-export function summarizeTable(source: Uint8Array | string, options: TableOptions): TableSummary | { readonly sentence: string } {
+export interface Unreadable {
+  readonly sentence: string;
+  readonly question?: Question;
+}
+
+export const summarizeTable = (source: Uint8Array | string, options: TableOptions): Promise<TableSummary | Unreadable> =>
+  openTable(source, options)
+    .then((opened) => summaryOf(readTable(opened, options)))
+    .catch(unreadable);
+
+/** The synchronous form, for anything but a workbook. */
+export function summarizeText(source: Uint8Array | string, options: TableOptions): TableSummary | Unreadable {
   try {
-    const table = readTable(source, options);
-    const { columns, taken, questions, rows, cells } = table;
-    return {
-      columns,
-      taken,
-      questions,
-      dataRows: rows.length,
-      fileRows: cells.length,
-      sample: spread(rows.length).map((i) => rows[i]!),
-      above: cells.slice(0, Math.max(0, taken.header - 1)),
-      preview: previewOf(table),
-    };
+    return summaryOf(readTable(openText(source, options), options));
   } catch (error) {
-    if (error instanceof TableError) return { sentence: error.message };
-    throw error;
+    return unreadable(error);
   }
 }
 
-function previewOf({ taken, rows, lines, cells }: Table): PreviewRow[] {
-  const data = lines.map((row, i) => ({ row, values: rows[i]! }));
-  const leftOut = taken.skip.filter((row) => row > taken.header && row <= cells.length).map((row) => ({ row, values: null }));
-  const all = [...data, ...leftOut].sort((a, b) => a.row - b.row);
+function unreadable(error: unknown): Unreadable {
+  if (!(error instanceof TableError)) throw error;
+  return { sentence: error.message, ...(error.question && { question: error.question }) };
+}
+
+function summaryOf(table: Table): TableSummary {
+  const { columns, taken, questions, notes, lines, cells, cellsAt } = table;
+  const sample = spread(lines.length).map((i) => cellsAt(lines[i]!));
+  return { columns, taken, questions, notes, dataRows: lines.length, fileRows: cells.length, sample, preview: previewOf(table) };
+}
+
+function previewOf({ taken, lines, cells, cellsAt }: Table): PreviewRow[] {
+  const leftOut = new Set(taken.skip.filter((row) => row > taken.header && row <= cells.length));
+  const all = [...lines, ...leftOut].sort((a, b) => a - b);
   const isShort = all.length <= firstRows + lastRows + 1;
   const shown = isShort ? all : [...all.slice(0, firstRows), ...all.slice(-lastRows)];
-  return shown.map(({ row, values }, i) => ({ row, values, cells: cells[row - 1]!, afterGap: !isShort && i === firstRows }));
+  return shown.map((row, i) => ({
+    row,
+    values: leftOut.has(row) ? null : cellsAt(row).map(({ value }) => value),
+    cells: cells[row - 1]!,
+    afterGap: !isShort && i === firstRows,
+  }));
 }

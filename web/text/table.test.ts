@@ -1,13 +1,15 @@
 import { describe, expect, it } from 'vitest';
+import { packTable } from '../../worker/table-pages.ts';
 import type { TableOptions } from './table-options.ts';
 import { TableError } from './table-rows.ts';
-import { readCertainTable, readTable, type Table } from './table.ts';
+import type { Table } from './table.ts';
+import { readText } from './testing/read-text.ts';
 
 const latin = (text: string) => Buffer.from(text, 'latin1');
 const lines = (...rows: string[]) => rows.join('\n');
 const said = (table: Table) => table.questions.flatMap(({ sentence, answered }) => (answered ? [] : [sentence]));
 const rowsOf = (source: Uint8Array | string, options?: TableOptions) => {
-  const table = readTable(source, options);
+  const table = readText(source, options);
   expect(said(table)).toEqual([]);
   return table.rows;
 };
@@ -77,7 +79,6 @@ describe('one table, however it was saved,', () => {
     'with a title and an empty row above': save([with_('Survey of May'), empty, ...plain]),
     'with what the program says of itself above': `# Exported: 2024-05-01\n# By: somebody\n${text}`,
     'with groups of columns above': save([with_('Who', '', 'Values'), ...plain]),
-    'with units below the names': save([header, with_('', '', 'kg', '1/day'), ...body]),
     'with empty rows': save([header, body[0]!, empty, body[1]!, with_(' '), body[2]!, empty, empty]),
     'with a total': save([...plain, with_('Total', '', '13.00', '1237100')]),
     'put together from two that have the same names': save([header, body[0]!, header, ...body.slice(1)]),
@@ -89,20 +90,20 @@ describe('one table, however it was saved,', () => {
 
   it('and what it was taken for gives it again', () => {
     for (const source of Object.values(variants)) {
-      const { taken } = readTable(source);
-      expect(readTable(source, taken)).toMatchObject({ rows, taken });
+      const { taken } = readText(source);
+      expect(readText(source, taken)).toMatchObject({ rows, taken });
     }
   });
 
   it('in a code page, is shown in each that may be meant', () => {
-    const { questions, rows: read } = readTable(latin(text));
+    const { questions, rows: read } = readText(latin(text));
     expect(questions).toMatchObject([
       { option: 'encoding', choices: [{ value: 'windows-1252', words: 'Zoë, José' }, { value: 'macintosh' }, {}] },
     ]);
     expect(read).toEqual(rows);
     expect(rowsOf(latin(text), { encoding: 'windows-1252' })).toEqual(rows);
     const mac = latin(text.replace('ë', '\x91').replace('é', '\x8e'));
-    expect(readTable(mac).questions[0]!.choices).toContainEqual({ value: 'macintosh', words: 'Zoë, José' });
+    expect(readText(mac).questions[0]!.choices).toContainEqual({ value: 'macintosh', words: 'Zoë, José' });
     expect(rowsOf(mac, { encoding: 'macintosh' })).toEqual(rows);
   });
 });
@@ -123,14 +124,17 @@ describe('a column', () => {
 
   it('that is text because of one cell says which, and can be said to be numbers, or text', () => {
     const text = lines('id,x', '01,1', '02,2', '03,x');
-    expect(readTable(text).columns[1]).toEqual({ name: 'x', at: 1, type: 'text', odd: { row: 4, cell: 'x' } });
-    expect(() => readTable(text, { types: { x: 'number' } })).toThrow('Row 4 has "x" in the column "x", which is no number.');
+    expect(readText(text).notes).toEqual([
+      'Column "id" is read as text: "01" in row 2 has a leading zero.',
+      'Column "x" is read as text: "x" in row 4 is not a number.',
+    ]);
+    expect(() => readText(text, { types: { x: 'number' } })).toThrow('In column "x", "x" in row 4 is not a number.');
     expect(rowsOf(text, { types: { id: 'number' } })[0]).toEqual({ id: 1, x: '1' });
     expect(rowsOf('a,b\n1,2', { types: { b: 'text' } })).toEqual([{ a: 1, b: '2' }]);
   });
 
   it('has a name of its own, and none that an object cannot have', () => {
-    expect(readTable(lines('x,,x,x_2,__proto__', '1,2,3,4,5')).columns.map(({ name }) => name)).toEqual([
+    expect(readText(lines('x,,x,x_2,__proto__', '1,2,3,4,5')).columns.map(({ name }) => name)).toEqual([
       'x',
       'column_2',
       'x_3',
@@ -144,7 +148,7 @@ describe('a column', () => {
 describe('what may mean two things is asked', () => {
   it('a comma that is a thousand or a decimal sign, unless other numbers tell', () => {
     const text = lines('id;x', 'a;1,234', 'b;5,678');
-    expect(readTable(text).questions).toEqual([
+    expect(readText(text).questions).toEqual([
       {
         option: 'decimal',
         answered: false,
@@ -162,43 +166,133 @@ describe('what may mean two things is asked', () => {
     expect(rowsOf(lines('id,x', 'a,1.234'))[0]!['x']).toBe(1.234);
   });
 
-  it('with the option that settles it, where nobody is there to answer', () => {
-    expect(() => readCertainTable(lines('id;x', 'a;1,234'), {})).toThrow(
-      'Row 2 has "1,234" in the column "x". Which is the decimal sign? Say so with decimal: "." (A point: "1,234" is 1234) or decimal: "," (',
+  it('with the option that settles it, where nobody is there to answer', async () => {
+    expect(await packTable(lines('id;x', 'a;1,234'), {}, 1_000, 1_000)).toHaveProperty(
+      'sentence',
+      expect.stringContaining(
+        'Row 2 has "1,234" in the column "x". Which is the decimal sign? Say so with decimal: "." (A point: "1,234" is 1234) or decimal: "," (',
+      ),
     );
   });
 
   it('a comma in one column and a point in another', () => {
-    expect(said(readTable(lines('x;y', '1,5;2.5')))).toEqual([
+    expect(said(readText(lines('x;y', '1,5;2.5')))).toEqual([
       'Row 2 has "2.5" in the column "y", row 2 has "1,5" in "x". Which is the decimal sign?',
     ]);
   });
 
   it('names that are numbers, but for years', () => {
     const text = lines('0.1,5', '0.2,6');
-    expect(readTable(text).questions).toMatchObject([{ option: 'header', choices: [{ value: 0 }, { value: 1, words: 'Row 1: 0.1, 5' }] }]);
+    expect(readText(text).questions).toMatchObject([{ option: 'header', choices: [{ value: 0 }, { value: 1, words: 'Row 1: 0.1, 5' }] }]);
     expect(rowsOf(text, { header: 0 })).toEqual([
       { column_1: 0.1, column_2: 5 },
       { column_1: 0.2, column_2: 6 },
     ]);
-    expect(readTable(lines('country,2020,2021', 'Chad,5,6')).columns.map(({ name }) => name)).toEqual(['country', '2020', '2021']);
+    expect(readText(lines('country,2020,2021', 'Chad,5,6')).columns.map(({ name }) => name)).toEqual(['country', '2020', '2021']);
     expect(rowsOf(lines('country,2020,2021', 'Chad,5,6'))).toEqual([{ country: 'Chad', 2020: 5, 2021: 6 }]);
   });
 
   it('a note or a total that may be an item', () => {
     const text = lines('id,x,y', 'a,1,2', 'b,3,4', 'Total,5,5', 'Source: a book,,');
-    const { questions, taken } = readTable(text);
-    expect(questions).toMatchObject([{ option: 'skip', choices: [{ value: [4, 5] }, { value: [] }] }]);
-    expect(taken.skip).toEqual([4, 5]);
+    const { questions, taken } = readText(text);
+    expect(questions).toMatchObject([{ option: 'skip', choices: [{ value: [] }, { value: [4, 5] }] }]);
+    expect(taken.skip).toEqual([]);
     expect(rowsOf(text, { skip: [5] })).toHaveLength(3);
   });
+});
+
+describe('no row is dropped on a guess:', () => {
+  it.each<[string, string, unknown[]]>([
+    ['a word above numbers', 'x\nNone\n5\n10', ['None', '5', '10']],
+    ['a last row named "sum"', 'x,seed,size\nmean,0,64\nmax,0,64\nsum,0,64', ['mean', 'max', 'sum']],
+    ['signs', 'x,drug\n+,+\n-,+\n-,-\nhalf,+', ['+', '-', '-', 'half']],
+    ['signs between bars', 'x|drug\n-|-\n+|-', ['-', '+']],
+    ['signs in Markdown', '| x | drug |\n|:-|-|\n| - | - |\n| + | - |', ['-', '+']],
+    ['operators', 'x\n+\n==\n_\n:', ['+', '==', '_', ':']],
+    ['a missing value in the only column', 'x\n1\n""\n2', [1, null, 2]],
+    ['one column with bars', 'x\nsp|P1|A\nsp|P2|B', ['sp|P1|A', 'sp|P2|B']],
+    ['one column with one bar', 'x\ngi|1\ngi|2', ['gi|1', 'gi|2']],
+    ['one column with a stray comma', 'x\nAnn\nSmith, Bob\nEve', ['Ann', 'Smith, Bob', 'Eve']],
+    ['output of MySQL', '+---+---+\n| x | y |\n+---+---+\n| 1 | 2 |\n| 3 | 4 |\n+---+---+', [1, 3]],
+  ])('%s', (_, text, values) => {
+    expect(rowsOf(text).map(({ x }) => x)).toEqual(values);
+  });
+
+  it.each([
+    ['units', 'id,mass\n,kg\na,1\nb,2', 2],
+    ['units', 'depth,features\nNone,auto\n5,1\n10,2', 2],
+    ['a total', 'company,n\nShell,10\nBP,20\nTotal,30', 4],
+    ['a total', 'pooling,n\nmean,1\nmax,2\nsum,3', 4],
+    ['a ruled line', 'a,b\n---,---\nATG,---\nATG,TTT', 2],
+    ['a repeated header', 'from,to\na,b\nfrom,to\nc,d', 3],
+  ])('what may be %s is asked about', (what, text, row) => {
+    expect(said(readText(text))).toEqual([expect.stringContaining(`may be ${what}.`)]);
+    expect(rowsOf(text, { skip: [] })).toHaveLength(3);
+    expect(readText(text, { skip: [row] }).lines).toEqual([2, 3, 4].filter((line) => line !== row));
+  });
+
+  it('one column of decimal commas is asked about', () => {
+    expect(said(readText('dose\n0,5\n1,5'))).toEqual(['Is "dose" the name of the only column?']);
+    expect(rowsOf('dose\n0,5\n1,5', { separator: 'none' })).toEqual([{ dose: 0.5 }, { dose: 1.5 }]);
+  });
+
+  it('every row that is left out is reported', () => {
+    expect(readText('Survey\n\nid,n\n1,5\n,\nid,n\n2,6\nTotal,11\n').notes).toEqual([
+      'Left out row 1: above the header ("Survey").',
+      'Left out row 6: repeated header.',
+      'Left out row 5: empty.',
+      'Left out row 8 ("Total, 11"): it is the sum of the rows above.',
+    ]);
+  });
+});
+
+describe('row names from R', () => {
+  it.each([
+    ['write.table', '"ctrl" "treated"\n"TP53" 10 20\n"MYC" 30 NA\n'],
+    ['write.table with tabs', 'ctrl\ttreated\nTP53\t10\t20\nMYC\t30\tNA\n'],
+    ['write.table with commas', '"ctrl","treated"\n"TP53",10,20\n"MYC",30,\n'],
+    ['write.csv', '"","ctrl","treated"\n"TP53",10,20\n"MYC",30,NA\n'],
+  ])('%s', (_, text) => {
+    expect(rowsOf(text)).toEqual([
+      { column_1: 'TP53', ctrl: 10, treated: 20 },
+      { column_1: 'MYC', ctrl: 30, treated: null },
+    ]);
+  });
+
+  it.each(['"x"\n"a" "5\\" pipe"\n', '"x"\n"a"\t"5\\" pipe"\n', '"","x"\n"a","5"" pipe"\n'])('beside one column of text: %j', (text) => {
+    expect(rowsOf(text)).toEqual([{ column_1: 'a', x: '5" pipe' }]);
+  });
+});
+
+describe('ids stay distinct:', () => {
+  it.each([
+    ['id,n\n"1.10",1\n"1.1",2', ['1.10', '1.1'], 'is quoted'],
+    ['"id","n"\n"1.10","1"\n"1.1","2"', ['1.10', '1.1'], 'would be the same number'],
+    ['id\n9007199254740993\n9007199254740992', ['9007199254740993', '9007199254740992'], 'more than 15 digits'],
+    ['id\n12E4567\n13E4567', ['12E4567', '13E4567'], 'is not a number'],
+  ])('%j', (text, ids, cause) => {
+    expect(readText(text)).toMatchObject({ rows: ids.map((id) => ({ id })), notes: [expect.stringContaining(cause)] });
+  });
+});
+
+it.each(['39.1 mm', '$-3.25', '5%', '(3.25)', '3.25-', '<0.01'])('a column of cells like %j is reported as text', (cell) => {
+  expect(readText(`x\n${cell}`).notes).toEqual([`Column "x" is read as text: "${cell}" in row 2 is not a number.`]);
+});
+
+it('booleans are converted on request, and reported otherwise', () => {
+  const types = { ok: 'boolean' } as const;
+  expect(readText('ok\nTRUE\nFalse')).toMatchObject({
+    rows: [{ ok: 'TRUE' }, { ok: 'False' }],
+    notes: [expect.stringContaining('boolean')],
+  });
+  expect(rowsOf('ok\nTRUE\nno\n1\nF\nNA', { types }).map(({ ok }) => ok)).toEqual([true, false, true, false, null]);
+  expect(() => readText('ok\nmaybe', { types })).toThrow('"maybe" in row 2 is not a boolean');
 });
 
 describe('what cannot be read', () => {
   it.each<[string, string | Uint8Array, string]>([
     ['an empty file', '', 'The table is empty.'],
     ['names alone', 'a,b\n', 'no row below'],
-    ['a workbook', Uint8Array.of(0x50, 0x4b, 3, 4, 0), 'save the sheet as CSV'],
     ['a quote that nothing ends', lines('a,b', '1,"2', '3,4'), 'Line 2 has a cell that begins with a quote, and no quote ends it'],
     ['a quote inside of a cell', lines('a,b', '1,2', '3,"5" pipe"'), 'Line 3 has a cell that begins with a quote, and goes on'],
     ['a comma without quotes', lines('a,b', 'x,1', 'Smith, Anna,2', 'y,3'), 'Row 3 has 3 cells, and only 2 columns have names'],
@@ -206,7 +300,7 @@ describe('what cannot be read', () => {
     ['one byte of a code page in UTF-8', Buffer.concat([Buffer.from('a,b\nZoë,é\n'), latin('José,1')]), 'Line 3 is not text in UTF-8'],
   ])('%s: the message names the cause', (_, source, sentence) => {
     const bytes = typeof source === 'string' ? Buffer.from(source) : source;
-    expect(() => readTable(bytes)).toThrow(TableError);
-    expect(() => readTable(bytes)).toThrow(sentence);
+    expect(() => readText(bytes)).toThrow(TableError);
+    expect(() => readText(bytes)).toThrow(sentence);
   });
 });

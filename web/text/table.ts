@@ -1,33 +1,28 @@
-// Reads a table as people save it, and says what it took it for, so that a person can correct it. What could mean two things is a question.
-import { isNoNumber, numberIn, type DecimalSign } from './numbers.ts';
-import type { Separator } from './separators.ts';
-import type { TableOptions } from './table-options.ts';
-import { headerOf, isEmptyRow, repeatsHeader, rowsOutside } from './table-parts.ts';
-import { cellsOf, TableError, tableText } from './table-rows.ts';
-
-type ColumnType = 'number' | 'text';
-
-export interface Column {
-  readonly name: string;
-  /** Which of a row's cells it is, from 0. */
-  readonly at: number;
-  readonly type: ColumnType;
-  /** Of a column that is text although most of it is numbers: the first cell that is none. */
-  readonly odd: { readonly row: number; readonly cell: string } | null;
-}
+// Reads a table as people save it, and reports how, so that a person can correct it. What is ambiguous becomes a question.
+import type { TableCell } from '../kernel/lib/table-cell.ts';
+import { isNoNumber, type DecimalSign } from './numbers.ts';
+import { columnsOf, hasRowNames, headerOf } from './table-header.ts';
+import { excerpt, limitNotes, rowExcerpt, rowList } from './table-notes.ts';
+import type { ColumnType, TableOptions } from './table-options.ts';
+import { markupRows, repeatedHeaders, suspectRows } from './table-parts.ts';
+import { composed, fill, TableError, type Cells, type Grid } from './table-rows.ts';
+import { openTable, type OpenedTable } from './table-source.ts';
+import { decimalOf, parseBoolean, parseNumber, typedColumn, type Body, type Column } from './table-types.ts';
 
 /** What the table does not tell. Until it is answered, `choices[0]` is taken. */
 export interface Question {
-  readonly option: 'encoding' | 'decimal' | 'header' | 'skip';
+  readonly option: Exclude<keyof TableOptions, 'types'>;
   readonly sentence: string;
   readonly choices: readonly { readonly value: string | number | readonly number[]; readonly words: string }[];
 }
 
-/** An empty cell is null. */
-export type TableRow = Readonly<Record<string, string | number | null>>;
-
-/** Every option, as it was said or recognised. */
-export type TakenFor = { readonly [Name in keyof TableOptions]-?: Exclude<TableOptions[Name], undefined> };
+/** Every option, as it was given or detected. */
+export type TakenFor = OpenedTable['format'] & {
+  readonly decimal: DecimalSign;
+  readonly header: number;
+  readonly skip: readonly number[];
+  readonly types: Readonly<Record<string, ColumnType>>;
+};
 
 export interface AskedQuestion extends Question {
   /** By the options. */
@@ -36,211 +31,138 @@ export interface AskedQuestion extends Question {
 
 export interface Table {
   readonly columns: readonly Column[];
-  readonly rows: readonly TableRow[];
-  /** Which row of the file each of them is, as a spreadsheet counts. */
+  /** The data rows, as a spreadsheet counts. */
   readonly lines: readonly number[];
+  /** The cells of one of `lines`. */
+  readonly cellsAt: (line: number) => TableCell[];
   /** Given as options, it gives this table. */
   readonly taken: TakenFor;
   readonly questions: readonly AskedQuestion[];
-  /** All rows as they were written, those that are left out too. */
-  readonly cells: readonly (readonly string[])[];
+  /** What was left out or left as text without an option saying so. */
+  readonly notes: readonly string[];
+  /** All rows, also those that are left out. */
+  readonly cells: Cells;
 }
 
-/** More than that takes a page's memory, and minutes. */
-const charsMax = 64 * 1024 * 1024;
-
 /** @throws TableError */
-export function readTable(source: Uint8Array | string, options: TableOptions = {}): Table {
-  if (source.length > charsMax)
-    throw new TableError(
-      'A table may have at most 64 MiB. The lines of a larger one can be items too: then each is a text, and your code splits it.',
-    );
-  const { text, encoding, readings } = tableText(source, options.encoding);
-  const { cells, separator } = cellsOf(text, options.separator);
-  const questions: AskedQuestion[] = [];
-  const ask = (question: Question | null) => {
-    if (question !== null) questions.push({ ...question, answered: options[question.option] !== undefined });
-  };
-  if (readings.length > 0)
-    ask({
-      option: 'encoding',
-      sentence: 'The file does not say in which encoding it was saved. Which words are right?',
-      choices: readings.map(({ encoding: value, words }) => ({ value, words })),
-    });
+export function readTable(opened: OpenedTable, options: TableOptions): Table {
+  const { grid, format } = opened;
+  const { cells } = grid;
+  const layout = layoutOf(opened, options);
+  const { header, names, isShifted } = layout;
+  const requested = new Set(options.skip);
+  const unskipped = layout.rows.filter((i) => !requested.has(i + 1));
+  const places = columnsOf(cells, unskipped, isShifted ? ['', ...names] : names, format.separator);
+  const decimal = grid.typed ? undefined : decimalOf(cells, unskipped, places, format.separator);
+  const sign = decimal === undefined ? '.' : (options.decimal ?? decimal.sign);
 
-  const filled = cells.flatMap((row, i) => (isEmptyRow(row) ? [] : [i]));
-  if (filled.length === 0) throw new TableError('The table is empty.');
-  const found = headerOf(cells, filled);
-  ask(found.question);
-  const header = options.header ?? found.header;
-  if (!Number.isInteger(header) || header < 0 || header > cells.length)
-    throw new TableError(`There is no row ${header} for the names of the columns: the table has ${cells.length}.`);
+  const suspects = suspectRows(cells, layout.rows, names, places, sign);
+  const { total, labelled } = options.skip === undefined ? suspects : { total: [] as number[], labelled: [] };
+  const rows = unskipped.filter((i) => !total.includes(i));
+  if (rows.length === 0) throw new TableError('The table has names of columns, and no row below them.');
 
-  const names = header === 0 ? [] : cells[header - 1]!;
-  let data = filled.filter((i) => i >= header && !repeatsHeader(cells[i]!, names));
-  const columns = columnsOf(cells, data, names, separator);
-  const decimal = decimalOf(cells, data, columns, separator);
-  ask(decimal.question);
-  const sign = options.decimal ?? decimal.sign;
-
-  const outside = rowsOutside(cells, data, columns, (row, column) => numberIn(cells[row]![column] ?? '', sign));
-  ask(outside.question);
-  const skip = options.skip ?? outside.rows;
-  const left = new Set(skip);
-  data = data.filter((i) => !left.has(i + 1));
-  if (data.length === 0) throw new TableError('The table has names of columns, and no row below them.');
-
-  const typed = columns.map(({ name, at }) => ({ name, at, ...typeOf(cells, data, at, sign, options.types?.[name], name) }));
+  const quotesMarkText = grid.typed || rows.some((i) => cells[i]!.some((cell, at) => grid.quoted[i]?.[at] !== true && !isNoNumber(cell)));
+  const body = { grid, rows, sign, quotesMarkText };
+  const declared = new Map(Object.entries(options.types ?? {}));
+  const columns = places.map((place) => typedColumn(body, place, declared.get(place.name)));
+  const types = Object.fromEntries(columns.map(({ name, type }) => [name, type]));
+  const unknown = [...declared.keys()].filter((name) => !Object.hasOwn(types, name));
+  const dialect = { padded: isPadded(grid, header === 0 ? rows[0]! : header - 1), decimalCommas: sign === ',' && format.separator !== ',' };
+  // In a comma-separated file, "1,2" may as well be a list.
+  const mayBeLists = sign === ',' && format.separator === ',' && options.decimal === undefined;
   return {
-    columns: typed,
-    rows: data.map((i) => {
-      const row: Record<string, string | number | null> = {};
-      for (const { name, at, type } of typed) row[name] = valueOf(cells[i]![at] ?? '', type, sign);
-      return row;
-    }),
-    lines: data.map((i) => i + 1),
-    taken: { encoding, separator, decimal: sign, header, skip, types: Object.fromEntries(typed.map(({ name, type }) => [name, type])) },
-    questions,
+    columns,
+    lines: rows.map((i) => i + 1),
+    cellsAt: (line) => columns.map((column) => cellOf(body, line - 1, column, dialect)),
+    taken: { ...format, decimal: sign, header, skip: options.skip ?? total.map((i) => i + 1), types },
+    questions: [...opened.questions, layout.question, decimal?.question, suspects.question].flatMap((question) =>
+      question === undefined ? [] : [{ ...question, answered: options[question.option] !== undefined }],
+    ),
+    notes: limitNotes([
+      ...opened.notes,
+      ...layout.notes,
+      ...total.map((i) => `Left out row ${i + 1} (${rowExcerpt(cells[i]!)}): it is the sum of the rows above.`),
+      ...labelled.slice(0, 1).map((i) => `Kept ${rowList(labelled)} as data, although ${rowExcerpt(cells[i]!)} is labelled like a total.`),
+      ...(isShifted ? [`The header is one field short, so the first column is read as row names: ${excerpt(columns[0]!.name)}.`] : []),
+      ...(mayBeLists
+        ? ['Quoted cells with a comma between digits are read as decimal numbers. If they are lists, set their type to text.']
+        : []),
+      ...unknown.map((name) => `A type is set for ${excerpt(name)}, but there is no such column.`),
+      ...columns.flatMap(({ note }) => note ?? []),
+    ]),
     cells,
   };
 }
 
-/** For programs, which nobody can ask. @throws TableError where anything may mean two things: the message says which option settles it */
-export function readCertainTable(source: Uint8Array | string, options: TableOptions): Table {
-  const table = readTable(source, options);
+/** For callers that cannot ask. @throws TableError, with its `question` if the table is ambiguous */
+export async function readCertainTable(source: Uint8Array | string, options: TableOptions): Promise<Table> {
+  const table = readTable(await openTable(source, options), options);
   const question = table.questions.find(({ answered }) => !answered);
-  if (question === undefined) return table;
-  const choices = question.choices.map(({ value, words }) => `${question.option}: ${JSON.stringify(value)} (${words})`);
-  throw new TableError(`${question.sentence} Say so with ${choices.join(' or ')}.`);
+  if (question !== undefined) throw new TableError(question.sentence, question);
+  return table;
 }
 
-export interface Place {
-  readonly name: string;
-  /** Which cell of a row. */
-  readonly at: number;
+/** The header, and the rows below it (from 0) that are neither empty, markup nor a repeated header. */
+function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
+  const { cells } = grid;
+  const all = [...cells.keys()];
+  const filled = all.filter((i) => fill(cells[i]!) > 0);
+  if (filled.length === 0) throw new TableError('The table is empty.');
+  const markup = markupRows(cells, filled, format.separator);
+  const found = headerOf(
+    grid,
+    filled.filter((i) => !markup.has(i)),
+  );
+  const header = options.header ?? found.header;
+  if (!Number.isInteger(header) || header < 0 || header > cells.length)
+    throw new TableError(`There is no row ${header} for the names of the columns: the table has ${cells.length}.`);
+  const names = header === 0 ? [] : cells[header - 1]!;
+
+  // In a table of one column, "" is how CSV writers tell a missing value from a blank line.
+  const isEmpty = (i: number) => fill(cells[i]!) === 0 && !(names.length <= 1 && cells[i]!.length === 1 && grid.quoted[i]?.[0] === true);
+  const below = all.filter((i) => i >= header && !isEmpty(i) && !markup.has(i));
+  const repeated = repeatedHeaders(cells, below, names);
+  const rows = below.filter((i) => !repeated.has(i));
+  const requested = new Set(options.skip);
+  const isShifted = hasRowNames(
+    names,
+    rows.filter((i) => !requested.has(i + 1)).map((i) => cells[i]!),
+  );
+
+  const titles = options.header === undefined ? filled.filter((i) => i < header - 1 && !markup.has(i)) : [];
+  const empty = all.filter((i) => i >= header && isEmpty(i) && (i < filled.at(-1)! || (!grid.typed && cells[i]!.length > 1)));
+  const leftOut = (some: readonly number[], cause: string) => (some.length === 0 ? [] : [`Left out ${rowList(some)}: ${cause}.`]);
+  const notes = [
+    ...leftOut(titles, `above the header (${rowExcerpt(cells[titles[0] ?? 0]!)})`),
+    ...leftOut(
+      filled.filter((i) => markup.has(i)),
+      'table markup',
+    ),
+    ...leftOut([...repeated], 'repeated header'),
+    ...leftOut(empty, 'empty'),
+  ];
+  return { header, names, rows, isShifted, notes, question: found.question };
 }
 
-/** Those with a name or a value. @throws TableError where a row has cells that belong to no column */
-function columnsOf(
-  cells: readonly (readonly string[])[],
-  data: readonly number[],
-  names: readonly string[],
-  separator: Separator,
-): Place[] {
-  const counts: number[] = [];
-  for (const i of data) for (const [at, cell] of cells[i]!.entries()) if (cell !== '') counts[at] = (counts[at] ?? 0) + 1;
-  const named = names.findLastIndex((name) => name !== '') + 1;
-  const stray = named === 0 ? -1 : counts.findIndex((count, at) => at >= named && count * 2 < data.length);
-  if (stray >= 0) {
-    const row = data.find((i) => (cells[i]![stray] ?? '') !== '')!;
-    throw new TableError(
-      `Row ${(row + 1).toLocaleString('en')} has ${cells[row]!.findLastIndex((cell) => cell !== '') + 1} cells, and only ${named} columns have names. A cell that holds ${separator === '\t' ? 'a tab' : `"${separator}"`} has to stand in quotes.`,
-    );
-  }
-  // No object may have a key of this name.
-  const used = new Set(['__proto__', ...names]);
-  const seen = new Set<string>();
-  const free = (wanted: string, number: number): string => {
-    const name = `${wanted}_${number}`;
-    return used.has(name) ? free(wanted, number + 1) : name;
-  };
-  const columns: Place[] = [];
-  for (let at = 0; at < Math.max(named, counts.length); at++) {
-    const written = names[at] ?? '';
-    if (written === '' && counts[at] === undefined) continue;
-    const isFree = written !== '' && written !== '__proto__' && !seen.has(written);
-    const name = isFree ? written : written === '' ? free('column', at + 1) : free(written, 2);
-    seen.add(name);
-    used.add(name);
-    columns.push({ name, at });
-  }
-  return columns;
+/** Spaces around the column names show that spaces around cells are layout, as in "a, b" and in Markdown. */
+function isPadded({ written, cells, typed }: Grid, row: number): boolean {
+  const padded = written[row]!.filter((cell) => cell !== cell.trim()).length;
+  return !typed && padded > 0 && padded * 2 >= fill(cells[row]!);
 }
 
-/** By the columns that are numbers with one of the two signs only. */
-function decimalOf(
-  cells: readonly (readonly string[])[],
-  data: readonly number[],
-  columns: readonly Place[],
-  separator: Separator,
-): { readonly sign: DecimalSign; readonly question: Question | null } {
-  const examples: { [Kind in DecimalSign | 'both']?: { readonly cell: string; readonly name: string; readonly row: number } } = {};
-  for (const { name, at } of columns) {
-    const fits = { '.': true, ',': true };
-    let telling: { readonly cell: string; readonly row: number } | undefined;
-    let numbers = 0;
-    let others = 0;
-    for (const i of data) {
-      const cell = cells[i]![at] ?? '';
-      if (isNoNumber(cell)) continue;
-      const [point, comma] = [numberIn(cell, '.'), numberIn(cell, ',')];
-      if (point === undefined && comma === undefined) {
-        // It may be a unit or a note.
-        others++;
-        continue;
-      }
-      numbers++;
-      fits['.'] &&= point !== undefined;
-      fits[','] &&= comma !== undefined;
-      if (point !== comma) telling = { cell, row: i + 1 };
-    }
-    if (telling === undefined || others >= numbers || (!fits['.'] && !fits[','])) continue;
-    examples[fits['.'] && fits[','] ? 'both' : fits['.'] ? '.' : ','] ??= { ...telling, name };
-  }
-  const { '.': point, ',': comma, both } = examples;
-  if (point === undefined && comma !== undefined) return { sign: ',', question: null };
-  if (comma === undefined && (point !== undefined || both === undefined)) return { sign: '.', question: null };
-  // Where commas part the cells, a point is the decimal sign: who has decimal commas parts them by semicolons.
-  if (comma === undefined && separator === ',' && both!.cell.includes('.')) return { sign: '.', question: null };
-  const words = (sign: DecimalSign, { cell }: { cell: string }) => `"${cell}" is ${numberIn(cell, sign) ?? 'text'}`;
-  const [shown, other] = both === undefined ? [point!, comma!] : [both, undefined];
-  const choice = (value: DecimalSign) => ({
-    value,
-    words: `${value === '.' ? 'A point' : 'A comma'}: ${words(value, shown)}${other === undefined ? '' : `, ${words(value, other)}`}`,
-  });
-  return {
-    sign: '.',
-    question: {
-      option: 'decimal',
-      sentence: `Row ${shown.row.toLocaleString('en')} has "${shown.cell}" in the column "${shown.name}"${other === undefined ? '' : `, row ${other.row.toLocaleString('en')} has "${other.cell}" in "${other.name}"`}. Which is the decimal sign?`,
-      choices: [choice('.'), choice(',')],
-    },
-  };
+/** Conventions of the whole file. Like its separator, they do not carry over to the output, which is plain CSV with decimal points. */
+interface Dialect {
+  readonly padded: boolean;
+  readonly decimalCommas: boolean;
 }
 
-/** Numbers only where every cell is one that has anything in it. @throws TableError where the column was said to be numbers and is not */
-function typeOf(
-  cells: readonly (readonly string[])[],
-  data: readonly number[],
-  at: number,
-  sign: DecimalSign,
-  wanted: ColumnType | undefined,
-  name: string,
-): Pick<Column, 'type' | 'odd'> {
-  if (wanted === 'text') return { type: 'text', odd: null };
-  let numbers = 0;
-  let others = 0;
-  let odd: Column['odd'] = null;
-  for (const i of data) {
-    const cell = cells[i]![at] ?? '';
-    if (isNoNumber(cell)) continue;
-    if ((wanted === 'number' ? saidNumber(cell, sign) : numberIn(cell, sign)) !== undefined) numbers++;
-    else {
-      others++;
-      // Whoever writes 007 means a text.
-      if (saidNumber(cell, sign) === undefined) odd ??= { row: i + 1, cell };
-    }
-  }
-  if (wanted === 'number' && odd !== null)
-    throw new TableError(`Row ${odd.row.toLocaleString('en')} has "${odd.cell}" in the column "${name}", which is no number.`);
-  if (wanted === 'number' || (others === 0 && numbers > 0)) return { type: 'number', odd: null };
-  return { type: 'text', odd: numbers > others ? odd : null };
-}
-
-/** Whoever says that 007 is a number means 7. */
-const saidNumber = (cell: string, sign: DecimalSign) => numberIn(cell, sign) ?? numberIn(cell.replace(/^([+-]?)0+(?=\d)/, '$1'), sign);
-
-function valueOf(cell: string, type: ColumnType, sign: DecimalSign): string | number | null {
-  if (cell === '') return null;
-  return type === 'text' ? cell : (saidNumber(cell, sign) ?? null);
+function cellOf({ grid, sign }: Body, row: number, { name, at, type, float }: Column, { padded, decimalCommas }: Dialect): TableCell {
+  const cell = grid.cells[row]![at] ?? '';
+  const written = grid.written[row]![at] ?? '';
+  const text = padded ? written.trim() : written;
+  if (type === 'text')
+    return { column: name, value: (grid.quoted[row]?.[at] === true ? composed(text) : cell) || null, text, float: false };
+  const value = (type === 'number' ? parseNumber(cell, sign) : parseBoolean(cell)) ?? null;
+  const digits = decimalCommas && typeof value === 'number' ? text.replaceAll('.', '').replace(',', '.') : text;
+  return { column: name, value, text: digits, float: float === true && value !== null };
 }

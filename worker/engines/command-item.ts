@@ -3,6 +3,8 @@ import { bytesIn } from '../../web/kernel/lib/bytes-in.ts';
 import { noColumn } from '../../web/kernel/lib/command-check.ts';
 import { filled, wordsIn, type CommandLine, type Word } from '../../web/kernel/lib/command-line.ts';
 import { isFile } from '../../web/kernel/lib/files.ts';
+import type { TableCell } from '../../web/kernel/lib/table-cell.ts';
+import { cellsOf } from '../../web/kernel/lib/table-row.ts';
 
 export interface Given {
   readonly commands: readonly { readonly args: readonly string[]; readonly environment: readonly string[] }[];
@@ -44,8 +46,12 @@ function valueIn(item: unknown, column: string | null): unknown {
       `The command asks for {${column}}, and the item is no row of a table. Braces that are plain text stand in single quotes.`,
     );
   if (!Object.hasOwn(item, column)) throw new Error(noColumn(column, Object.keys(item)));
-  return (item as Record<string, unknown>)[column];
+  const cell = cellsOf(item)?.find((each) => each.column === column);
+  return cell === undefined ? (item as Record<string, unknown>)[column] : argumentOf(cell);
 }
+
+/** As written, except for numbers in a local notation: programs run in the C locale, where "0,5" silently parses as 0. */
+const argumentOf = ({ value, text }: TableCell): string => (Number.isFinite(value) && Number(text) !== value ? String(value) : text);
 
 /** A file stands in the working folder, and its text is its name. */
 async function textOf(value: unknown, files: Map<string, Uint8Array>): Promise<string> {

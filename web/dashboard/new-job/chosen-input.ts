@@ -6,7 +6,7 @@ import type { GivenFile } from './take-files.ts';
 /** More are better one file, whose lines or pieces are the items. */
 export const filesMax = 20_000;
 
-const isTable = ({ file }: GivenFile) => /\.(?:csv|tsv|tab)$/i.test(file.name);
+const isTable = ({ file }: GivenFile) => /\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(file.name);
 /** What computers leave in folders. */
 const isLitter = ({ file }: GivenFile) => /^\.|^(?:Thumbs\.db|desktop\.ini)$/.test(file.name);
 

@@ -1,6 +1,7 @@
 // What a job runs over, as it is written in the form, and what is wrong with it in words.
 import type { Inputs } from '../../sdk/types.ts';
 import { segmentBytesMax } from '../../kernel/limits.ts';
+import { rowOf } from '../../kernel/lib/table-row.ts';
 import { linesOf } from '../../text/lines.ts';
 import type { TableOptions } from '../../text/table-options.ts';
 import { referenceIn } from '../data/reference.ts';
@@ -88,7 +89,7 @@ export function checkInput(draft: InputDraft): ReadyInputs | Wrong {
       const { tableFile, tableOptions } = draft;
       return {
         rows: table.dataRows,
-        sample: table.sample,
+        sample: table.sample.map(rowOf),
         table: { ...tableOptions, table: tableFile === null ? text.table : new Blob([tableFile.bytes]) },
       };
     }

@@ -1,6 +1,7 @@
 import { useId } from 'react';
+import { separatorNames, separators, type Separator } from '../../text/separators.ts';
 import type { TableOptions } from '../../text/table-options.ts';
-import type { TableSummary } from '../../text/table-summary.ts';
+import type { TableSummary, Unreadable } from '../../text/table-summary.ts';
 import type { AskedQuestion } from '../../text/table.ts';
 import { bytes, plural } from '../view/format.ts';
 import { chosenFiles } from './dropped-files.ts';
@@ -10,7 +11,7 @@ import { TablePreview } from './table-preview.tsx';
 import { stillReading, useTable } from './table-reading.ts';
 import type { GivenFile } from './take-files.ts';
 
-const accepted = '.csv,.tsv,.tab,.txt,text/csv,text/tab-separated-values,text/plain';
+const accepted = '.csv,.tsv,.tab,.txt,.xlsx,.xlsm,text/csv,text/tab-separated-values,text/plain';
 
 /** A file or pasted rows, and what they were taken for: all of it can be corrected here, before anything runs. */
 export function TableField({
@@ -31,7 +32,8 @@ export function TableField({
   const { tableFile, text, tableOptions } = draft;
   const read = useTable(draft);
   const table = isBlank(draft) ? null : read;
-  const open = table === null || 'sentence' in table ? undefined : table.questions.find(({ answered }) => !answered);
+  const questions = table === null ? [] : questionsOf(table);
+  const open = questions.find(({ answered }) => !answered);
   const isWrong = control['aria-invalid'];
   // Whoever submits too early is led to what is wrong.
   const named = { ...control, 'aria-invalid': isWrong && open === undefined };
@@ -42,7 +44,8 @@ export function TableField({
     input.value = '';
     if (chosen.length > 0) onGiven(Promise.resolve(chosen));
   };
-  const say = (option: TableOptions) => onChange({ tableOptions: { ...tableOptions, ...option } });
+  // Rows and types that were set for one sheet mean nothing in another.
+  const say = (option: TableOptions) => onChange({ tableOptions: 'sheet' in option ? option : { ...tableOptions, ...option } });
   return (
     <div className="table-field">
       {tableFile === null ? (
@@ -59,7 +62,7 @@ export function TableField({
           />
           <div className="drop">
             <input type="file" aria-label="A file with a table" accept={accepted} onChange={({ currentTarget }) => take(currentTarget)} />
-            <span>or drop a CSV or TSV here, or paste rows above</span>
+            <span>or drop a CSV, TSV or .xlsx file here, or paste rows above</span>
           </div>
         </>
       ) : (
@@ -75,7 +78,10 @@ export function TableField({
           </span>
         </div>
       )}
-      {table === null ? null : table === stillReading ? (
+      {questions.map((question) => (
+        <Asked key={question.option} question={question} isWrong={isWrong && question === open} options={tableOptions} onSay={say} />
+      ))}
+      {table === null || 'question' in table ? null : table === stillReading ? (
         <p className="sm mute" role="status">
           {stillReading.sentence}
         </p>
@@ -90,15 +96,24 @@ export function TableField({
         </p>
       ) : (
         <>
-          {table.questions.map((question) => (
-            <Asked key={question.option} question={question} isWrong={isWrong && question === open} options={tableOptions} onSay={say} />
-          ))}
           <Settings table={table} onSay={say} />
           <TablePreview table={table} options={tableOptions} onSay={say} />
+          {table.notes.length === 0 ? null : (
+            <ul className="table-notes sm" aria-label="Notes on the table">
+              {table.notes.map((note) => (
+                <li key={note}>{note}</li>
+              ))}
+            </ul>
+          )}
         </>
       )}
     </div>
   );
+}
+
+function questionsOf(table: TableSummary | Unreadable): readonly AskedQuestion[] {
+  if (!('sentence' in table)) return table.questions;
+  return table.question === undefined ? [] : [{ ...table.question, answered: false }];
 }
 
 /** What only a person can know. It stays when it is answered, so that the answer can be changed. */
@@ -134,7 +149,6 @@ function Asked({
   );
 }
 
-const separatorWords = { ',': 'comma', ';': 'semicolon', '\t': 'tab', '|': 'bar |' } as const;
 /** Names stand further down in no table that a person would read. */
 const headerRowMax = 12;
 
@@ -155,22 +169,22 @@ function Settings({ table, onSay }: { table: TableSummary; onSay: (option: Table
           <option value={0}>none</option>
         </select>
       </label>
-      <label>
-        Separator{' '}
-        <select
-          value={taken.separator}
-          onChange={({ target }) =>
-            onSay({ separator: target.value as keyof typeof separatorWords, header: undefined, skip: undefined, types: undefined })
-          }
-        >
-          {Object.entries(separatorWords).map(([separator, words]) => (
-            <option key={separator} value={separator}>
-              {words}
-            </option>
-          ))}
-        </select>
-      </label>
-      {isAsked('decimal') ? null : (
+      {taken.sheet !== undefined || isAsked('separator') ? null : (
+        <label>
+          Separator{' '}
+          <select
+            value={taken.separator}
+            onChange={({ target }) => onSay({ separator: target.value as Separator, header: undefined, skip: undefined, types: undefined })}
+          >
+            {separators.map((separator) => (
+              <option key={separator} value={separator}>
+                {separatorNames[separator]}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+      {taken.sheet !== undefined || isAsked('decimal') ? null : (
         <label>
           Decimal sign{' '}
           <select value={taken.decimal} onChange={({ target }) => onSay({ decimal: target.value as '.' | ',' })}>

@@ -1,4 +1,4 @@
-import type { TableOptions } from '../../text/table-options.ts';
+import type { ColumnType, TableOptions } from '../../text/table-options.ts';
 import type { TableSummary } from '../../text/table-summary.ts';
 import { count } from '../view/format.ts';
 
@@ -18,32 +18,26 @@ export function TablePreview({
   const { types, skip = table.taken.skip } = options;
   const columns = table.columns.slice(0, columnsMax);
   const left = new Set(skip);
-  const above = table.above.map((row) => row.filter((cell) => cell !== '').join(' · ')).filter((text) => text !== '');
   return (
     <div className="table-preview" tabIndex={0} role="region" aria-label="The table as it is read">
-      {above.length === 0 ? null : <p className="mute sm">Left out above the names: {above.join(' / ').slice(0, 200)}</p>}
       <table>
         <thead>
           <tr>
             <th scope="col">
               <span className="unseen">Row, ticked where it is an item</span>
             </th>
-            {columns.map(({ name, type, odd }) => (
+            {columns.map(({ name, type }) => (
               <th scope="col" key={name} className={type === 'number' ? 'num' : undefined}>
                 <span title={name}>{name}</span>
                 <select
                   aria-label={`Type of ${name}`}
                   value={type}
-                  onChange={({ target }) => onSay({ types: { ...types, [name]: target.value as 'number' | 'text' } })}
+                  onChange={({ target }) => onSay({ types: { ...types, [name]: target.value as ColumnType } })}
                 >
                   <option value="number">numbers</option>
                   <option value="text">text</option>
+                  <option value="boolean">boolean</option>
                 </select>
-                {odd === null ? null : (
-                  <small className="mute">
-                    row {count(odd.row)}: {odd.cell.slice(0, 24)}
-                  </small>
-                )}
               </th>
             ))}
           </tr>
@@ -66,14 +60,14 @@ export function TablePreview({
                   {count(row)}
                 </label>
               </th>
-              {columns.map(({ name, at, type }) => (
+              {columns.map(({ name, at, type }, i) => (
                 <td key={name} className={type === 'number' ? 'num' : undefined}>
                   {values === null ? (
                     (cells[at] ?? '')
-                  ) : values[name] === null ? (
+                  ) : values[i] === null ? (
                     <span className="mute">–</span>
                   ) : (
-                    String(values[name]).slice(0, 60)
+                    String(values[i]).slice(0, 60)
                   )}
                 </td>
               ))}

@@ -1,21 +1,22 @@
-// The form's table as it is read now. A small one is read on the spot; a large one in a Worker, so that the page keeps answering.
+// The form's table as it is read now. A small one is read on the spot; a large one or a workbook in a Worker, so that the page keeps answering.
 import { useEffect } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { TableOptions } from '../../text/table-options.ts';
-import { summarizeTable, type TableSummary } from '../../text/table-summary.ts';
+import { isWorkbook } from '../../text/table-source.ts';
+import { summarizeText, type TableSummary, type Unreadable } from '../../text/table-summary.ts';
 import { sentenceOf, useDeps } from '../shell/deps.ts';
-import type { InputDraft, Wrong } from './input-draft.ts';
+import type { InputDraft } from './input-draft.ts';
 
 interface Reading {
   readonly source: Uint8Array | string;
   readonly options: TableOptions;
-  readonly table: TableSummary | Wrong;
+  readonly table: TableSummary | Unreadable;
 }
 
 /** About 15 ms of reading. */
 const smallBytesMax = 64 * 1024;
-export const stillReading: Wrong = { sentence: 'The table is still being read …' };
+export const stillReading: Unreadable = { sentence: 'The table is still being read …' };
 
 /** The page asks again each time it is drawn, so the last of each size is kept. */
 let small: Reading | undefined;
@@ -24,12 +25,12 @@ const large = createStore<Reading | undefined>(() => undefined);
 const sourceOf = ({ tableFile, text }: InputDraft) => tableFile?.bytes ?? text.table;
 
 /** `stillReading` until `useTable` has read a large one. */
-export function tableOf(draft: InputDraft): TableSummary | Wrong {
+export function tableOf(draft: InputDraft): TableSummary | Unreadable {
   const [source, options] = [sourceOf(draft), draft.tableOptions];
   const known = [small, large.getState()].find((reading) => reading?.source === source && reading.options === options);
   if (known !== undefined) return known.table;
-  if (source.length > smallBytesMax) return stillReading;
-  small = { source, options, table: summarizeTable(source, options) };
+  if (source.length > smallBytesMax || isWorkbook(source)) return stillReading;
+  small = { source, options, table: summarizeText(source, options) };
   return small.table;
 }
 
@@ -37,7 +38,7 @@ export function tableOf(draft: InputDraft): TableSummary | Wrong {
 export const useLastReading = (): Reading | undefined => useStore(large);
 
 /** The table to show. While it is read again with other options the last reading stays, and with it the focus. */
-export function useTable(draft: InputDraft): TableSummary | Wrong {
+export function useTable(draft: InputDraft): TableSummary | Unreadable {
   const { summarizeTable: summarizeInWorker } = useDeps();
   const last = useLastReading();
   const [source, options, table] = [sourceOf(draft), draft.tableOptions, tableOf(draft)];

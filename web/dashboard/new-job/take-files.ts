@@ -64,7 +64,12 @@ async function inputIn(draft: Draft, given: readonly GivenFile[], roleOf: (each:
   const used = given.filter((each) => roleOf(each) === 'data' && !isPython(each) && !code.includes(each.file.name));
   const [first] = used;
   const isOneKind = new Set(used.map(({ path }) => path.replace(/^.*\./, '').toLowerCase())).size === 1;
-  if (first === undefined || !isOneKind || !isUntouched(draft) || (used.length === 1 && !/\.(?:csv|tsv|tab)$/i.test(first.path)))
+  if (
+    first === undefined ||
+    !isOneKind ||
+    !isUntouched(draft) ||
+    (used.length === 1 && !/\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(first.path))
+  )
     return null;
   const said = used.length === 1 ? `Each row of ${first.path} is an item.` : `Each of the ${used.length} other files is an item.`;
   return { used, change: await chosenInput(draft, used), said };

@@ -1,6 +1,7 @@
 // Runs a few items of a job that is not submitted yet, in this tab's sandbox. Components see plain values, no kernel.
 import { hexOf } from '../../kernel/lib/bytes.ts';
 import { pack } from '../../kernel/lib/packed.ts';
+import { cellsOf, encodeRow } from '../../kernel/lib/table-row.ts';
 import { decodeValue, encodeValue, encodeWithFiles } from '../../kernel/lib/value-codec.ts';
 import { segmentBytesMax } from '../../kernel/limits.ts';
 import { objectId } from '../../kernel/lib/ids.ts';
@@ -57,10 +58,15 @@ const trialSemantics = ({ runtime, seed, redundancy = 1 }: TriedProgram) =>
     seed: seed?.toString(),
   });
 
+async function encodeItem(item: unknown): Promise<Uint8Array> {
+  const cells = cellsOf(item);
+  return cells === undefined ? encodeWithFiles(item, segmentBytesMax) : encodeRow(cells);
+}
+
 export const trialSource = (bus: () => Bus): TrialSource => ({
   async run(program, args, indices, values) {
     const { runtime, code, files } = program;
-    const packed = pack(await Promise.all(values.map((value) => encodeWithFiles(value, segmentBytesMax))));
+    const packed = pack(await Promise.all(values.map(encodeItem)));
     const buffers = [packed];
     // Nothing is stored for a try-out: what is a file here goes along.
     const shared: SharedHere[] = [];

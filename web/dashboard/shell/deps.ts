@@ -26,7 +26,7 @@ export interface Deps {
   /** What a Python script needs, and what is missing. */
   readonly packages: typeof pythonPackages;
   /** In a Worker. */
-  readonly summarizeTable: (...asked: Parameters<typeof summarizeTable>) => Promise<ReturnType<typeof summarizeTable>>;
+  readonly summarizeTable: typeof summarizeTable;
   readonly network: NetworkSource;
   readonly profile: ProfileSource;
   readonly openOperator: OpenOperator;

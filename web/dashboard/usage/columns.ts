@@ -71,7 +71,9 @@ function ratesInWords({ unit, cpuHour, memoryGiBHour, transferGiB, fileGiB, thou
 /** With exact figures. What was not measured is an empty cell. */
 export function usageCsv({ by, rows, rates }: Usage): string {
   const fields = ['name', ...resources, 'cost'] as const;
-  return [[by, ...fields, 'unit'], ...rows.map((row) => [row.id, ...fields.map((field) => row[field]), rates?.unit])].map(csvLine).join('');
+  return [[by, ...fields, 'unit'], ...rows.map((row) => [row.id, ...fields.map((field) => row[field]), rates?.unit])]
+    .map((row) => csvLine(row))
+    .join('');
 }
 
 export const usageJson = (usage: Usage): string => `${JSON.stringify(usage)}\n`;

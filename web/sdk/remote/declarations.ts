@@ -45,6 +45,7 @@ export function declarations(): string {
     ...inferred.map(([name, schema]) => `export type ${name} = ${typeOf(schema)};\n`),
     `${declared(read('../../text/table-options.ts'))}\n`,
     `${declared(read('../../kernel/lib/layer.ts'))}\n`,
+    `${declared(read('../../kernel/lib/table-cell.ts'))}\n`,
     declared(read('../types.ts')),
     `\n${declared(read('../usage-types.ts'))}`,
     `\n${declared(read('../app-types.ts'))}\n`,

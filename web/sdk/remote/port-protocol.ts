@@ -55,6 +55,7 @@ export const jobMethods = [
   'standing',
   'findings',
   'inputs',
+  'cells',
   'source',
 ] as const;
 export type JobMethod = (typeof jobMethods)[number];
@@ -98,6 +99,7 @@ export interface JobSnapshot {
   readonly open: boolean;
   readonly progress: Progress;
   readonly closable: boolean;
+  readonly notes?: readonly string[];
   readonly hasReduce: boolean;
   readonly createdAt: number;
   readonly submitter: string;

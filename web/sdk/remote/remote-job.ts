@@ -65,6 +65,9 @@ export class RemoteJob implements Job {
   get closable(): boolean {
     return this.#snapshot.closable;
   }
+  get notes(): readonly string[] {
+    return this.#snapshot.notes ?? [];
+  }
   get hasReduce(): boolean {
     return this.#snapshot.hasReduce;
   }
@@ -151,6 +154,10 @@ export class RemoteJob implements Job {
   async inputs(from: number, max: number): Promise<unknown[]> {
     checkStretch(from, max);
     return this.#call('inputs', from, max) as Promise<unknown[]>;
+  }
+  async cells(from: number, max: number): ReturnType<Job['cells']> {
+    checkStretch(from, max);
+    return this.#call('cells', from, max) as ReturnType<Job['cells']>;
   }
   async pause(): Promise<void> {
     await this.#call('pause');

@@ -18,6 +18,8 @@ export interface Asked {
   readonly type: string | undefined;
   /** Of the gateway, with the token. */
   readonly address: string;
+  /** Sets a response header to a JSON value. */
+  readonly header: (name: string, value: unknown) => void;
   /** Answers with a text. */
   readonly write: (type: string, text: string, status?: number) => void;
   /** Answers with what the page sends to the address that `ask` gets. */
@@ -92,8 +94,9 @@ export const routes: readonly Route[] = [
     body: { 'application/json': schemaOf('Job'), 'multipart/form-data': schemaOf('Form') },
     status: 201,
     answers: { ...status, ...results },
-    answer: async ({ call, query, body, stream }) => {
+    answer: async ({ call, query, body, header, stream }) => {
       const job = await call('submit', body());
+      if (job.notes !== undefined) header('Lull-Notes', job.notes);
       return query['form'] === undefined && query['order'] === undefined ? job : stream(job.id);
     },
   },

@@ -1,6 +1,7 @@
 // What goes in and out of the gateway, as JSON Schema for /openapi.json. The types of the SDK say which properties there are, so none can be missing.
 import type { AppInfo, AppSettings, UpgradeOptions } from '../../sdk/app-types.ts';
 import type { JobSpec, MemberStanding, ObjectRef, Progress, Result, Standing } from '../../sdk/types.ts';
+import { separators } from '../../text/separators.ts';
 import type { TableOptions } from '../../text/table-options.ts';
 import type { Status } from '../page-calls.ts';
 import type { Network } from './in-page.ts';
@@ -48,6 +49,7 @@ const status: PropertiesOf<Status> = {
   closable: flag('Others keep it: it goes on without the gateway.'),
   progress: object(progress, Object.keys(progress)),
   others: whole('Members of the network besides the gateway.'),
+  notes: list(text(), 'What was left out of the input table or left as text. Absent if nothing was.'),
 };
 
 const objectRef: PropertiesOf<ObjectRef & { readonly copies: number }> = {
@@ -69,11 +71,12 @@ const data: Schema = {
 };
 
 const tableOptions: PropertiesOf<TableOptions> = {
-  separator: { enum: [',', ';', '|', '\t'] },
+  sheet: text('The name of a sheet of an .xlsx workbook.'),
+  separator: { enum: separators },
   decimal: { enum: ['.', ','], description: 'The decimal sign.' },
   header: whole('The row with the names of the columns, from 1; 0 where there is none.'),
   skip: list(whole(), 'Rows below it that are no items.'),
-  types: { type: 'object', additionalProperties: { enum: ['number', 'text'] }, description: 'Of columns by name.' },
+  types: { type: 'object', additionalProperties: { enum: ['number', 'text', 'boolean'] }, description: 'Of columns by name.' },
   encoding: text('Such as windows-1252.'),
 };
 
@@ -89,7 +92,7 @@ const inputs: Schema = {
     ),
     object({ lines: { $ref: '#/components/schemas/ObjectRef' } }, ['lines'], 'Each line of a text.'),
     object({ chunks: { $ref: '#/components/schemas/ObjectRef' }, bytes: whole() }, ['chunks', 'bytes'], 'Each piece of so many bytes.'),
-    object({ table: data, ...tableOptions }, ['table'], 'Each row of a CSV or TSV, as an object by column.'),
+    object({ table: data, ...tableOptions }, ['table'], 'Each row of a CSV, TSV or .xlsx, as an object by column.'),
     object({ files: list(data) }, ['files'], 'Each file.'),
   ],
 };
@@ -229,7 +232,10 @@ export const schemas = {
   Job: object(spec, ['code', 'inputs']),
   Form: form,
   Inputs: inputs,
-  Status: object(status, Object.keys(status)),
+  Status: object(
+    status,
+    Object.keys(status).filter((name) => name !== 'notes'),
+  ),
   Result: {
     ...object(result, ['index', 'by', 'tookMs']),
     oneOf: [{ required: ['value'] }, { required: ['error'] }],

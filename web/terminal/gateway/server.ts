@@ -109,6 +109,7 @@ async function answer(
     },
     type: request.headers['content-type'],
     address,
+    header: (name, content) => void response.setHeader(name, asciiJson(content)),
     write: (as, text, status = 200) => void response.status(status).type(as).send(text),
     pass: (ask) => ask(bodies.take(response)),
     stream: (job) => stream(job, query, response, call),
@@ -116,6 +117,10 @@ async function answer(
   });
   if (value !== undefined) response.status(route.status ?? 200).json(value);
 }
+
+/** Header values must be ASCII. */
+const asciiJson = (value: unknown) =>
+  JSON.stringify(value).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 function checkedQuery({ query: known = {} }: Route, given: Request['query']): Readonly<Record<string, string>> {
   for (const [name, value] of Object.entries(given)) {

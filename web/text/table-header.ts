@@ -1,0 +1,105 @@
+// Finds the header row of a table, and names its columns.
+import { isNoNumber, isNumeric } from './numbers.ts';
+import type { Separator } from './separators.ts';
+import { fill, rowsSampled, TableError, usualFill, type Cells, type Grid } from './table-rows.ts';
+import type { Question } from './table.ts';
+
+export interface Place {
+  readonly name: string;
+  /** Which cell of a row, from 0. */
+  readonly at: number;
+}
+
+const isYear = (cell: string) => /^(?:1[5-9]|20)\d\d$/.test(cell);
+/** Years name columns too. */
+const hasNumbers = (row: readonly string[]) => row.some((cell) => isNumeric(cell) && !isYear(cell));
+
+/** Whether the row has no numbers, and a word above a column of numbers. */
+export const looksLikeHeader = (row: readonly string[], below: Cells): boolean =>
+  !hasNumbers(row) &&
+  row.some(
+    (cell, at) => !isNoNumber(cell) && !isNumeric(cell) && below.filter((other) => isNumeric(other[at] ?? '')).length * 2 > below.length,
+  );
+
+/** R's write.table omits the field above its row names. R and pandas recognise that by the same rule. */
+export const hasRowNames = (names: readonly string[], rows: Cells): boolean =>
+  names.length > 0 && rows.every((row) => row.length === names.length + 1) && rows.some((row) => row.at(-1) !== '');
+
+/** @param filled the rows that have any cell, from 0 */
+export function headerOf({ cells, quoted }: Grid, filled: readonly number[]): { readonly header: number; readonly question?: Question } {
+  const ask = (sentence: string, values: readonly number[]) => ({
+    header: values[0]!,
+    question: {
+      option: 'header' as const,
+      sentence,
+      choices: values.map((value) => ({
+        value,
+        words: value === 0 ? 'There are none: it is data' : `Row ${value}: ${cells[value - 1]!.filter((cell) => cell !== '').join(', ')}`,
+      })),
+    },
+  });
+  const whichRow = 'Which row has the names of the columns?';
+
+  const [top, ...rest] = filled.slice(0, rowsSampled).filter((i) => !cells[i]![0]!.startsWith('#'));
+  const body = rest.map((i) => cells[i]!);
+  if (top !== undefined && rest[0] === top + 1 && hasRowNames(cells[top]!, body)) {
+    const isQuoted = [top, ...rest].every((i) => quoted[i]?.[0] === true);
+    const mayBeTitle = looksLikeHeader(body[0]!, body.slice(1));
+    if (!mayBeTitle && (isQuoted || (hasNumbers(body[0]!) && !hasNumbers(cells[top]!)))) return { header: top + 1 };
+    if (!mayBeTitle || cells[top]!.length > 1) return ask(whichRow, mayBeTitle ? [top + 2, top + 1] : [top + 1, top + 2]);
+  }
+
+  // The header is the first row that is about as full as the others: titles fill a cell or two.
+  const usual = usualFill(cells, filled);
+  // R's write.csv and pandas leave the cell above the row names empty.
+  const lacksOnlyFirst = (row: readonly string[]) => row[0] === '' && fill(row) + 1 >= usual;
+  const at = filled.findIndex((i) => fill(cells[i]!) * 2 > usual || lacksOnlyFirst(cells[i]!));
+  const [row, below] = [filled[at]!, filled.slice(at + 1, at + 1 + rowsSampled)];
+  const [names, next = [], ...others] = [row, ...below].map((i) => cells[i]!) as [readonly string[], ...Cells];
+  // A row of groups above the names leaves some of them out.
+  const hasGaps = next.some((cell, i) => cell !== '' && (names[i] ?? '') === '');
+  if (hasGaps && (lacksOnlyFirst(names) ? looksLikeHeader(next, others) : !hasNumbers(next)))
+    return ask(whichRow, [below[0]! + 1, row + 1]);
+  // Where the cells below a year are years too, it may be one of them.
+  const isName = (cell: string, column: number) =>
+    !isNumeric(cell) ||
+    (quoted[row]?.[column] === true && isNumeric(next[column] ?? '') && quoted[below[0]!]?.[column] !== true) ||
+    (isYear(cell) && below.some((i) => (cells[i]![column] ?? '') !== '' && !isYear(cells[i]![column]!)));
+  if (names.every(isName)) return { header: row + 1 };
+  // A header with unnamed columns is no fuller than a title.
+  const above = at > 0 ? [filled[at - 1]! + 1] : [];
+  const isData = below.length === 0 || names.every((cell) => cell === '' || isNumeric(cell));
+  return ask(`Row ${row + 1} has numbers. Are they names of columns?`, [...above, ...(isData ? [0, row + 1] : [row + 1, 0])]);
+}
+
+/** Those with a name or a value. @throws TableError where a row has cells that belong to no column */
+export function columnsOf(cells: Cells, data: readonly number[], names: readonly string[], separator: Separator): Place[] {
+  const counts: number[] = [];
+  for (const i of data) for (const [at, cell] of cells[i]!.entries()) if (cell !== '') counts[at] = (counts[at] ?? 0) + 1;
+  const named = names.findLastIndex((name) => name !== '') + 1;
+  const stray = named === 0 ? -1 : counts.findIndex((count, at) => at >= named && count * 2 < data.length);
+  if (stray >= 0) {
+    const row = data.find((i) => (cells[i]![stray] ?? '') !== '')!;
+    throw new TableError(
+      `Row ${(row + 1).toLocaleString('en')} has ${cells[row]!.findLastIndex((cell) => cell !== '') + 1} cells, and only ${named} columns have names. A cell that holds ${separator === '\t' ? 'a tab' : `"${separator}"`} has to stand in quotes.`,
+    );
+  }
+  // No object may have a key of this name.
+  const used = new Set(['__proto__', ...names]);
+  const seen = new Set<string>();
+  const free = (wanted: string, number: number): string => {
+    const name = `${wanted}_${number}`;
+    return used.has(name) ? free(wanted, number + 1) : name;
+  };
+  const columns: Place[] = [];
+  for (let at = 0; at < Math.max(named, counts.length); at++) {
+    const written = names[at] ?? '';
+    if (written === '' && counts[at] === undefined) continue;
+    const isFree = written !== '' && written !== '__proto__' && !seen.has(written);
+    const name = isFree ? written : written === '' ? free('column', at + 1) : free(written, 2);
+    seen.add(name);
+    used.add(name);
+    columns.push({ name, at });
+  }
+  return columns;
+}

@@ -1,0 +1,60 @@
+// From a file or a text to a grid of cells.
+import type { Separator } from './separators.ts';
+import type { TableOptions } from './table-options.ts';
+import { parseGrid, TableError, tableText, type Grid } from './table-rows.ts';
+import { detectSeparator } from './table-separator.ts';
+import type { Question } from './table.ts';
+
+export interface OpenedTable {
+  readonly grid: Grid;
+  readonly format: { readonly encoding: string; readonly separator: Separator; readonly sheet?: string };
+  readonly questions: readonly (Question | undefined)[];
+  readonly notes: readonly string[];
+}
+
+/** More than that takes a page's memory, and minutes. */
+const bytesMax = 64 * 1024 * 1024;
+const zipSignature = [0x50, 0x4b, 3, 4];
+const compoundFileSignature = [0xd0, 0xcf, 0x11, 0xe0];
+const startsWith = (bytes: Uint8Array, signature: readonly number[]) => signature.every((byte, i) => bytes[i] === byte);
+
+export const isWorkbook = (source: Uint8Array | string): source is Uint8Array =>
+  typeof source !== 'string' && startsWith(source, zipSignature);
+
+/** Delimited text, or an .xlsx workbook, whose reader is loaded on demand. @throws TableError */
+export async function openTable(source: Uint8Array | string, options: TableOptions): Promise<OpenedTable> {
+  return isWorkbook(source) ? (await import('./workbook.ts')).openWorkbook(source, options.sheet) : openText(source, options);
+}
+
+/** @throws TableError */
+export function openText(source: Uint8Array | string, options: TableOptions): OpenedTable {
+  if (typeof source !== 'string' && startsWith(source, compoundFileSignature))
+    throw new TableError(
+      new TextDecoder('utf-16le').decode(source).includes('EncryptedPackage')
+        ? 'The workbook is encrypted. Save a copy without a password.'
+        : 'The old .xls format is not supported. Save the workbook as .xlsx or CSV.',
+    );
+  if (source.length > bytesMax)
+    throw new TableError(
+      'A table may have at most 64 MiB. The lines of a larger one can be items too: then each is a text, and your code splits it.',
+    );
+  if (options.sheet !== undefined)
+    throw new TableError('The table is not an .xlsx workbook, so it has no sheets. Remove the sheet option.');
+  const { text: whole, encoding, readings } = tableText(source, options.encoding);
+  // Excel's way to declare the separator.
+  const declared = /^sep=([\t|;,])\n/.exec(whole);
+  const text = whole.slice(declared?.[0].length);
+  const detected = declared === null ? detectSeparator(text) : { separator: declared[1] as Separator };
+  const separator = options.separator ?? detected.separator;
+  const whichEncoding: Question = {
+    option: 'encoding',
+    sentence: 'The file does not say in which encoding it was saved. Which words are right?',
+    choices: readings.map(({ encoding: value, words }) => ({ value, words })),
+  };
+  return {
+    grid: parseGrid(text, separator, declared === null ? 0 : 1),
+    format: { encoding, separator },
+    questions: [readings.length > 0 ? whichEncoding : undefined, detected.question],
+    notes: detected.note === undefined || options.separator !== undefined ? [] : [detected.note],
+  };
+}

@@ -1,0 +1,163 @@
+// Infers the decimal sign of a table and the types of its columns.
+import { isNoNumber, numberIn, type DecimalSign } from './numbers.ts';
+import type { Separator } from './separators.ts';
+import type { Place } from './table-header.ts';
+import { excerpt } from './table-notes.ts';
+import type { ColumnType } from './table-options.ts';
+import { TableError, type Cells, type Grid } from './table-rows.ts';
+import type { Question } from './table.ts';
+
+export interface Column extends Place {
+  readonly type: ColumnType;
+  /** Some number in it has a fraction or an exponent. */
+  readonly float?: boolean;
+  /** What the user may not expect, such as why it is text. */
+  readonly note?: string | undefined;
+}
+
+/** The data rows of a table, from 0, and what applies to all of its columns. */
+export interface Body {
+  readonly grid: Grid;
+  readonly rows: readonly number[];
+  readonly sign: DecimalSign;
+  /** False if every cell is quoted: then quotes say nothing about types. */
+  readonly quotesMarkText: boolean;
+}
+
+/** By the columns that are numbers with one of the two signs only. */
+export function decimalOf(
+  cells: Cells,
+  data: readonly number[],
+  columns: readonly Place[],
+  separator: Separator,
+): { readonly sign: DecimalSign; readonly question?: Question } {
+  const examples: { [Kind in DecimalSign | 'both']?: { readonly cell: string; readonly name: string; readonly row: number } } = {};
+  for (const { name, at } of columns) {
+    const fits = { '.': true, ',': true };
+    let telling: { readonly cell: string; readonly row: number } | undefined;
+    let numbers = 0;
+    let others = 0;
+    for (const i of data) {
+      const cell = cells[i]![at] ?? '';
+      if (isNoNumber(cell)) continue;
+      const [point, comma] = [numberIn(cell, '.'), numberIn(cell, ',')];
+      if (point === undefined && comma === undefined) {
+        // It may be a unit or a note.
+        others++;
+        continue;
+      }
+      numbers++;
+      fits['.'] &&= point !== undefined;
+      fits[','] &&= comma !== undefined;
+      if (point !== comma) telling = { cell, row: i + 1 };
+    }
+    if (telling === undefined || others >= numbers || (!fits['.'] && !fits[','])) continue;
+    examples[fits['.'] && fits[','] ? 'both' : fits['.'] ? '.' : ','] ??= { ...telling, name };
+  }
+  const { '.': point, ',': comma, both } = examples;
+  if (point === undefined && comma !== undefined) return { sign: ',' };
+  if (comma === undefined && (point !== undefined || both === undefined)) return { sign: '.' };
+  // Where commas part the cells, a point is the decimal sign: who has decimal commas parts them by semicolons.
+  if (comma === undefined && [',', ' ', 'none'].includes(separator) && both!.cell.includes('.')) return { sign: '.' };
+  const words = (sign: DecimalSign, { cell }: { cell: string }) => `"${cell}" is ${numberIn(cell, sign) ?? 'text'}`;
+  const [shown, other] = both === undefined ? [point!, comma!] : [both, undefined];
+  const choice = (value: DecimalSign) => ({
+    value,
+    words: `${value === '.' ? 'A point' : 'A comma'}: ${words(value, shown)}${other === undefined ? '' : `, ${words(value, other)}`}`,
+  });
+  return {
+    sign: '.',
+    question: {
+      option: 'decimal',
+      sentence: `Row ${shown.row.toLocaleString('en')} has "${shown.cell}" in the column "${shown.name}"${other === undefined ? '' : `, row ${other.row.toLocaleString('en')} has "${other.cell}" in "${other.name}"`}. Which is the decimal sign?`,
+      choices: [choice('.'), choice(',')],
+    },
+  };
+}
+
+/** Whoever declares 007 a number means 7. */
+export const parseNumber = (cell: string, sign: DecimalSign): number | undefined =>
+  numberIn(cell, sign) ?? numberIn(cell.replace(/^([+-]?)0+(?=\d)/, '$1'), sign);
+
+export const parseBoolean = (cell: string): boolean | undefined =>
+  /^(?:true|t|yes|y|1)$/i.test(cell) ? true : /^(?:false|f|no|n|0)$/i.test(cell) ? false : undefined;
+
+/** @throws TableError if a cell does not have the declared type */
+export function typedColumn(body: Body, place: Place, declared: ColumnType | undefined): Column {
+  const { grid, sign } = body;
+  const cell = (row: number) => grid.cells[row]![place.at] ?? '';
+  const present = body.rows.filter((row) => !isNoNumber(cell(row)));
+  if (declared === 'number' || declared === 'boolean') {
+    const wrong = present.find((row) => (declared === 'number' ? parseNumber(cell(row), sign) : parseBoolean(cell(row))) === undefined);
+    if (wrong !== undefined) {
+      const cause = declared === 'number' ? whyNotNumber(cell(wrong)) : 'is not a boolean (true/false, yes/no, T/F, Y/N or 1/0)';
+      throw new TableError(
+        `In column ${excerpt(place.name)}, ${excerpt(cell(wrong))} in row ${wrong + 1} ${cause}. Correct the cell, or set the type to text.`,
+      );
+    }
+  }
+  const { type, note } = declared === undefined ? inferType(body, place, present) : { type: declared };
+  return { ...place, type, note, float: type === 'number' && present.some((row) => isFloat(cell(row), sign)) };
+}
+
+const isFloat = (cell: string, sign: DecimalSign) => (sign === '.' ? /[.\uff0ee]|inf/i : /[,\uff0ce]|inf/i).test(cell);
+
+/** Also with a currency, a unit, or an accountant's negative sign. */
+const numberLike = /^[(<>+-]?\p{Sc}? ?-?\d[\d., ]*(?:e[+-]?\d+)?(?:[)-]|[\p{L}\p{Sc}%°/]{0,5})$/iu;
+
+function whyNotNumber(cell: string): string {
+  if (/^[+-]?\d{16,}(?:[.,]\d+)?$/.test(cell)) return 'has more than 15 digits';
+  return /^[+-]?0\d+$/.test(cell) ? 'has a leading zero' : 'is not a number';
+}
+
+/** @param present the rows in which the column has a value */
+function inferType(
+  { grid, rows, sign, quotesMarkText }: Body,
+  { name, at }: Place,
+  present: readonly number[],
+): Pick<Column, 'type' | 'note'> {
+  const cell = (row: number) => grid.cells[row]![at] ?? '';
+  const isQuoted = (row: number) => grid.quoted[row]?.[at] === true;
+  const located = (row: number) => `${excerpt(cell(row))} in row ${row + 1}`;
+  const text = (cause: string) => ({ type: 'text' as const, note: `Column ${excerpt(name)} is read as text: ${cause}.` });
+  const numbers = (caveat: string) => ({ type: 'number' as const, note: `Column ${excerpt(name)} is read as numbers, so ${caveat}.` });
+  if (present.length === 0) return { type: 'text' };
+
+  // Existing code compares such CSV cells with strings, so only a workbook's own booleans are converted unasked.
+  if (present.every((row) => /^(?:true|false)$/i.test(cell(row))))
+    return grid.typed && !present.some(isQuoted) ? { type: 'boolean' } : text('set its type to boolean to get true and false');
+
+  const values = present.map((row) => numberIn(cell(row), sign));
+  const other = present.find((_, i) => values[i] === undefined);
+  if (other !== undefined) {
+    const numeric = present.filter((row) => numberLike.test(cell(row))).length;
+    return numeric * 2 >= present.length ? text(`${located(other)} ${whyNotNumber(cell(other))}`) : { type: 'text' };
+  }
+
+  const respelled = present.filter((row, i) => String(values[i]) !== cell(row));
+  // A comma in a CSV cell is reason enough for its quotes.
+  const isMarked = (row: number) => isQuoted(row) && (grid.typed || !cell(row).includes(','));
+  const marked = respelled.find(isMarked);
+  if (marked !== undefined && quotesMarkText) return text(`${located(marked)} is ${grid.typed ? 'a text cell' : 'quoted'}`);
+
+  const merged = respelled.length > 0 ? firstMerged(present, values, cell) : undefined;
+  if (merged !== undefined) {
+    const pair = merged.map(located).join(' and ');
+    return merged.every(isMarked) ? text(`${pair} would be the same number`) : numbers(`${pair} are equal`);
+  }
+  const dash = rows.find((row) => /^[-–—.]+$/.test(cell(row)));
+  return dash === undefined ? { type: 'number' } : numbers(`${located(dash)} is a missing value`);
+}
+
+/** The first two rows that spell one number differently. */
+function firstMerged(rows: readonly number[], values: readonly unknown[], cell: (row: number) => string): readonly number[] | undefined {
+  const rowByValue = new Map<unknown, number>();
+  for (const [i, row] of rows.entries()) {
+    const value = values[i];
+    const earlier = rowByValue.get(value);
+    if (earlier === undefined) rowByValue.set(value, row);
+    // Rounding gives both 0.0 and -0.0.
+    else if (value !== 0 && cell(earlier) !== cell(row)) return [earlier, row];
+  }
+  return undefined;
+}

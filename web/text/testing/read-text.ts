@@ -1,0 +1,12 @@
+import { rowOf } from '../../kernel/lib/table-row.ts';
+import type { TableOptions } from '../table-options.ts';
+import { openText } from '../table-source.ts';
+import { readTable, type Table } from '../table.ts';
+
+export const rowsIn = ({ lines, cellsAt }: Table) => lines.map((line) => rowOf(cellsAt(line)));
+
+/** A delimited text as a table, with its rows as code gets them. */
+export function readText(source: Uint8Array | string, options: TableOptions = {}) {
+  const table = readTable(openText(source, options), options);
+  return { ...table, rows: rowsIn(table) };
+}
