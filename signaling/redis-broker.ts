@@ -1,31 +1,51 @@
 // Redis as the broker between the servers of one site. Only its publish and subscribe are used: nothing is stored in it.
 import { createClient } from '@redis/client';
 import { backOffMs } from '../web/kernel/lib/back-off.ts';
+import { defaultLimits } from './limits.ts';
 import type { Broker } from './other-servers.ts';
 
 const channel = 'lull v1';
-/** Each server hears its own beats, so a connection without any traffic is dead. */
-const silenceMs = 10_000;
+/** Three missed heartbeats: a silent Redis must be noticed before the other servers are presumed dead. */
+const silenceMs = defaultLimits.serverSilentMs * 0.6;
 
-/** Connects by itself, again and again. @param url such as 'redis://10.0.0.5:6379' */
+/** Reconnects by itself. @param url such as 'redis://10.0.0.5:6379' @throws if the URL is invalid */
 export function redisBroker(url: string): Broker {
-  const client = createClient({
+  let client = createClient({
     url,
     disableOfflineQueue: true,
-    socket: { socketTimeout: silenceMs, connectTimeout: 5_000, reconnectStrategy: (tries) => backOffMs(tries + 1, 100, 2_000) },
+    socket: { connectTimeout: 5_000, reconnectStrategy: (tries) => backOffMs(tries + 1, 100, 2_000) },
   });
+  let watchdog: NodeJS.Timeout | undefined;
   const channelOf = (server: string) => `${channel} ${server}`;
   return {
     start(self, { heard, up, away }) {
       const failed = (error: Error) => away(error.message);
-      // Comes after each reconnection too.
-      client.on('ready', () => void client.subscribe([channel, channelOf(self)], heard).then(up, failed));
-      client.on('error', failed);
-      client.connect().catch(failed);
+      const received = (text: string) => {
+        watchdog?.refresh();
+        heard(text);
+      };
+      const connect = () => {
+        client.on('connect', () => watchdog?.refresh());
+        // Comes after each reconnection too.
+        client.on('ready', () => void client.subscribe([channel, channelOf(self)], received).then(up, failed));
+        client.on('error', failed);
+        client.connect().catch(() => undefined); // Rejects only when the client is destroyed.
+      };
+      // A server receives its own heartbeats, so silence means a dead connection. A socket timeout misses that: our writes reset it.
+      watchdog = setInterval(() => {
+        away(`no response for ${silenceMs / 1_000} s`);
+        client.destroy();
+        client = client.duplicate();
+        connect();
+      }, silenceMs).unref();
+      connect();
     },
     say(text, to) {
       client.publish(to === undefined ? channel : channelOf(to), text).catch(() => undefined);
     },
-    close: () => client.destroy(),
+    close() {
+      clearInterval(watchdog);
+      client.destroy();
+    },
   };
 }

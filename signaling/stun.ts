@@ -26,10 +26,11 @@ const bindingRequest = 0x0001;
 const bindingResponse = 0x0101;
 const xorMappedAddress = 0x0020;
 
-/** undefined if this is not a binding request. */
+/** undefined if this is not a binding request, or comes from port 0, which UDP allows for senders that want no reply. */
 export function stunAnswer(request: Buffer, { address, port }: Pick<RemoteInfo, 'address' | 'port'>): Buffer | undefined {
   if (request.length < headerBytes || request.readUInt16BE(0) !== bindingRequest || request.readUInt32BE(4) !== cookie) return undefined;
   if (request.readUInt16BE(2) !== request.length - headerBytes) return undefined;
+  if (port === 0) return undefined;
   const bytes = addressBytes(address);
   const answer = Buffer.alloc(headerBytes + 8 + bytes.length);
   answer.writeUInt16BE(bindingResponse, 0);
@@ -67,8 +68,13 @@ export async function startStun(host: string, port: number, context: StunContext
     if (answer === undefined) return;
     if (!perAddress.take(addressKey(from.address)) || !all.take()) return metrics.refused('stun');
     metrics.count('lull_stun_answers_total');
-    // Errors are ignored: whoever has left does not need the answer.
-    socket.send(answer, from.port, from.address, () => undefined);
+    try {
+      // Delivery errors are ignored: the client retransmits.
+      socket.send(answer, from.port, from.address, () => undefined);
+    } catch (error) {
+      // send() throws synchronously for a destination it rejects, and the sender chooses the destination.
+      report(`STUN: ${String(error)}`);
+    }
   });
   socket.on('error', (error) => report(`STUN: ${error.message}`));
   return { port: socket.address().port, close: () => void socket.close() };

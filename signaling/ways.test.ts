@@ -1,7 +1,7 @@
 // How tabs of different networks are helped to find a way to each other: the settings, STUN answers, credentials for TURN.
-import { createSocket } from 'node:dgram';
+import { createSocket, Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { optionsFromEnvironment } from './environment.ts';
 import { stunAnswer } from './stun.ts';
 import { serverUnderTest, type ServerUnderTest } from './testing/server-under-test.ts';
@@ -44,6 +44,21 @@ describe('a STUN answer', () => {
 });
 
 describe('the server', () => {
+  test('ignores a STUN request from port 0, and survives a send that throws', async () => {
+    // Only a raw socket can send from port 0, so the server's socket is handed the event.
+    const bind = vi.spyOn(Socket.prototype, 'bind');
+    onTestFinished(() => bind.mockRestore());
+    const server = await serve({}, { stun: here });
+    const receiveFrom = (port: number) => (bind.mock.contexts[0] as Socket).emit('message', request, { address: '127.0.0.1', port });
+    receiveFrom(0);
+    expect(server.reports).toEqual([]);
+    vi.spyOn(bind.mock.contexts[0] as Socket, 'send').mockImplementation(() => {
+      throw new Error('bad destination');
+    });
+    receiveFrom(server.port);
+    expect(server.reports).toEqual(['STUN: Error: bad destination']);
+  });
+
   test('answers STUN on the number of its pages, tells tabs so, and answers nobody more often than it may', async () => {
     const server = await serve({ stunRate: { burst: 3, perSecond: 0 } }, { stun: here });
     expect(await configOf(server)).toMatchObject({ stunPort: server.port, turn: false });
