@@ -1,9 +1,11 @@
 // Apps through the public API, over whole kernels on a virtual clock.
 import { expect, onTestFinished, test } from 'vitest';
+import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
 import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { listSandbox } from '../kernel/testing/list-app.ts';
+import { MadeUpDesk, signedAccess } from '../kernel/testing/made-up-operator.ts';
 import { TestGroup, type StartOptions } from '../kernel/testing/test-group.ts';
 import type { App, HostOptions } from './app-types.ts';
 import { lullOf } from './testing/lull-of.ts';
@@ -89,6 +91,17 @@ test('only those invited may call, until it is taken back', async () => {
   await done(app.allow('by name', guest.kernel.self.identity));
   expect(await done(plain.call('all'))).toEqual(['b']);
   expect(app.info!.callers).toEqual(['by name']);
+});
+
+test('a restriction that arrives while the owner looks for donors is given as the reason for the refusal', async () => {
+  const group = new TestGroup({ seed: 'restricted', script: () => 'hang' });
+  const operator = new MadeUpDesk();
+  const owner = await group.start('owner', { operator });
+  const outcome = lullOf(group, owner).host('first').catch(String);
+  await group.clock.advance(5_000);
+  operator.access = await signedAccess({ version: 1, restricted: ['host'] });
+  unwrap(await group.clock.finish(owner.kernel.bus.ask(abuseContract, 'lists', 'update', {})));
+  expect(await group.clock.finish(outcome)).toContain('you need a credential');
 });
 
 test('a pass that names an invited key without its signature is refused', async () => {

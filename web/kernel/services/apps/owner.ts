@@ -107,9 +107,10 @@ export class Owner {
   async #begin(draft: KnownApp): Promise<KnownApp> {
     const { clock } = this.context.platform;
     const { signed, manifest, revision } = draft;
-    const denied = this.whyDenied(draft);
-    if (denied !== undefined) throw new FaultError('refused', denied);
     for (const until = clock.now() + findMembersMs; clock.now() < until;) {
+      // Checked on every attempt: a new deny list may reach the donors before it reaches this tab.
+      const denied = this.whyDenied(draft);
+      if (denied !== undefined) throw new FaultError('refused', denied);
       const members = await this.#willing(draft, firstMembers(this.registry.people, new Set()), manifest.replicas);
       if (members.length > 0) return this.#spread(await this.#signed(signed.manifest, { ...signed.history, members }, revision));
       await new Promise<void>((resolve) => void clock.after(findEveryMs, resolve));
