@@ -1,5 +1,8 @@
 import { defineConfig } from '@playwright/test';
 
+// Root cannot use Chromium's sandbox, and every command would warn about it. browser-sandbox.spec.ts tests both cases.
+if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
+
 export default defineConfig({
   testDir: '.',
   testMatch: '*.spec.ts',

@@ -30,7 +30,15 @@ export async function hideableTab(url: string, { folder, extraArgs = [], onPage 
   const browser = await launch({
     executablePath: findBrowser()!,
     ignoreDefaultArgs: true,
-    args: ['--headless', '--remote-debugging-port=0', `--user-data-dir=${place}`, ...chromiumArgs, ...extraArgs, 'about:blank'],
+    args: [
+      '--headless',
+      '--no-sandbox',
+      '--remote-debugging-port=0',
+      `--user-data-dir=${place}`,
+      ...chromiumArgs,
+      ...extraArgs,
+      'about:blank',
+    ],
     defaultViewport: { width: 1360, height: 860 },
   });
   const ended = new Promise<void>((resolve) => browser.once('disconnected', () => resolve()));

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
 import { ensureBrowser } from './browser.mjs';
+import { launchSandboxed } from './browser-sandbox.ts';
 import type { Limits, Lull } from '../sdk/types.ts';
 
 declare global {
@@ -13,7 +14,6 @@ declare global {
 }
 
 export const chromiumArgs = [
-  '--no-sandbox',
   '--disable-background-networking',
   '--disable-component-update',
   '--disable-sync',
@@ -167,20 +167,27 @@ async function executableInto(into: string, folder: string): Promise<string> {
 async function launch(folder: string, options: ProfileOptions): Promise<BrowserContext> {
   // What is started on one processor stays there, and so does all that it starts.
   const into = options.into ?? (options.processor === undefined ? undefined : `taskset --cpu-list ${options.processor}`);
-  return chromium.launchPersistentContext(folder, {
-    executablePath: into === undefined ? ensureBrowser() : await executableInto(into, folder),
-    headless: true,
-    args: [...playwrightArgs, ...(options.extraArgs ?? [])],
-    ...contextOptions(options),
-    ...(options.leavesSignals === true && { handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false }),
-  });
+  const executablePath = into === undefined ? ensureBrowser() : await executableInto(into, folder);
+  return launchSandboxed((chromiumSandbox) =>
+    chromium.launchPersistentContext(folder, {
+      executablePath,
+      chromiumSandbox,
+      headless: true,
+      args: [...playwrightArgs, ...(options.extraArgs ?? [])],
+      ...contextOptions(options),
+      ...(options.leavesSignals === true && { handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false }),
+    }),
+  );
 }
 
 let shared: Promise<Browser> | undefined;
 
 /** Started when first asked for. It ends with this program. */
 async function sharedBrowser(): Promise<Browser> {
-  const browser = await (shared ??= chromium.launch({ executablePath: ensureBrowser(), headless: true, args: playwrightArgs }));
+  shared ??= launchSandboxed((chromiumSandbox) =>
+    chromium.launch({ executablePath: ensureBrowser(), chromiumSandbox, headless: true, args: playwrightArgs }),
+  );
+  const browser = await shared;
   if (browser.isConnected()) return browser;
   shared = undefined;
   return sharedBrowser();
