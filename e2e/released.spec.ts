@@ -6,7 +6,7 @@ import { donate, Profile, seesMembers } from './harness/profile.ts';
 import { releasedServer } from './harness/released.ts';
 import { startServer } from './harness/server.ts';
 
-/** Format 1, and the last release. */
+/** The first release: format 1. The latest one is tested in released-data.spec.ts and released-clients.spec.ts. */
 const released = '8334c88';
 
 test('old and new tabs compute for each other, and an old browser finds its jobs and files again after the upgrade', async () => {

@@ -7,11 +7,13 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The path of the server of `commit`, which finds its site beside it. Built once, and kept with the installed packages. */
-export async function releasedServer(commit: string): Promise<string> {
+/** The path of the server of `commit`, which finds its site beside it. */
+export const releasedServer = async (commit: string): Promise<string> => join(await builtRelease(commit), 'dist', 'server', 'main.js');
+
+/** The folder with the sources and the build of `commit`. Built once, and kept with the installed packages. */
+export async function builtRelease(commit: string): Promise<string> {
   const folder = join(root, 'node_modules', '.cache', 'lull-releases', commit);
-  const server = join(folder, 'dist', 'server', 'main.js');
-  if (existsSync(server)) return server;
+  if (existsSync(folder)) return folder;
   const building = `${folder}.${process.pid}`;
   await rm(building, { recursive: true, force: true });
   await mkdir(building, { recursive: true });
@@ -21,11 +23,18 @@ export async function releasedServer(commit: string): Promise<string> {
   await rm(archive);
   await symlink(join(root, 'node_modules'), join(building, 'node_modules'), 'junction');
   const vite = join(root, 'node_modules', 'vite', 'bin', 'vite.js');
-  for (const args of [['build'], ['build', '-c', 'signaling/vite.config.ts']])
-    execFileSync(process.execPath, [vite, ...args, '--logLevel', 'error'], { cwd: building, stdio: ['ignore', 'inherit', 'inherit'] });
-  await rm(folder, { recursive: true, force: true });
-  await rename(building, folder);
-  return server;
+  const configs = ['vite.config.ts', 'signaling/vite.config.ts', 'web/terminal/vite.config.ts'];
+  for (const config of configs.filter((path) => existsSync(join(building, path))))
+    execFileSync(process.execPath, [vite, 'build', '-c', config, '--logLevel', 'error'], {
+      cwd: building,
+      stdio: ['ignore', 'inherit', 'inherit'],
+    });
+  await rename(building, folder).catch((error: unknown) => {
+    // A parallel test may have built it first, and be using it.
+    if (!existsSync(folder)) throw error;
+    return rm(building, { recursive: true });
+  });
+  return folder;
 }
 
 function sourcesOf(commit: string): Buffer {

@@ -1,0 +1,52 @@
+// A fixture: the site of the last release, to be upgraded to this checkout in the middle of a test.
+import { join } from 'node:path';
+import { test as base, expect, type Page } from '@playwright/test';
+import { Profile, type ProfileOptions } from './profile.ts';
+import { builtRelease, releasedServer } from './released.ts';
+import { startServer } from './server.ts';
+
+/** Writes job manifests up to version 2. */
+const lastRelease = 'f0c8a37';
+
+interface Release {
+  readonly url: string;
+  /** What the release's installed `lull` command runs. */
+  readonly cli: string;
+  /** The folder with the release's lull.py. */
+  readonly pythonPath: string;
+  profile(options?: ProfileOptions): Promise<Profile>;
+  upgrade(): Promise<void>;
+  /** Fails if the page came from the old release's offline cache. */
+  expectUpgraded(page: Page): Promise<void>;
+}
+
+export const test = base.extend<{ release: Release }>({
+  release: [
+    // oxlint-disable-next-line no-empty-pattern -- Playwright reads a fixture's dependencies from this pattern
+    async ({}, use) => {
+      const folder = await builtRelease(lastRelease);
+      let server = await startServer({}, undefined, await releasedServer(lastRelease));
+      const profiles: Profile[] = [];
+      await use({
+        url: server.url,
+        cli: join(folder, 'dist', 'terminal', 'main.js'),
+        pythonPath: join(folder, 'public'),
+        async profile(options = { browser: 'shared' }) {
+          profiles.push(await Profile.open(options));
+          return profiles.at(-1)!;
+        },
+        async upgrade() {
+          await server.stop();
+          server = await startServer({}, server.port);
+        },
+        async expectUpgraded(page) {
+          const script = await page.locator('script[type=module]').first().getAttribute('src');
+          expect(await (await fetch(server.url)).text()).toContain(script);
+        },
+      });
+      await Promise.allSettled(profiles.map((profile) => profile.close()));
+      await server.stop();
+    },
+    { timeout: 180_000 },
+  ],
+});
