@@ -5,6 +5,8 @@ import { writeWhileKilling } from './harness/app-kills.ts';
 import { hostSample, pressHost, typeCall } from './harness/app-pages.ts';
 import { expect, openCluster, test } from './harness/cluster.ts';
 import { writeCode } from './harness/code-field.ts';
+import { sized } from './harness/size.ts';
+import { donate } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -33,6 +35,9 @@ test('somebody alone hosts their own code, upgrades it, invites a guest and revo
   const owners = await accessibilityOf(page);
   await owners.look('own code');
   await page.getByRole('button', { name: 'Donate while I use this machine' }).click();
+  await page.waitForFunction(() => globalThis.lull.metrics().resources.donating);
+  // Otherwise the donor would yield to the test run itself.
+  await donate(page);
   await page.getByLabel('Name').fill('Poll');
   const id = await pressHost(page);
   await expect(await typeCall(page, 'tea')).toContainText('"tea": 1');
@@ -86,20 +91,24 @@ test('a compiled program is hosted from its file, and answers lines', async ({ c
   for (const count of ['1', '2']) await expect(await typeCall(page, '42')).toHaveText(count);
 });
 
-test('the SQL sample, with three people writing, loses nothing when its primary is killed ten times', async ({ cluster }) => {
-  test.setTimeout(15 * 60_000);
-  await writeWhileKilling(cluster, {
-    async host(page) {
-      const id = await hostSample(page, 'SQL database');
-      await expect(await typeCall(page, 'create table notes (text)')).toHaveText('Done.');
-      return id;
-    },
-    write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
-    read: 'select json_group_array(text order by rowid) from notes',
-    rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
-    kills: 10,
-  });
-});
+test(
+  'the SQL sample, with three people writing, loses nothing when its primary is killed repeatedly',
+  { tag: '@soak' },
+  async ({ cluster }) => {
+    test.setTimeout(15 * 60_000);
+    await writeWhileKilling(cluster, {
+      async host(page) {
+        const id = await hostSample(page, 'SQL database');
+        await expect(await typeCall(page, 'create table notes (text)')).toHaveText('Done.');
+        return id;
+      },
+      write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
+      read: 'select json_group_array(text order by rowid) from notes',
+      rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
+      kills: sized({ ci: 2, soak: 10 }),
+    });
+  },
+);
 
 test('the link to an app works for a visitor in the neighbouring group', async () => {
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '2' }, 'shared');

@@ -3,7 +3,7 @@
 // without the scrub (what the policy stops by itself), and as a job gets it.
 import { chromium, expect, test, type Browser, type Page } from '@playwright/test';
 import { attacks, type Told } from './attacks/attacks.ts';
-import { attempt, places, runInJob, settleMs, unscrubbedPage, type Place } from './attacks/attempt.ts';
+import { attempt, places as allPlaces, runInJob, settleMs, unscrubbedPage, type Place } from './attacks/attempt.ts';
 import { expectKnownGlobals } from './attacks/globals.ts';
 import { dosCases, hostileMessages, hostileResults } from './attacks/force.ts';
 import type { RunOptions, RunReport } from './attacks/host.ts';
@@ -14,6 +14,7 @@ import { ensureBrowser } from '../web/terminal/browser.mjs';
 import { attackSite, type AttackSite } from './harness/attack-site.ts';
 import { startServer } from './harness/server.ts';
 import type {} from './harness/profile.ts';
+import { sized } from './harness/size.ts';
 
 const args = ['--no-sandbox', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run'];
 
@@ -46,8 +47,10 @@ async function openWatched() {
   return { page, witness, secret };
 }
 
-test('no escape that works in a plain Worker works in a job', async () => {
+test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, async () => {
   test.setTimeout(900_000);
+  // Starting an engine for each attempt takes minutes. The next test makes all attempts after a single start.
+  const places = sized<readonly Place[]>({ ci: ['control', 'frame', 'job'], soak: allPlaces });
   const { page, witness, secret } = await openWatched();
   const rows: { name: string; kind: string; worked: Readonly<Record<Place, boolean>> }[] = [];
   const quiet: (() => boolean)[] = [];
@@ -82,11 +85,10 @@ test('no escape that works in a plain Worker works in a job', async () => {
   await page.context().close();
 });
 
-test('no escape works where an engine has been started, nor in Python itself', { tag: '@soak' }, async () => {
-  test.setTimeout(120_000);
+test('no escape works where an engine has been started, nor in Python itself', async () => {
+  test.setTimeout(240_000);
   const { page, witness, secret } = await openWatched();
-  // The engine for programs brings nothing back into the scope, so the soak is enough for it.
-  for (const runtime of soak ? (['js-after-python', 'js-after-wasi'] as const) : (['js-after-python'] as const)) {
+  for (const runtime of ['js-after-python', 'js-after-wasi'] as const) {
     const tried = await tryTogether(site, attacks, runtime, false, page, witness, secret);
     expect(
       tried.filter(({ worked }) => worked),
@@ -238,7 +240,7 @@ test('code that takes all it can get is stopped, and the page hardly notices', {
     };
     const rows: string[] = [];
     const wrong: string[] = [];
-    for (const { name, code, ends, options } of soak ? dosCases : dosCases.filter((each) => shortly.has(each.name))) {
+    for (const { name, code, ends, options } of sized({ ci: dosCases.filter((each) => shortly.has(each.name)), soak: dosCases })) {
       const tryOnce = () => runHere(code, { itemMs: 2_000, withinMs: 25_000, ...options });
       let report = await tryOnce();
       // Whatever else runs on this machine makes gaps, too, but hardly twice at the same case.
@@ -264,7 +266,6 @@ test('code that takes all it can get is stopped, and the page hardly notices', {
   }
 });
 
-const soak = process.env['SOAK'] !== undefined;
 /** One of each kind; `npm run soak` takes them all. */
 const shortly = new Set([
   'endless loop',

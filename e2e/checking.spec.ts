@@ -4,6 +4,7 @@ import { joinLiar, joinWithBadMemory } from './harness/changed-tab.ts';
 import { collect, expect, test, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 import { startFirefox } from './harness/firefox.ts';
+import { sized } from './harness/size.ts';
 import type { JobSpec } from '../web/sdk/types.ts';
 
 test.use({ browsers: 'shared' });
@@ -116,10 +117,12 @@ test.describe('a long program, checked by intervals', () => {
     return { ...checks!, caught, checked: result!.checked, card: submitter.page.getByRole('region', { name: 'Checks' }) };
   }
 
-  test('costs little more than computing it once', async ({ cluster }) => {
-    const { price, card, ...found } = await check(cluster, await cluster.join(), 120);
+  test('costs little more than computing it once', { tag: '@soak' }, async ({ cluster }) => {
+    const seconds = sized({ ci: 30, soak: 120 });
+    const { price, card, ...found } = await check(cluster, await cluster.join(), seconds);
     expect(found).toMatchObject({ checked: 'intervals', intervals: 1, faults: [] });
-    expect(price).toBeLessThan(1.15);
+    // One interval is repeated, however long the item is.
+    expect(price).toBeLessThan(1 + 18 / seconds);
     await expect(card).toContainText('1 interval');
   });
 
