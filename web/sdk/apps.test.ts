@@ -176,6 +176,21 @@ test.each([1, 3])('a donor who presses Stop is left at once, of %i replicas', as
   expect(waitedMs).toBeLessThan(replicas === 1 ? 1_500 : 300);
 });
 
+test('a replica that was removed while it campaigned in a higher term becomes a member again', async () => {
+  const { app, done, group, owner, donors, primary, clock } = await hosted(3);
+  await done(app.call('before'));
+  const stalled = donors.find((donor) => donor !== primary())!;
+  let term = 0;
+  owner.bus.watch(appsContract, 'apps', ({ apps }) => (term = apps[0]!.standing!.term));
+  await clock.advance(500);
+  for (const tab of [owner, ...donors]) if (tab !== stalled) group.network.cut(stalled.peer, tab.peer, 'one-way');
+  primary().bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message: { t: 'lead', term } }, stalled.peer);
+  await clock.until(() => app.info!.members.length === 2, 10_000);
+  group.network.heal();
+  await clock.advance(20_000);
+  expect(await done(hashesOf(app))).toHaveLength(3);
+});
+
 test('an only copy is moved in the midst of calls, with a stop shorter than its start', async () => {
   const { app, done, clock, primary, underLoad } = await hosted(2, { replicas: 1 });
   const before = primary();

@@ -95,7 +95,8 @@ export class Keeper {
     // Replies count only from those who were asked, which includes whoever is invited.
     const isReply = message.t === 'appended' && message.term <= log.term;
     if (!isReply && !log.members.includes(from) && !membersOf(this.app).includes(from)) return;
-    if (message.t === 'append') this.#heardAt = this.#now();
+    // A removed replica with a higher term rejects every append, and the primary ignores it. It must time out to rejoin as a new one.
+    if (message.t === 'append' && message.term >= log.term) this.#heardAt = this.#now();
     log.receive(from, message);
   }
 
