@@ -10,7 +10,7 @@ import { hostCommand, hostList } from './harness/app-hosts.ts';
 import { expect, test } from './harness/cluster.ts';
 import { cut, heal, mayBeCut } from './harness/cut.ts';
 import { donate, seesMembers } from './harness/profile.ts';
-import { releasedServer } from './harness/released.ts';
+import { releasedServer, releases } from './harness/released.ts';
 import { startServer } from './harness/server.ts';
 import { sized } from './harness/size.ts';
 
@@ -210,7 +210,7 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
 
 test('tabs of the first version with apps keep and call them beside new ones', async ({ cluster }) => {
   test.setTimeout(6 * 60_000);
-  const before = await startServer({}, undefined, await releasedServer('5abd921'));
+  const before = await startServer({}, undefined, await releasedServer(releases.firstWithApps));
   const joined = async (): Promise<Page> => {
     const page = await (await cluster.profile()).tab(before.url);
     await donate(page);

@@ -1,11 +1,11 @@
-// How a donor's tab makes way for its person: at once, without flapping, and nothing is lost by it. All of it by `npm run soak`: what is typed in
-// main-job.spec.ts is its short form.
+// How a donor's tab makes way for its person: at once, without flapping, and nothing is lost by it.
 import { busyCode, committed, expect, submitRange, test } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 import { politeDonor } from './harness/stand-ins.ts';
+import { sized } from './harness/size.ts';
 
-test('input leaves no worker after 100 ms', { tag: '@alone' }, async ({ cluster }) => {
-  const rounds = 50;
+test('input leaves no worker after 100 ms', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
+  const rounds = sized({ ci: 20, soak: 50 });
   test.setTimeout(30_000 + rounds * 5_000);
   const { page } = await politeDonor(cluster);
   await donate(page, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'yield' });
@@ -52,8 +52,8 @@ test('input leaves no worker after 100 ms', { tag: '@alone' }, async ({ cluster 
   await page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
 });
 
-test('signals that waver start work at most once a quiet time', { tag: '@alone' }, async ({ cluster }) => {
-  const [quietMs, lengthMs] = [5_000, 300_000] as const;
+test('signals that waver start work at most once a quiet time', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
+  const [quietMs, lengthMs] = [5_000, sized({ ci: 41_000, soak: 300_000 })] as const;
   test.setTimeout(60_000 + lengthMs);
   const { page } = await politeDonor(cluster);
   await donate(page, { cores: 1, idleAfterSeconds: quietMs / 1_000, whenBusy: 'yield' });

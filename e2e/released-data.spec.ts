@@ -120,7 +120,7 @@ test('jobs, checkpoints, apps and prepared programs of the last release continue
     await page.evaluate((id) => globalThis.lull.job(id)!.setLayers([]), machine);
     for (const job of interrupted) await page.evaluate((id) => globalThis.lull.job(id)!.resume(), job);
     expect(await valuesOf(page, js)).toEqual([{ step: 7, at: new Date(5) }]);
-    expect(await valuesOf(page, python)).toEqual(["{'pair': [1, 2], 'step': 7}"]);
+    expect(await valuesOf(page, python)).toEqual(["{'step': 7, 'pair': [1, 2]}"]);
     const [result] = (await collect(page, machine)).results;
     expect(result).toMatchObject({ value: { stdout: '1000000' } });
     expect(result!.logs!.join()).toContain('It goes on from here');

@@ -1,16 +1,13 @@
-// A site is upgraded while people have it open: tabs of the last release and of this one are one network, and what browsers stored opens whole.
+// A site is upgraded while people have it open: tabs of the first release and of this one are one network, and what browsers stored opens whole.
 import { test, type Page } from '@playwright/test';
 import { busyCode, collect, committed, expect, mayClose, submitRange } from './harness/cluster.ts';
 import { get, put } from './harness/objects.ts';
 import { donate, Profile, seesMembers } from './harness/profile.ts';
-import { releasedServer } from './harness/released.ts';
+import { releasedServer, releases } from './harness/released.ts';
 import { startServer } from './harness/server.ts';
 
-/** The first release: format 1. The latest one is tested in released-data.spec.ts and released-clients.spec.ts. */
-const released = '8334c88';
-
 test('old and new tabs compute for each other, and an old browser finds its jobs and files again after the upgrade', async () => {
-  const before = await startServer({}, undefined, await releasedServer(released));
+  const before = await startServer({}, undefined, await releasedServer(releases.first));
   const profiles = await Promise.all(['old submitter', 'old donor', 'new'].map(() => Profile.open({ browser: 'shared' })));
   const [oldSubmitter, oldDonor, newcomer] = profiles as [Profile, Profile, Profile];
   const mine = await oldSubmitter.tab(before.url);

@@ -11,7 +11,7 @@ import { watchSandboxes } from './harness/sandbox-watch.ts';
 import { politeDonor, setBattery } from './harness/stand-ins.ts';
 import { sized } from './harness/size.ts';
 
-test.describe.configure({ timeout: 30 * 60_000 });
+test.describe.configure({ timeout: sized({ ci: 6, soak: 30 }) * 60_000 });
 
 /** A job of one long item. */
 async function submit(page: Page, program: string, args: readonly string[], more: Pick<JobSpec, 'layers'> = {}): Promise<string> {
@@ -58,7 +58,8 @@ async function expectResumed(page: Page, job: string, program: ProgramName, args
 test('SQLite goes on after its donor is killed', { tag: '@soak' }, async ({ cluster }) => {
   const args = [':memory:', longQuery(sized({ ci: 30_000_000, soak: 60_000_000 }))];
   const { page } = await cluster.join();
-  const job = await submit(page, await builtProgram('sqlite3'), args);
+  // Rewriting an unprepared SQLite in the browser takes over a minute.
+  const job = await submit(page, await sized({ ci: preparedProgram, soak: builtProgram })('sqlite3'), args);
   const beganAt = Date.now();
   const lost: number[] = [];
   for (let n = 0; n < sized({ ci: 1, soak: 5 }); n++) {
@@ -126,9 +127,13 @@ test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluste
   }
 });
 
-test('CPython, prepared once, goes on elsewhere in a script that knows nothing of it', async ({ cluster }) => {
-  const args = ['-c', 'import math, random\nrandom.seed(5)\nprint(sum(math.sin(i) * random.random() for i in range(12_000_000)))'];
-  const program = await preparedProgram('python');
+test('a prepared interpreter resumes elsewhere in a script that knows nothing of checkpoints', { tag: '@soak' }, async ({ cluster }) => {
+  // Preparing CPython takes many minutes.
+  const [name, ...args] = sized<[ProgramName, ...string[]]>({
+    ci: ['sqlite3', ':memory:', longQuery(12_000_000)],
+    soak: ['python', '-c', 'import math, random\nrandom.seed(5)\nprint(sum(math.sin(i) * random.random() for i in range(12_000_000)))'],
+  });
+  const program = await preparedProgram(name);
   const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);
   const job = await submit(page, program, args);
   await works(donor.page, 2_000);
@@ -136,5 +141,5 @@ test('CPython, prepared once, goes on elsewhere in a script that knows nothing o
   console.log(await donor.page.getByText('was handed over in').textContent({ timeout: 60_000 }));
   await donor.profile.kill();
   await donate(page);
-  await expectResumed(page, job, 'python', args);
+  await expectResumed(page, job, name, args);
 });

@@ -19,6 +19,7 @@ export const quick = [
 /** `npm run test:full`: needs what .ci/run installs. @type {readonly Step[]} */
 export const full = [
   { name: 'unit', command: [...vitest, 'run', '--project', 'full'] },
+  { name: 'fixtures', command: ['node', 'e2e/run.mjs', '--plain', 'build-fixtures.ts'] },
   { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },
   { name: 'browser-alone', command: [...playwright, '--project', 'alone', '--workers', '1'] },
 ];

@@ -7,6 +7,9 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
+/** The commits whose data, tabs and clients must keep working. `first` writes job manifests of version 1, `last` up to version 2. */
+export const releases = { first: '8334c88', firstWithApps: '5abd921', last: 'f0c8a37' } as const;
+
 /** The path of the server of `commit`, which finds its site beside it. */
 export const releasedServer = async (commit: string): Promise<string> => join(await builtRelease(commit), 'dist', 'server', 'main.js');
 

@@ -2,11 +2,8 @@
 import { join } from 'node:path';
 import { test as base, expect, type Page } from '@playwright/test';
 import { Profile, type ProfileOptions } from './profile.ts';
-import { builtRelease, releasedServer } from './released.ts';
+import { builtRelease, releasedServer, releases } from './released.ts';
 import { startServer } from './server.ts';
-
-/** Writes job manifests up to version 2. */
-const lastRelease = 'f0c8a37';
 
 interface Release {
   readonly url: string;
@@ -24,8 +21,8 @@ export const test = base.extend<{ release: Release }>({
   release: [
     // oxlint-disable-next-line no-empty-pattern -- Playwright reads a fixture's dependencies from this pattern
     async ({}, use) => {
-      const folder = await builtRelease(lastRelease);
-      let server = await startServer({}, undefined, await releasedServer(lastRelease));
+      const folder = await builtRelease(releases.last);
+      let server = await startServer({}, undefined, await releasedServer(releases.last));
       const profiles: Profile[] = [];
       await use({
         url: server.url,

@@ -1,0 +1,7 @@
+// Builds what the browser tests would otherwise build on first use, racing each other and starving the test beside them.
+import { preparedProgram } from './harness/programs.ts';
+import { builtRelease, releases } from './harness/released.ts';
+
+await preparedProgram('fasttree');
+await preparedProgram('sqlite3');
+for (const commit of Object.values(releases)) await builtRelease(commit);
