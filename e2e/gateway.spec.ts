@@ -1,5 +1,5 @@
 // The gateway as a SOAP client of somebody else's making sees it. All else that it does is in the examples of the guide, which sdk-examples.spec.ts runs.
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -27,7 +27,7 @@ except zeep.exceptions.Fault as fault:
 `;
 
 test('zeep runs jobs, with data by reference, and reads what went wrong', async ({ cluster }) => {
-  installOnDebian('python3-zeep');
+  if (spawnSync('/usr/bin/python3', ['-c', 'import zeep']).status !== 0) installOnDebian('python3-zeep');
   await donate((await cluster.join()).page);
   const folder = await mkdtemp(join(tmpdir(), 'lull-gateway-'));
   const env = { ...process.env, XDG_CONFIG_HOME: folder, LULL_URL: cluster.server.url, LULL_IDENTITY: join(folder, 'identity') };
