@@ -19,7 +19,7 @@ interface HonestJob {
   readonly items: number;
 }
 
-test('mischief costs no tab and no honest item, and memory stays level', { tag: '@soak' }, async () => {
+test('mischief costs no tab and no honest item, and memory stays level', { tag: ['@alone', '@soak'] }, async () => {
   test.setTimeout(lengthMs + endMsMax + 120_000);
   const seed = process.env['MISCHIEF_SEED'] ?? sized({ ci: '1', soak: String(Math.floor(Math.random() * 1e9)) });
   console.log(`mischief: MISCHIEF_SEED=${seed}`);

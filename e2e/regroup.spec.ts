@@ -4,7 +4,7 @@ import type { Page } from 'playwright';
 import { bridgeOrder } from '../web/kernel/lib/group-rings.ts';
 import { groupId, type PeerId } from '../web/kernel/lib/ids.ts';
 import { bridgesPerNeighbour } from '../web/kernel/limits.ts';
-import { busyCode, collect, committed, expect, openCluster, submitRange, type Cluster, type Peer } from './harness/cluster.ts';
+import { collect, committed, expect, openCluster, submitRange, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
 import { cut, heal, mayBeCut } from './harness/cut.ts';
 import { donate } from './harness/profile.ts';
 
@@ -31,7 +31,7 @@ const bridgesSeen = (page: Page): Promise<string[]> =>
 const hasLink = (page: Page, to: string): Promise<boolean> =>
   page.evaluate((peer) => globalThis.lull.peers().some((other) => other.peer === peer && other.rttMs !== null), to);
 
-test('with the server gone a bridge that dies is replaced, and a lost link comes back, through members', async () => {
+test('with the server gone a bridge that dies is replaced, and a lost link comes back, through members', { tag: '@alone' }, async () => {
   test.setTimeout(400_000);
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '4' }, 'shared');
   try {
@@ -84,7 +84,7 @@ test('two groups shrink, are made one, and a running job goes on in it', async (
     await Promise.all([...large, donor].map(({ page }) => donate(page)));
     const [groupBefore, other] = [await groupOf(submitter.page), await groupOf(large[0]!.page)];
     expect(groupBefore).not.toBe(other);
-    const job = await submitRange(submitter.page, 'Merged', busyCode(400), items);
+    const job = await submitRange(submitter.page, 'Merged', waitingCode(400), items);
     await committed(submitter.page, job, 5, 120_000);
     // Of six tabs two are left, in two groups: the directory makes them one.
     await Promise.all([...large.slice(1), donor].map(({ profile }) => profile.kill()));

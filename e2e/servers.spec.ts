@@ -13,64 +13,68 @@ const fewestLinks = (page: Page): Promise<number> =>
     return (watched.fewest ??= linked());
   });
 
-test('three servers: one dies, one is upgraded, Redis goes away; running jobs do not notice, and tabs join', async () => {
-  test.setTimeout(300_000);
-  const site = await openSite(3);
-  const profiles: Profile[] = [];
-  const open = async () => {
-    const profile = await Profile.open({ browser: 'shared' });
-    profiles.push(profile);
-    return profile.tab(`${site.url}/network`);
-  };
-  /** A new tab knows `members` tabs, itself among them. */
-  const joins = async (members: number, when: string): Promise<Page> => {
-    const beganAt = performance.now();
-    const page = await open();
-    const openedAt = performance.now();
-    await seesMembers(page, members, 40_000);
-    const seconds = (from: number, to: number) => ((to - from) / 1_000).toFixed(1);
-    console.log(
-      `${when}: a new page is up after ${seconds(beganAt, openedAt)} s, and knows its group ${seconds(openedAt, performance.now())} s later`,
-    );
-    return page;
-  };
-  try {
-    const tabs = await Promise.all([open(), open(), open(), open()]);
-    const [submitter, ...donors] = tabs as [Page, Page, Page, Page];
-    await Promise.all(donors.map((page) => donate(page)));
-    await Promise.all(tabs.map((page) => seesMembers(page, 4)));
-    const sockets = await Promise.all(
-      site.servers.map(
-        async ({ url }) => /lull_sockets{endpoint="directory"} (\d+)/.exec(await (await fetch(`${url}/metrics`)).text())![1],
-      ),
-    );
-    expect(sockets.filter((count) => count !== '0').length).toBeGreaterThan(1);
-    const links = await Promise.all(tabs.map(fewestLinks));
-    const job = await submitRange(submitter, 'Runs on', waitingCode(200), 600);
-    await committed(submitter, job, 20);
+test(
+  'three servers: one dies, one is upgraded, Redis goes away; running jobs do not notice, and tabs join',
+  { tag: '@alone' },
+  async () => {
+    test.setTimeout(300_000);
+    const site = await openSite(3);
+    const profiles: Profile[] = [];
+    const open = async () => {
+      const profile = await Profile.open({ browser: 'shared' });
+      profiles.push(profile);
+      return profile.tab(`${site.url}/network`);
+    };
+    /** A new tab knows `members` tabs, itself among them. */
+    const joins = async (members: number, when: string): Promise<Page> => {
+      const beganAt = performance.now();
+      const page = await open();
+      const openedAt = performance.now();
+      await seesMembers(page, members, 40_000);
+      const seconds = (from: number, to: number) => ((to - from) / 1_000).toFixed(1);
+      console.log(
+        `${when}: a new page is up after ${seconds(beganAt, openedAt)} s, and knows its group ${seconds(openedAt, performance.now())} s later`,
+      );
+      return page;
+    };
+    try {
+      const tabs = await Promise.all([open(), open(), open(), open()]);
+      const [submitter, ...donors] = tabs as [Page, Page, Page, Page];
+      await Promise.all(donors.map((page) => donate(page)));
+      await Promise.all(tabs.map((page) => seesMembers(page, 4)));
+      const sockets = await Promise.all(
+        site.servers.map(
+          async ({ url }) => /lull_sockets{endpoint="directory"} (\d+)/.exec(await (await fetch(`${url}/metrics`)).text())![1],
+        ),
+      );
+      expect(sockets.filter((count) => count !== '0').length).toBeGreaterThan(1);
+      const links = await Promise.all(tabs.map(fewestLinks));
+      const job = await submitRange(submitter, 'Runs on', waitingCode(200), 600);
+      await committed(submitter, job, 20);
 
-    await joins(5, 'all servers there');
-    await site.servers[0]!.kill();
-    await joins(6, 'one server of three killed');
-    await site.servers[1]!.stop();
-    await joins(7, 'another one stopped for its upgrade');
-    await Promise.all([site.servers[0]!.restart(), site.servers[1]!.restart()]);
-    await joins(8, 'both back');
-    await site.redis.stop();
-    // Its server may have nobody else, and then it waits.
-    const late = await open();
-    await site.redis.restart();
-    const backAt = performance.now();
-    await seesMembers(late, 9, 40_000);
-    console.log(`a tab opened without Redis knows its group ${((performance.now() - backAt) / 1_000).toFixed(1)} s after Redis is back`);
-    await joins(10, 'with Redis again');
+      await joins(5, 'all servers there');
+      await site.servers[0]!.kill();
+      await joins(6, 'one server of three killed');
+      await site.servers[1]!.stop();
+      await joins(7, 'another one stopped for its upgrade');
+      await Promise.all([site.servers[0]!.restart(), site.servers[1]!.restart()]);
+      await joins(8, 'both back');
+      await site.redis.stop();
+      // Its server may have nobody else, and then it waits.
+      const late = await open();
+      await site.redis.restart();
+      const backAt = performance.now();
+      await seesMembers(late, 9, 40_000);
+      console.log(`a tab opened without Redis knows its group ${((performance.now() - backAt) / 1_000).toFixed(1)} s after Redis is back`);
+      await joins(10, 'with Redis again');
 
-    expect(await Promise.all(tabs.map(fewestLinks))).toEqual(links);
-    const { state, results } = await collect(submitter, job);
-    expect(state).toBe('done');
-    expect(results).toMatchObject(Array.from({ length: 600 }, (_, index) => ({ index, value: index * 2 })));
-  } finally {
-    await Promise.allSettled(profiles.map((profile) => profile.close()));
-    await site.close();
-  }
-});
+      expect(await Promise.all(tabs.map(fewestLinks))).toEqual(links);
+      const { state, results } = await collect(submitter, job);
+      expect(state).toBe('done');
+      expect(results).toMatchObject(Array.from({ length: 600 }, (_, index) => ({ index, value: index * 2 })));
+    } finally {
+      await Promise.allSettled(profiles.map((profile) => profile.close()));
+      await site.close();
+    }
+  },
+);
