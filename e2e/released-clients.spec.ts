@@ -23,8 +23,10 @@ def describe(n):
     return {"big": 2**70 + n, "bytes": bytes([65 + n]), "half": n / 4, "list": [n, None]}
 
 print(lull.map(describe, [1, 2]) == [describe(1), describe(2)])
+print(lull.run("notes < rows.csv", range(1), programs=["notes.wasm"], shared=["rows.csv"])[0]["stdout"].split())
 `,
 };
+const clientOutput = "True\n['Welcome.', '1', '2', '3']\n";
 
 interface Shell {
   /** Resolves with the standard output. */
@@ -62,8 +64,9 @@ test('a gateway and a donor run through the upgrade, and the donor leaves versio
     shell.start('All are donating', release.cli, 'donors', '1'),
     shell.start('The gateway is at', release.cli, 'gateway'),
   ]);
-  const [during] = await Promise.all([shell.run('python3', 'client.py'), release.upgrade()]);
-  expect(during).toBe('True\n');
+  // Neither has run a job yet, so both still have to load parts of their own version.
+  await release.upgrade();
+  expect(await shell.run('python3', 'client.py'), 'the old gateway with the old donor').toBe(clientOutput);
 
   const page = await (await release.profile()).tab(release.url);
   await seesMembers(page, 3, 60_000);
@@ -78,7 +81,7 @@ test('a gateway and a donor run through the upgrade, and the donor leaves versio
   expect(await seeded.evaluate((job) => job.results())).toMatchObject([2, 3].map((value) => ({ value, by })));
 
   await stopOldDonor();
-  expect(await shell.run('python3', 'client.py'), 'the old gateway with only a new donor').toBe('True\n');
+  expect(await shell.run('python3', 'client.py'), 'the old gateway with only a new donor').toBe(clientOutput);
 });
 
 test('the installed command line and lull.py work against the new site', async ({ release, shell }) => {
@@ -93,7 +96,7 @@ test('the installed command line and lull.py work against the new site', async (
   expect(await lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1')).toBe('Welcome.\n1\n2\n3\n');
   for (const cli of [release.cli, currentCli]) {
     const stop = await shell.start('The gateway is at', cli, 'gateway', ...site);
-    expect(await shell.run('python3', 'client.py'), `through the gateway of ${cli}`).toBe('True\n');
+    expect(await shell.run('python3', 'client.py'), `through the gateway of ${cli}`).toBe(clientOutput);
     await stop();
   }
 });

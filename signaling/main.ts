@@ -23,6 +23,7 @@ try {
 
 async function serve({ environment, lan: wanted }: { environment: NodeJS.ProcessEnv; lan: boolean }): Promise<void> {
   const siteDirectory = environment.SITE_DIRECTORY || fileURLToPath(new URL('../site', import.meta.url));
+  const previousSitesDirectory = environment.PREVIOUS_SITES || fileURLToPath(new URL('../previous', import.meta.url));
   const report = (message: string) => console.error(message);
   const options = optionsFromEnvironment(environment);
   const lan = wanted
@@ -33,7 +34,7 @@ async function serve({ environment, lan: wanted }: { environment: NodeJS.Process
         Date.now(),
       )
     : undefined;
-  const server = await startServer({ ...options, ...lan?.options, siteDirectory, report });
+  const server = await startServer({ ...options, ...lan?.options, siteDirectory, previousSitesDirectory, report });
   endOnSignals(server);
   if (lan === undefined) return console.log(`Lull is at ${server.url}`);
   const url = `https://${lan.address}:${server.port}`;

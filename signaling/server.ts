@@ -14,7 +14,7 @@ import { openOperatorDesk } from './operator-desk.ts';
 import { OtherServers, type Broker } from './other-servers.ts';
 import { PackageFolder } from './package-folder.ts';
 import { Pages } from './pages.ts';
-import { loadSite } from './site-files.ts';
+import { loadSite, withPreviousSites } from './site-files.ts';
 import { leadToHttps } from './plain-http.ts';
 import { SocketGate } from './socket-gate.ts';
 import { startStun, type StunContext, type StunOptions, type StunServer } from './stun.ts';
@@ -31,6 +31,8 @@ export interface ServerOptions {
   /** PEM texts; null means http. */
   readonly tls: { readonly cert: string; readonly key: string } | null;
   readonly siteDirectory: string;
+  /** Holds a copy of each earlier site whose tabs may still be open. */
+  readonly previousSitesDirectory?: string;
   /** Passed on to the tabs unchanged. */
   readonly iceServers: readonly unknown[];
   /** If absent or null, this server does not tell tabs their own address. */
@@ -68,7 +70,9 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const startedAt = performance.now();
   const nowMs = () => performance.now();
   const metrics = new Metrics();
-  const site = await loadSite(options.siteDirectory, limits.siteBytesMax);
+  const current = await loadSite(options.siteDirectory, limits.siteBytesMax);
+  const { previousSitesDirectory: previous } = options;
+  const site = previous === undefined ? current : await withPreviousSites(current, previous, limits.siteBytesMax, options.report);
 
   const directoryOfOperator = options.operatorDirectory ?? null;
   const operator =

@@ -70,3 +70,17 @@ export async function loadSite(directory: string, bytesMax: number): Promise<Sit
   if (!files.has('/index.html')) throw new Error(`There is no built site in ${directory}. Run "npm start", which builds it.`);
   return { files, version: whole.digest('hex').slice(0, 16) };
 }
+
+/** Adds the hashed files of each earlier site in `directory`, which tabs and gateways of those versions load on demand. */
+export async function withPreviousSites(site: Site, directory: string, bytesMax: number, report: (message: string) => void): Promise<Site> {
+  const files = new Map(site.files);
+  for (const name of await readdir(directory).catch(() => [])) {
+    try {
+      const previous = await loadSite(join(directory, name), bytesMax);
+      for (const [path, file] of previous.files) if (file.immutable && !files.has(path)) files.set(path, file);
+    } catch {
+      report(`PREVIOUS_SITES: ignoring ${join(directory, name)}, which is not a readable copy of dist/site.`);
+    }
+  }
+  return { ...site, files };
+}

@@ -1,6 +1,8 @@
 // A fixture: the site of the last release, to be upgraded to this checkout in the middle of a test.
+import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test as base, expect, type Page } from '@playwright/test';
+import { archiveSite } from '../../web/terminal/previous-sites.mjs';
 import { Profile, type ProfileOptions } from './profile.ts';
 import { builtRelease, releasedServer, releases } from './released.ts';
 import { startServer } from './server.ts';
@@ -20,7 +22,7 @@ interface Release {
 export const test = base.extend<{ release: Release }>({
   release: [
     // oxlint-disable-next-line no-empty-pattern -- Playwright reads a fixture's dependencies from this pattern
-    async ({}, use) => {
+    async ({}, use, { outputDir }) => {
       const folder = await builtRelease(releases.last);
       let server = await startServer({}, undefined, await releasedServer(releases.last));
       const profiles: Profile[] = [];
@@ -34,7 +36,10 @@ export const test = base.extend<{ release: Release }>({
         },
         async upgrade() {
           await server.stop();
-          server = await startServer({}, server.port);
+          // What a rebuild does with the site that it replaces.
+          await cp(join(folder, 'dist', 'site'), join(outputDir, 'site'), { recursive: true });
+          await archiveSite(outputDir);
+          server = await startServer({ PREVIOUS_SITES: join(outputDir, 'previous') }, server.port);
         },
         async expectUpgraded(page) {
           const script = await page.locator('script[type=module]').first().getAttribute('src');

@@ -7,6 +7,7 @@ import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { checkNode } from './node-version.mjs';
+import { archiveSite } from './previous-sites.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 /** Whoever waits longer than this for another's build takes it that the other has died. */
@@ -46,6 +47,8 @@ export async function ensureBuilt() {
   await withLock(async () => {
     if (await built(sources)) return;
     console.error('Building the site and the server.');
+    // Without a stamp the last build failed, and was never served.
+    if (existsSync(stampPath)) await archiveSite(join(root, 'dist'));
     await rm(stampPath, { force: true });
     const vite = join(root, 'node_modules', 'vite', 'bin', 'vite.js');
     const build = (/** @type {string} */ config, /** @type {string} */ what) =>
