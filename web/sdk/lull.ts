@@ -24,6 +24,7 @@ import { uploadInputs, type InputCodec } from './inputs.ts';
 import { JobHandle } from './job-handle.ts';
 import { mapSpec, runSpec } from './map-spec.ts';
 import { bytesOfObject, getObject, idIn, manifestOf, putObject, type StoredObject } from './objects.ts';
+import { OutdatedDonors } from './outdated-donors.ts';
 import { checkPrograms } from './program-check.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
 import { checkedExpiry, checkSpec, savesItems } from './spec-checks.ts';
@@ -96,6 +97,10 @@ export function createLull(host: KernelHost): Lull {
   const room = new RoomForJobs(() => ownJobs().map(({ state }) => state));
   let published = false;
   const bus = () => host.bus();
+  const updateHandles = () => {
+    for (const summary of summaries.values()) handles.get(summary.id)?.update(outdated.explain(summary));
+  };
+  const outdated = new OutdatedDonors(bus, updateHandles);
   const jobHost = {
     bus,
     runsCode: host.runsCode !== false,
@@ -121,7 +126,7 @@ export function createLull(host: KernelHost): Lull {
     if (known !== undefined) return known;
     const handle = new JobHandle(jobHost, summary.id, name, createdAt);
     handles.set(summary.id, handle);
-    handle.update(summary);
+    handle.update(outdated.explain(summary));
     // It is in this tab's ledger, so it has been handed over before, here or elsewhere.
     handle.handedOver();
     return handle;
@@ -149,7 +154,7 @@ export function createLull(host: KernelHost): Lull {
     current.watch(ledgerContract, 'jobs', ({ jobs }) => {
       published = true;
       summaries = new Map(jobs.map((summary) => [summary.id, summary]));
-      for (const summary of jobs) handles.get(summary.id)?.update(summary);
+      updateHandles();
       for (const wake of waiting) wake();
     });
     current.watch(ledgerContract, 'decided', ({ job, ranges }) => handles.get(job)?.decided(ranges));
@@ -172,6 +177,8 @@ export function createLull(host: KernelHost): Lull {
       void handle.checkClosable();
       void handle.confirmUnloadable();
     }
+    const watched = [...handles.keys()].flatMap((id) => summaries.get(id) ?? []);
+    void outdated.refresh(watched, view?.members ?? []);
     host.clock.after(500, refresh);
   };
   refresh();
@@ -223,7 +230,7 @@ export function createLull(host: KernelHost): Lull {
       // The ledger publishes it within a moment, and whoever awaits `ready` reads its state right after that.
       for (let tries = 0; tries < 3 && !summaries.has(job); tries++) await jobHost.nextChange(2 * jobsPublishEveryMs);
       const summary = summaries.get(job);
-      if (summary !== undefined) handle.update(summary);
+      if (summary !== undefined) handle.update(outdated.explain(summary));
       return acknowledged > 0 && acknowledgedCopies > 0;
     } finally {
       underWay.delete(manifest.nonce);

@@ -10,16 +10,20 @@ import { constraintsOf, constraintSentence, exclusionThere, type ExclusionCode }
 import type { Bus } from '../kernel/service.ts';
 import { valueOf } from './errors.ts';
 import { journeysOf } from './journeys.ts';
+import { isTooOldFor } from './outdated-donors.ts';
 import type { Journey, Metrics, MemberStanding, Standing } from './types.ts';
 
 type Told = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
 const silent: ExclusionCode = 'silent';
 
 export async function standingOf(bus: Bus, job: JobId): Promise<Standing> {
-  const { members, waiting, claimed, lentItems } = valueOf(
-    await bus.ask(schedulerContract, 'standings', 'query', { job }),
-    'The members could not be asked',
-  ).body;
+  const {
+    members: replies,
+    waiting,
+    claimed,
+    lentItems,
+  } = valueOf(await bus.ask(schedulerContract, 'standings', 'query', { job }), 'The members could not be asked').body;
+  const members = await Promise.all(replies.map((member) => markedIfOutdated(bus, job, member)));
   const saved = await bus.ask(queueContract, 'checkpoints', 'query', { job, range: [0, jobItemsMax] });
   const journeys = await withPresent(bus, job, journeysOf(saved.ok ? saved.value.body.checkpoints : []), members);
   const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
@@ -32,6 +36,13 @@ export async function standingOf(bus: Bus, job: JobId): Promise<Standing> {
     lentItems,
     ...(journeys.length > 0 && { journeys }),
   };
+}
+
+/** A tab that is too old to read the manifest reports only that it does not know the job. */
+async function markedIfOutdated(bus: Bus, job: JobId, member: Told): Promise<Told> {
+  const { peer, standing } = member;
+  if (standing?.known !== false || (await isTooOldFor(bus, peer, job)) !== true) return member;
+  return { ...member, standing: { ...standing, excludedBy: 'outdated' satisfies ExclusionCode } };
 }
 
 /** Adds what the donors that compute these items say of them. */
