@@ -9,11 +9,17 @@ import { when } from '../view/when.ts';
 export function JobFacts({ job, summary, mine }: { job: Job; summary: JobSummary | undefined; mine: boolean }) {
   const now = useWall();
   const endedAt = summary?.endedAt ?? null;
+  const seed = summary?.manifest.v === 3 ? summary.manifest.seed : undefined;
   return (
     <p className="mute sm job-facts">
       <span>{when(job.createdAt, Math.max(now, job.createdAt))}</span>
       {endedAt === null || endedAt < job.createdAt ? null : <span>took {duration(endedAt - job.createdAt)}</span>}
       {job.progress.items === 0 ? null : <span>{plural(job.progress.items, 'item')}</span>}
+      {seed === undefined ? null : (
+        <span>
+          seed <bdi>{seed}</bdi>
+        </span>
+      )}
       {mine ? null : (
         <span>
           submitted by <PeerName identity={job.submitter} />

@@ -41,6 +41,7 @@ const draftSchema = v.strictObject({
   memoryMiB: v.optional(text(20), ''),
   priority: v.optional(text(20), ''),
   keepDays: v.optional(text(20), ''),
+  seed: v.optional(text(1_000), ''),
   input: savedInputSchema,
 });
 
@@ -74,6 +75,7 @@ export function draftToText(draft: Draft, whole = false): string {
     ...(memoryMiB !== '' && { memoryMiB }),
     ...(priority !== '' && { priority }),
     ...(keepDays !== '' && { keepDays }),
+    ...(draft.seed !== '' && { seed: draft.seed }),
     ...(draft.logsFileUse && { logsFileUse: true }),
     input: savedInput(draft),
   };

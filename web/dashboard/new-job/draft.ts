@@ -9,6 +9,7 @@ import {
   memoryMiBMax,
   priorityMax,
   purposeCharsMax,
+  seedCharsMax,
 } from '../../kernel/limits.ts';
 import { isPurpose } from '../../kernel/lib/purpose.ts';
 import { commandProblem } from '../../kernel/lib/command-check.ts';
@@ -46,6 +47,8 @@ export interface Draft extends InputDraft {
   readonly priority: string;
   /** As written: days from its submission; '' for as many as usual. */
   readonly keepDays: string;
+  /** '' for different random numbers in every run. */
+  readonly seed: string;
   /** The log of a compiled program ends with the files that it used. */
   readonly logsFileUse: boolean;
 }
@@ -72,13 +75,14 @@ export const emptyDraft: Draft = {
   memoryMiB: '',
   priority: '',
   keepDays: '',
+  seed: '',
   logsFileUse: false,
 };
 
 export const dayMs = 86_400_000;
 
 export type Field = 'Name' | 'Purpose' | 'Link' | 'Code' | 'Files' | 'Input' | 'Arguments' | 'Reduce' | 'Comparison' | OptionField;
-export type OptionField = 'Time limit' | 'Time for one item' | 'Memory' | 'Priority' | 'Kept for';
+export type OptionField = 'Time limit' | 'Time for one item' | 'Memory' | 'Priority' | 'Kept for' | 'Seed';
 export interface Problem {
   readonly field: Field;
   readonly sentence: string;
@@ -89,7 +93,7 @@ export type Checked =
       readonly ok: true;
       readonly inputs: ReadyInputs;
       readonly args: unknown;
-      readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy' | 'compare'>;
+      readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy' | 'compare' | 'seed'>;
       /** From the submission on; null for as long as usual. */
       readonly keepMs: number | null;
     }
@@ -147,6 +151,8 @@ export function checkDraft(draft: Draft): Checked {
       'Kept for',
       `A job is kept for a whole number of days, from 1 to ${jobLifeMsMax / dayMs}, or nothing for ${jobLifeMsDefault / dayMs}.`,
     );
+  const { seed } = draft;
+  if (seed.length > seedCharsMax) wrong('Seed', `The seed must have at most ${seedCharsMax} characters.`);
   if (
     problems.length > 0 ||
     keepDays === undefined ||
@@ -164,6 +170,7 @@ export function checkDraft(draft: Draft): Checked {
       limits,
       ...(draft.runtime === 'wasi' && draft.logsFileUse && { layers: [{ kind: 'meter' as const }] }),
       ...(priority && { priority }),
+      ...(seed !== '' && { seed }),
       ...(purpose && { purpose }),
       ...checkingOptions(draft),
     },

@@ -4,7 +4,7 @@ import { dayMs, type Draft, type OptionField } from './draft.ts';
 
 interface Option {
   readonly field: OptionField;
-  readonly key: 'totalMinutes' | 'itemMinutes' | 'memoryMiB' | 'priority' | 'keepDays';
+  readonly key: 'totalMinutes' | 'itemMinutes' | 'memoryMiB' | 'priority' | 'keepDays' | 'seed';
   readonly unit: string;
   readonly usual: string;
   readonly hint: string;
@@ -46,6 +46,13 @@ const options: readonly Option[] = [
     usual: String(jobLifeMsDefault / dayMs),
     hint: `Then the job and its results are deleted wherever they are. ${jobLifeMsMax / dayMs} days at most.`,
   },
+  {
+    field: 'Seed',
+    key: 'seed',
+    unit: '',
+    usual: 'none',
+    hint: 'An integer or text. The same seed gives the same random numbers in every run.',
+  },
 ];
 
 export function OptionFields({
@@ -60,7 +67,7 @@ export function OptionFields({
   const isOpen = options.some(({ field, key }) => draft[key] !== '' || wrong(field) !== undefined);
   return (
     <details className="field" open={isOpen}>
-      <summary>Limits, priority and keeping (optional)</summary>
+      <summary>Limits, priority and keeping; seed (optional)</summary>
       <div className="option-fields">
         {options.map(({ field, key, unit, usual, hint }) => {
           const problem = wrong(field);
@@ -72,7 +79,7 @@ export function OptionFields({
                 <input
                   id={id}
                   type="text"
-                  inputMode={key === 'priority' ? 'text' : 'decimal'}
+                  inputMode={key === 'priority' || key === 'seed' ? 'text' : 'decimal'}
                   autoComplete="off"
                   placeholder={usual}
                   value={draft[key]}

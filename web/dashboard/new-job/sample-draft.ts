@@ -61,6 +61,7 @@ export interface KnownJob {
     Checking & {
       readonly shared?: readonly SharedFile[] | undefined;
       readonly layers?: readonly { readonly kind: string }[] | undefined;
+      readonly seed?: string | undefined;
       readonly purpose?: Purpose | undefined;
       readonly redundancy?: JobManifest['redundancy'];
     };
@@ -94,6 +95,7 @@ export async function draftOfJob(job: Job, known: KnownJob | undefined): Promise
     itemMinutes: manifest === undefined || manifest.itemMs === itemMsDefault ? '' : minutesOf(manifest.itemMs),
     memoryMiB: manifest?.memoryMiB === undefined ? '' : String(manifest.memoryMiB),
     priority: known === undefined || known.priority === 0 ? '' : String(known.priority),
+    seed: manifest?.seed ?? '',
     keepDays: manifest === undefined ? '' : daysOf(manifest.expires - manifest.createdAt),
   };
   const cloned = manifest === undefined ? null : await inputOf(job, manifest.input);
