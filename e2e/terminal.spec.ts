@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from '@playwright/test';
-import { busyCode, openCluster, type Cluster } from './harness/cluster.ts';
+import { busyCode, committed, openCluster, type Cluster } from './harness/cluster.ts';
 import { freePort } from './harness/ports.ts';
 import { donate } from './harness/profile.ts';
 
@@ -222,4 +222,41 @@ test('lines that keep coming are checked, by a module that compares them', async
     .map((line) => JSON.parse(line) as { value: number; checked: string });
   expect(results.map(({ value }) => Math.round(value))).toEqual(numbers);
   expect(new Set(results.map(({ checked }) => checked))).toEqual(new Set(['agreed', 'trusted']));
+});
+
+test('SIGTERM keeps the finished results and their warnings, and the seed repeats them', async () => {
+  test.setTimeout(180_000);
+  await donate((await cluster.join()).page);
+  const code = await module(
+    'straggler.mjs',
+    `export default async (n, task) => {
+      await new Promise((resolve) => n === task.args || setTimeout(resolve, 200));
+      console.warn('did not converge:', n);
+      return [n, task.random()];
+    };`,
+  );
+  const args = ['map', code, '--range', '0..20', '--seed', '42'];
+  const whole = lull(...args);
+  expect(await whole.exitCode).toBe(0);
+  expect(whole.complaints()).toContain('lull: Item 19: did not converge: 19\n');
+
+  // Item 0 never finishes.
+  const { page } = await cluster.join();
+  const stopped = lull(...args, '--args', '0');
+  await expect.poll(stopped.complaints, { timeout: 60_000 }).toMatch(/job [0-9a-f]{64}/);
+  const [id] = /[0-9a-f]{64}/.exec(stopped.complaints())!;
+  await committed(page, id, 5);
+  stopped.child.kill('SIGTERM');
+  expect(await stopped.exitCode).toBe(143);
+  expect(stopped.complaints()).toContain(`To continue, run "lull resume ${id}"`);
+
+  const [later, logs] = [lull('results', id, '--partial'), lull('logs', id)];
+  expect([await later.exitCode, await logs.exitCode]).toEqual([1, 0]);
+  expect(logs.out()).toMatch(/^((\d+)\tdid not converge: \2\n){5,}$/);
+  const expected = whole.out().split('\n');
+  for (const { out } of [stopped, later]) {
+    const lines = out().trim().split('\n');
+    expect(lines).toEqual(lines.map((line, index) => (index === 0 || line === 'null' ? 'null' : expected[index])));
+    expect(lines.filter((line) => line !== 'null').length).toBeGreaterThanOrEqual(5);
+  }
 });

@@ -1,6 +1,7 @@
 // Ways to read all results of a job.
 import { wasStopped } from '../kernel/lib/job-ends.ts';
 import { ItemError, LullError } from './errors.ts';
+import { hintAtLogs } from './log-hint.ts';
 import type { Job, ReduceOptions, Result } from './types.ts';
 
 /**
@@ -17,7 +18,7 @@ export async function* orItsReason(job: Pick<Job, 'state' | 'reason'>, results: 
 }
 
 /** The part of a job that reading needs, here or in a page of another site. */
-type ReadJob = Pick<Job, 'state' | 'reason' | 'progress'> & AsyncIterable<Result>;
+type ReadJob = Pick<Job, 'id' | 'state' | 'reason' | 'progress'> & AsyncIterable<Result>;
 
 const progressEvery = 1_000;
 
@@ -27,6 +28,13 @@ export const endOf = (job: Pick<Job, 'state' | 'reason'>): LullError =>
 /** @throws LullError 'job-ended' with the reason, if the job has failed or was cancelled */
 export function refuseStopped(job: Pick<Job, 'state' | 'reason'>): void {
   if (wasStopped(job)) throw endOf(job);
+}
+
+/** The state alone is not enough: a failed job runs again when it is retried, even while its results are being read. */
+function refuseIncomplete(job: ReadJob, results: number): void {
+  refuseStopped(job);
+  const { items } = job.progress;
+  if (results < items) throw new LullError('job-ended', `The job stopped before all of its ${items} items had a result.`);
 }
 
 /** In input order, once all are there. */
@@ -51,17 +59,22 @@ export async function allValues(job: ReadJob, onProgress?: ReduceOptions['onProg
   const all = await allResults(job, onProgress);
   const failures = all.flatMap((result) => ('error' in result ? [new ItemError(result.index, result.error)] : []));
   if (failures.length > 0) throw new AggregateError(failures, `${failures.length} of ${all.length} items failed.`);
-  refuseStopped(job);
+  refuseIncomplete(job, all.length);
+  for (const result of all) hintAtLogs(job, result);
   return all.map((result) => ('value' in result ? result.value : undefined));
 }
 
 /** In input order. @throws ItemError at the first failed item; LullError 'job-ended' if the job ended early */
 export async function foldValues<A>(job: ReadJob, step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A> {
   let sum = initial;
+  let folded = 0;
   for await (const result of job) {
     if ('error' in result) throw new ItemError(result.index, result.error);
-    sum = step(sum, result.value, result.index);
+    // A step may count its calls, so it sees nothing past a gap.
+    if (result.index !== folded) continue;
+    hintAtLogs(job, result);
+    sum = step(sum, result.value, folded++);
   }
-  refuseStopped(job);
+  refuseIncomplete(job, folded);
   return sum;
 }

@@ -6,6 +6,7 @@ import type { JobId } from '../kernel/lib/ids.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import type { JobInput, JobManifest } from '../kernel/protocol/job-manifest.ts';
 import type { Bus } from '../kernel/service.ts';
+import { unknownInput } from '../text/paired-rows.ts';
 import { manifestOf, segmentOf } from './objects.ts';
 
 const shownBytesMax = 64 * 1024;
@@ -48,8 +49,6 @@ async function valueIn(bus: Bus, input: JobInput, index: number, pages: Pages): 
     return unknownInput;
   }
 }
-
-const unknownInput = '(the input can no longer be fetched)';
 
 function placeOf(perSegment: readonly number[], index: number): { segment: number; within: number } {
   let within = index;

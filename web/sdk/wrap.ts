@@ -3,6 +3,7 @@
 import { appendsPerJobMax } from '../kernel/limits.ts';
 import { badInput, ItemError, LullError } from './errors.ts';
 import { endOf } from './fold.ts';
+import { hintAtLogs } from './log-hint.ts';
 import { moduleOfCalls } from './module-of.ts';
 import { checkOptions } from './spec-checks.ts';
 import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from './types.ts';
@@ -142,6 +143,7 @@ class Calls {
     let why: unknown;
     try {
       for await (const result of job.asCompleted()) {
+        hintAtLogs(job, result);
         const call = calls.get(result.index);
         calls.delete(result.index);
         if (call === undefined) early.set(result.index, result);

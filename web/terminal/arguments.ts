@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util';
 import { separatorNames, separators } from '../text/separators.ts';
 import type { ColumnType, TableOptions } from '../text/table-options.ts';
+import { seedCharsMax } from '../kernel/limits.ts';
 import type { UsageOptions } from '../sdk/usage-types.ts';
 import { appCommandOf, type AppCommand } from './app-arguments.ts';
 import { jsonOf, siteOf, UsageError, wholeOf } from './argument-values.ts';
@@ -52,6 +53,7 @@ export interface StartCommand extends OfSite {
   readonly itemMs: number | undefined;
   readonly memoryMiB: number | undefined;
   readonly failuresMax: number | undefined;
+  readonly seed: string | undefined;
   readonly priority: number | undefined;
   readonly redundancy: number | 'adaptive' | 'intervals' | undefined;
   readonly close: number | undefined;
@@ -62,11 +64,13 @@ export interface StartCommand extends OfSite {
 }
 
 export interface JobCommand extends OfSite {
-  readonly kind: 'status' | 'results' | 'pause' | 'resume' | 'cancel';
+  readonly kind: 'status' | 'results' | 'logs' | 'pause' | 'resume' | 'cancel';
   readonly id: string;
   readonly form: Form;
   /** Only what the job's reduce step makes of all values. */
   readonly reduced: boolean;
+  /** Prints the results that exist, without waiting for the rest. */
+  readonly partial: boolean;
   readonly out: string | undefined;
 }
 
@@ -146,13 +150,22 @@ export function commandOf(
     }
     case 'status':
     case 'results':
+    case 'logs':
     case 'pause':
     case 'resume':
     case 'cancel': {
       const [id, more] = rest;
       if (id === undefined || more !== undefined || !idForm.test(id))
         throw new UsageError(`lull ${kind} <id>: the id of one job has 64 hex digits.`);
-      return { ...ofSite, kind, id, form: formOf(values, 'json'), reduced: values.reduced === true, out: values.out };
+      return {
+        ...ofSite,
+        kind,
+        id,
+        form: formOf(values, 'json'),
+        reduced: values.reduced === true,
+        partial: values.partial === true,
+        out: values.out,
+      };
     }
     case 'usage': {
       const [of, more] = rest;
@@ -259,6 +272,8 @@ function runInput(given: readonly string[], values: Values): Input {
 function jobOptions(values: Values) {
   const number = (name: 'item-seconds' | 'memory' | 'failures-max' | 'priority' | 'redundancy', min: number) =>
     values[name] === undefined ? undefined : wholeOf(`--${name}`, values[name], min);
+  if (values.seed === '' || (values.seed ?? '').length > seedCharsMax)
+    throw new UsageError(`--seed must be an integer or a string of 1 to ${seedCharsMax} characters.`);
   const itemSeconds = number('item-seconds', 1);
   return {
     name: values.name,
@@ -271,6 +286,7 @@ function jobOptions(values: Values) {
     itemMs: itemSeconds === undefined ? undefined : 1_000 * itemSeconds,
     memoryMiB: number('memory', 1),
     failuresMax: number('failures-max', 0),
+    seed: values.seed,
     priority: number('priority', -Infinity),
     redundancy: (['adaptive', 'intervals'] as const).find((name) => name === values.redundancy) ?? number('redundancy', 1),
     close: values.close === undefined ? undefined : Number(values.close),
@@ -316,6 +332,7 @@ function parsed(argv: readonly string[]) {
         'item-seconds': text,
         memory: text,
         'failures-max': text,
+        seed: text,
         priority: text,
         redundancy: text,
         close: text,
@@ -331,6 +348,7 @@ function parsed(argv: readonly string[]) {
         csv: flag,
         stdout: flag,
         reduced: flag,
+        partial: flag,
         by: text,
         month: text,
         team: texts,

@@ -78,7 +78,10 @@ export class Connection<Calls extends Record<keyof Calls, PageCall> = PageCalls>
     const answer = (await this.page
       .evaluate(
         ([call, given]) =>
-          (globalThis as unknown as { terminal: (call: string, given: readonly unknown[]) => Promise<unknown> }).terminal(call, given),
+          (globalThis as unknown as { lullTerminal: (call: string, given: readonly unknown[]) => Promise<unknown> }).lullTerminal(
+            call,
+            given,
+          ),
         [name, args] as const,
       )
       .catch(() => {

@@ -5,11 +5,10 @@ import type { AppSettings } from '../sdk/app-types.ts';
 import type { Net } from '../sdk/remote/net.ts';
 import type { Inputs, Job, JobSpec } from '../sdk/types.ts';
 import type { CallCommand, OwnerAction } from './app-arguments.ts';
-import type { Form } from './arguments.ts';
 import type { FileRef } from './given-files.ts';
 import { allApps, callLines, type Answered } from './page-apps.ts';
 import { offer, sdkOf, statusOf, type Status } from './page-calls.ts';
-import { lineOf, Reading, type Output } from './page-results.ts';
+import { inputsMax, lineOf, Reading, type Output, type ReadingForm } from './page-results.ts';
 import type { Given } from './source.ts';
 import type { Usage, UsageOptions } from '../sdk/usage-types.ts';
 
@@ -26,6 +25,8 @@ class TerminalPage {
   #net: Net | undefined;
   #job: Job | undefined;
   #reading: Reading | undefined;
+  readonly #waiting = new AbortController();
+  #numericNames: ReadonlySet<string> | undefined;
   readonly #files: File[] = [];
   /** Of the table that was given. */
   #columns: readonly string[] | undefined;
@@ -65,9 +66,25 @@ class TerminalPage {
   }
 
   /** What has come since the last time: waits for something. */
-  async next(form: Form): Promise<Output> {
-    this.#reading ??= new Reading(this.#begun(), form, { columns: this.#columns });
+  async next(form: ReadingForm, withFiles: boolean): Promise<Output> {
+    this.#reading ??= new Reading(this.#begun(), form, { withFiles, stopWaiting: this.#waiting.signal, columns: this.#columns });
     return this.#reading.take();
+  }
+
+  /** From now on `next` returns the results that exist, and then ends. */
+  async stopWaiting(): Promise<void> {
+    this.#waiting.abort();
+  }
+
+  /** Whether donors still hold parts. After a pause they commit the items they have finished, and release the rest. */
+  async hasClaims(): Promise<boolean> {
+    return (await this.#begun().overview()).spans.some(({ state }) => state === 'claimed');
+  }
+
+  /** Whether this item's number is the name of a different item, as in `::: 1 2 3`. */
+  async isNameOfAnother(index: number): Promise<boolean> {
+    this.#numericNames ??= await numericNamesOf(this.#begun());
+    return this.#numericNames.has(String(index));
   }
 
   async reduced(): Promise<string> {
@@ -177,6 +194,19 @@ class TerminalPage {
     if (this.#job === undefined) throw new Error('no job');
     return this.#job;
   }
+}
+
+/** The item names that are numbers, other than the item's own. */
+async function numericNamesOf(job: Job): Promise<Set<string>> {
+  const names = new Set<string>();
+  for (let from = 0; from < job.progress.items; from += inputsMax) {
+    for (const [at, item] of (await job.inputs(from, inputsMax)).entries()) {
+      const name = item instanceof File ? item.name : typeof item === 'string' ? item : '';
+      const [, number] = /(?:^|\/)(\d+)\/*$/.exec(name) ?? [];
+      if (number !== undefined && number !== String(from + at)) names.add(number);
+    }
+  }
+  return names;
 }
 
 const isRef = (item: object): item is FileRef => 'file' in item && typeof item.file === 'number';

@@ -9,22 +9,25 @@ import { printUsage } from './usage-command.ts';
 
 /** One ^C may reach us by several ways: from the terminal, and from npm or whoever started us. */
 const sameInterruptMs = 500;
+const flushMsMax = 1_000;
 
+const over = new AbortController();
 const exitCode = await main();
-// Not before all is written.
+// Not before all is written. After a signal, a reader that has stalled must not keep the process alive.
+if (over.signal.aborted) setTimeout(() => process.exit(exitCode), flushMsMax);
 await new Promise((resolve) => process.stdout.write('', resolve));
 process.exit(exitCode);
 
 async function main(): Promise<number> {
-  const over = new AbortController();
   let interruptedAt = -Infinity;
-  const interrupt = () => {
+  const interrupt = (code: number) => {
     if (performance.now() - interruptedAt < sameInterruptMs) return;
     interruptedAt = performance.now();
-    if (over.signal.aborted) process.exit(exitCodes.calledOff);
-    over.abort(exitCodes.calledOff);
+    if (over.signal.aborted) process.exit(code);
+    over.abort(code);
   };
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupt);
+  process.on('SIGINT', () => interrupt(exitCodes.calledOff));
+  process.on('SIGTERM', () => interrupt(exitCodes.terminated));
   // Of a window that is closed only what was shown in it is over: a file or a pipe takes what comes, as under nohup.
   process.on('SIGHUP', () => process.stdout.isTTY && over.abort(exitCodes.hungUp));
   // What cannot be complained about is not worth a crash.

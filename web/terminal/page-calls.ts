@@ -46,5 +46,6 @@ export function offer(here: object): void {
       return { ok: false, code, message };
     }
   };
-  Object.assign(globalThis, { terminal: answer });
+  // Not `terminal`: the SDK recognises older releases by that name (legacy-terminal.ts).
+  Object.assign(globalThis, { lullTerminal: answer });
 }

@@ -1,8 +1,12 @@
 // Results as the terminal writes them, read ahead of whoever takes them, so far and no further.
+import { finishedResults } from '../dashboard/job/finished-results.ts';
+import { programOutput } from '../dashboard/view/program-output.ts';
 import { filesIn, readFiles } from '../kernel/lib/files.ts';
+import { RangeSet, type Span } from '../kernel/lib/ranges.ts';
 import type { Job, Result } from '../sdk/types.ts';
+import { pairedRows } from '../text/paired-rows.ts';
 import { plain } from '../text/plain.ts';
-import { isRow, resultsTable } from '../text/results-table.ts';
+import { resultsTable } from '../text/results-table.ts';
 import { typed } from '../text/typed-json.ts';
 import type { Form } from './arguments.ts';
 
@@ -15,6 +19,11 @@ export interface Failure {
   readonly index: number;
   readonly message: string;
   readonly stack: string;
+}
+
+export interface ItemLogs {
+  readonly index: number;
+  readonly logs: readonly string[];
 }
 
 /** A file that a program wrote. */
@@ -31,14 +40,11 @@ export interface Output {
   readonly pieces: readonly Piece[];
   readonly failures: readonly Failure[];
   readonly files: readonly Written[];
+  /** Of successful items; in the form 'logs', of failed ones too. */
+  readonly logs: readonly ItemLogs[];
+  /** The items that these results are of. */
+  readonly ranges: readonly Span[];
   readonly over: boolean;
-}
-
-/** What a command line gives for an item. */
-interface Printed {
-  readonly stdout: string | Uint8Array;
-  /** By path. */
-  readonly files: Readonly<Record<string, File>>;
 }
 
 export interface ReadingOptions {
@@ -46,13 +52,22 @@ export interface ReadingOptions {
   readonly columns?: readonly string[] | undefined;
   /** In the order in which items finish. */
   readonly asCompleted?: boolean;
+  /** Also collects the files that programs wrote. */
+  readonly withFiles?: boolean;
+  /** Once aborted, the reading stops waiting and ends with the results that exist. For input order only. */
+  readonly stopWaiting?: AbortSignal;
 }
+
+/** 'typed': whole results, with tags for what JSON cannot express. 'logs': an `ItemLogs` per line, for the items that have any. */
+export type ReadingForm = Form | 'typed' | 'logs';
 
 export class Reading {
   #pieces: Piece[] = [];
   #chars = 0;
   #failures: Failure[] = [];
   #files: Written[] = [];
+  #logs: ItemLogs[] = [];
+  #ranges = new RangeSet();
   #over = false;
   #isStopped = false;
   #thrown: unknown;
@@ -61,8 +76,7 @@ export class Reading {
 
   constructor(
     job: Job,
-    /** 'typed': whole results, and in them what JSON has no word for. */
-    private readonly form: Form | 'typed',
+    private readonly form: ReadingForm,
     private readonly options: ReadingOptions = {},
   ) {
     this.#read(job).catch((error: unknown) => {
@@ -73,14 +87,23 @@ export class Reading {
 
   /** Waits for something. */
   async take(): Promise<Output> {
-    while (this.#pieces.length === 0 && this.#failures.length === 0 && !this.#over && this.#thrown === undefined)
+    while (this.#pieces.length === 0 && this.#ranges.size === 0 && !this.#over && this.#thrown === undefined)
       await new Promise<void>((resolve) => (this.#wake = resolve));
     if (this.#thrown !== undefined) throw this.#thrown;
-    const output = { pieces: this.#pieces, failures: this.#failures, files: this.#files, over: this.#over };
+    const output = {
+      pieces: this.#pieces,
+      failures: this.#failures,
+      files: this.#files,
+      logs: this.#logs,
+      ranges: [...this.#ranges.spans()],
+      over: this.#over,
+    };
     this.#pieces = [];
     this.#chars = 0;
     this.#failures = [];
     this.#files = [];
+    this.#logs = [];
+    this.#ranges = new RangeSet();
     this.#room();
     return output;
   }
@@ -93,17 +116,26 @@ export class Reading {
 
   async #read(job: Job): Promise<void> {
     const results: Result[] = [];
-    for await (const result of this.options.asCompleted === true ? job.asCompleted() : job) {
+    const { asCompleted = false, withFiles = false, stopWaiting } = this.options;
+    let next = 0;
+    for await (const result of asCompleted ? job.asCompleted() : inInputOrder(job, stopWaiting)) {
+      // Only its position ties a bare value to its item, so items without a result keep their lines.
+      if (this.form === 'json' && !asCompleted) this.#push('null\n'.repeat(result.index - next));
+      next = result.index + 1;
       if ('error' in result) this.#fail(result);
+      else if (withFiles) await this.#addFiles(result.index, result.value);
+      if ('value' in result || this.form === 'logs') this.#addLogs(result);
       // Which columns a table has is known when all is.
       if (this.form === 'csv') results.push(result);
       else await this.#add(result);
+      this.#ranges.add(result.index, next);
       await this.#offer();
       if (this.#isStopped) return;
     }
     if (this.form === 'csv') {
       for (const { value } of results.filter((result) => 'value' in result)) await readFiles(filesIn(value));
-      for (const line of resultsTable(await rowsOf(job, results.length), results, this.options.columns)) {
+      const { rows, outcomes } = await pairedRows(results, (from, max) => job.inputs(from, max));
+      for (const line of resultsTable(rows, outcomes, this.options.columns)) {
         // Programs of a shell take the CR for a part of the last cell.
         this.#push(line.replace(/\r\n$/, '\n'));
         if (this.#chars >= charsMax) await this.#offer();
@@ -124,7 +156,12 @@ export class Reading {
 
   async #add(result: Result): Promise<void> {
     if (this.form === 'stdout') {
-      if ('value' in result) await this.#addPrinted(result.index, result.value as Printed);
+      if ('value' in result) this.#addPrinted(result.index, result.value);
+      return;
+    }
+    if (this.form === 'logs') {
+      const { index, logs } = result;
+      if (logs !== undefined) this.#push(await lineOf({ index, logs }));
       return;
     }
     // A failed item has a line too: otherwise those of all later items would stand beside the wrong inputs.
@@ -132,10 +169,23 @@ export class Reading {
     this.#push(await lineOf(isWhole ? result : 'error' in result ? null : result.value, this.form === 'typed' ? typed : plain));
   }
 
-  async #addPrinted(index: number, { stdout, files }: Printed): Promise<void> {
+  #addPrinted(index: number, value: unknown): void {
+    const stdout = printedOf(value)?.stdout;
+    if (stdout === undefined)
+      throw new Error(`The result of item ${index} is not the output of a compiled program. Read it as JSON instead.`);
     this.#push(typeof stdout === 'string' ? stdout : (plain('', stdout) as { readonly base64: string }));
-    await readFiles(Object.values(files));
-    for (const [path, file] of Object.entries(files)) {
+  }
+
+  #addLogs({ index, logs }: Result): void {
+    if (logs === undefined) return;
+    this.#logs.push({ index, logs });
+    for (const line of logs) this.#chars += line.length;
+  }
+
+  async #addFiles(index: number, value: unknown): Promise<void> {
+    const files = printedOf(value)?.files ?? [];
+    await readFiles(files.map(([, file]) => file));
+    for (const [path, file] of files) {
       const { base64 } = plain('', file) as { readonly base64: string };
       this.#files.push({ index, path, base64 });
       this.#chars += base64.length;
@@ -143,6 +193,7 @@ export class Reading {
   }
 
   #push(piece: Piece): void {
+    if (piece === '') return;
     const last = this.#pieces.at(-1);
     if (typeof piece === 'string' && typeof last === 'string') this.#pieces[this.#pieces.length - 1] = last + piece;
     else this.#pieces.push(piece);
@@ -150,15 +201,32 @@ export class Reading {
   }
 }
 
-/** The items as rows: what is none has a column of its own. */
-async function rowsOf(job: Job, count: number): Promise<unknown[]> {
-  const rows: unknown[] = [];
-  while (rows.length < count) {
-    const items = await job.inputs(rows.length, Math.min(inputsMax, count - rows.length));
-    if (items.length === 0) break;
-    rows.push(...items.map((item) => (isRow(item) || typeof item === 'object' ? item : { item })));
+/** JavaScript and Python jobs may return `{ stdout, files }` too, without an exit code. */
+const printedOf = (value: unknown) =>
+  typeof value === 'object' && value !== null && 'stdout' in value ? programOutput({ exitCode: 0, ...value }) : null;
+
+async function* inInputOrder(job: Job, stopWaiting = new AbortController().signal): AsyncGenerator<Result, void> {
+  const live = job[Symbol.asyncIterator]();
+  let interrupt: (() => void) | undefined;
+  stopWaiting.addEventListener('abort', () => interrupt?.(), { once: true });
+  let next = 0;
+  try {
+    while (!stopWaiting.aborted) {
+      // Racing against one long-lived promise would retain every result.
+      const step = await new Promise<IteratorResult<Result> | undefined>((resolve, reject) => {
+        interrupt = () => resolve(undefined);
+        live.next().then(resolve, reject);
+      });
+      if (step === undefined) break;
+      if (step.done === true) return;
+      next = step.value.index + 1;
+      yield step.value;
+    }
+  } finally {
+    // Not awaited: it queues behind a result that may never come.
+    live.return?.().catch(() => undefined);
   }
-  return rows;
+  for await (const result of finishedResults(job, next)) if (result.checked !== 'pending') yield result;
 }
 
 /** What JSON has no word for is written as in the site's downloads; no value at all is null. */

@@ -26,7 +26,7 @@ async function ran(
 ) {
   const calls: string[] = [];
   let complaints = '';
-  const all: typeof answers = { begin: id, status: { state: 'running' }, ...answers };
+  const all: typeof answers = { begin: id, status: { state: 'running', progress: { items: 10 } }, ...answers };
   const around = {
     stdin: Readable.from([]),
     stdout: { isTerminal: false, write: async (text: string) => write(text) },
@@ -57,7 +57,7 @@ async function ran(
 /** Runs `lull map`, whose output takes so many texts and then fails. */
 async function mapped(takes: number, failure: OutputError, more: readonly string[] = []) {
   let written = 0;
-  const next = { pieces: ['1\n'], failures: [], files: [], over: false };
+  const next = { pieces: ['1\n'], failures: [], files: [], logs: [], ranges: [], over: false };
   return ran(['map', join(folder, 'job.mjs'), '--range', '0..10', ...more], { next }, () => {
     if (written++ >= takes) throw failure;
   });
@@ -96,6 +96,8 @@ describe('what programs print and write', () => {
     pieces: ['(a,b);\n', { base64: Buffer.from([0xff, 0]).toString('base64') }],
     failures: [{ index: 2, message: 'Error: no\u001B[2J tree', stack: '' }],
     files: paths.map((path, index) => ({ index, path, base64: Buffer.from(path).toString('base64') })),
+    logs: [],
+    ranges: [[0, 3]],
     over: true,
   });
   const argv = () => ['run', 'tree {}', '--out', join(folder, 'trees'), ':::', 'data/a.fa', 'other/a.fa', 'c.fa'];
@@ -103,13 +105,16 @@ describe('what programs print and write', () => {
 
   test('goes to standard output byte for byte, and into a folder for each item', async () => {
     const out: Buffer[] = [];
-    const { exitCode, complaints } = await ran(argv(), { next: wrote('tree.nwk', 'more/tree.nwk'), status: { state: 'done' } }, (text) =>
-      out.push(Buffer.from(text)),
+    const { exitCode, complaints } = await ran(
+      argv(),
+      { next: wrote('tree.nwk', 'more/tree.nwk'), status: { state: 'done', progress: { items: 3 } } },
+      (text) => out.push(Buffer.from(text)),
     );
     expect(Buffer.concat(out)).toEqual(Buffer.from('(a,b);\n\xff\0', 'latin1'));
     expect(exitCode).toBe(exitCodes.failed);
+    expect(complaints).toContain(`Item 1, other/a.fa: its files are in ${join(folder, 'trees', '1')}`);
     // A window would obey what strangers write.
-    expect(complaints).toBe('lull: Item 2, c.fa: Error: no\uFFFD[2J tree\nlull: 1 item failed.\n');
+    expect(complaints).toContain('lull: Item 2, c.fa: Error: no\uFFFD[2J tree\nlull: 1 item failed.\n');
     expect((await readdir(join(folder, 'trees'), { recursive: true })).toSorted()).toEqual([
       '1',
       '1/more',

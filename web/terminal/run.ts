@@ -1,18 +1,21 @@
 // Carries a command out: input in, values out, both at their own pace.
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
 import { UsageError, type JobCommand, type StartCommand } from './arguments.ts';
 import type { Connection } from './connection.ts';
 import { GivenFiles } from './given-files.ts';
 import { identityOf, usualPlace } from './identity-file.ts';
 import { gatherMs } from './input.ts';
 import type { StartSpec } from './in-page.ts';
+import { harmless, ItemReport, logLinesOf } from './item-report.ts';
 import { OutputError, type Output } from './output.ts';
+import type { Status } from './page-calls.ts';
 import type { Failure, Piece } from './page-results.ts';
 import { comparisonOf, programOf, type Program } from './program.ts';
 import { ProgressBar } from './progress-bar.ts';
 import { sourceOf, type Batch, type Source } from './source.ts';
-import { WrittenFiles } from './written-files.ts';
+import { WrittenFiles, type ItemNames } from './written-files.ts';
 
 export const exitCodes = {
   fine: 0,
@@ -23,21 +26,25 @@ export const exitCodes = {
   hungUp: 129,
   calledOff: 130,
   nobodyReads: 141,
+  terminated: 143,
 } as const;
 
 /** As the SDK takes it. */
 const nameCharsMax = 200;
 const drawEveryMs = 500;
-const failuresTold = 20;
 /** How long calling a job off, or pausing it, may take before we leave all the same. */
 const lastWordMsMax = 5_000;
+/** After a signal: how long donors get to commit their finished items, and how long writing the results may take. */
+const commitMsMax = 2_000;
+const commitPollMs = 100;
+const drainMsMax = 20_000;
 
 export interface Surroundings {
   readonly stdin: AsyncIterable<Uint8Array> & { readonly isTTY?: boolean };
   readonly stdout: Pick<Output, 'isTerminal' | 'write'>;
   readonly stderr: NodeJS.WriteStream;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Aborted by ^C, or where the window is gone; its reason is the exit code. */
+  /** Aborted by SIGINT, SIGTERM or SIGHUP; its reason is the exit code. */
   readonly signal: AbortSignal;
   /** @throws SiteError */
   connect(url: string, identity: string): Promise<Pick<Connection, 'call' | 'give' | 'close'>>;
@@ -95,7 +102,7 @@ async function prepared(command: StartCommand, { stdin, env, stderr }: Surroundi
 }
 
 const specOf = (command: StartCommand, { program, compare, first }: Begun): StartSpec => {
-  const { name, args, itemMs, memoryMiB, failuresMax, priority, redundancy } = command;
+  const { name, args, itemMs, memoryMiB, failuresMax, seed, priority, redundancy } = command;
   const { runtime, code, reduce, shared, packages, programs } = program;
   // A site of an older release knows less, and takes what it knows.
   return {
@@ -111,6 +118,7 @@ const specOf = (command: StartCommand, { program, compare, first }: Begun): Star
       limits: { ...(itemMs !== undefined && { itemMs }), ...(memoryMiB !== undefined && { memoryMiB }) },
     }),
     ...(failuresMax !== undefined && { failuresMax }),
+    ...(seed !== undefined && { seed }),
     ...(priority !== undefined && { priority }),
     ...(redundancy !== undefined && { redundancy }),
     ...(compare !== undefined && { compare }),
@@ -118,13 +126,7 @@ const specOf = (command: StartCommand, { program, compare, first }: Begun): Star
   };
 };
 
-/** For people, with the place in the file that they wrote. */
-function sentenceOf({ index, message, stack }: Failure, name: string | undefined, program: Program | undefined): string {
-  const place = program?.places.innermost(stack);
-  return `Item ${index}${name === undefined ? '' : `, ${name}`}: ${message}${place === undefined ? '' : ` (${place})`}`;
-}
-
-/** The same places in whole results. */
+/** Maps the stack traces in whole results to the user's source files. */
 const withPlaces = (piece: Piece, failures: readonly Failure[], { places }: Program): Piece =>
   failures.reduce(
     (text, { stack }) =>
@@ -132,8 +134,15 @@ const withPlaces = (piece: Piece, failures: readonly Failure[], { places }: Prog
     piece,
   );
 
-/** Strangers have written it, and a window obeys what it is told between control characters. */
-const harmless = (text: string) => text.replaceAll(/[^\P{Cc}\t\n\r]/gu, '\uFFFD');
+/** Whether `work` succeeded within the time. */
+const succeedsWithin = (ms: number, work: Promise<unknown>): Promise<boolean> =>
+  Promise.race([
+    work.then(
+      () => true,
+      () => false,
+    ),
+    sleep(ms, false, { ref: false }),
+  ]);
 
 class Terminal {
   readonly #bar: ProgressBar;
@@ -141,7 +150,10 @@ class Terminal {
   #id: string | undefined;
   #isFeeding = false;
   #hasWritten = false;
-  #failures = 0;
+  #hasWarnedOfDonors = false;
+  /** What a signal has to wait for. */
+  #submitting: Promise<unknown> = Promise.resolve();
+  #collecting: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly connection: Pick<Connection, 'call' | 'give'>,
@@ -158,14 +170,17 @@ class Terminal {
 
   async start(command: StartCommand, begun: Begun): Promise<number> {
     const { first, files } = begun;
-    return this.#unlessCalledOff(true, async () => {
+    this.#isFeeding = !first.last;
+    return this.#unlessInterrupted(async () => {
       await this.#hand(files);
-      let id = '';
+      this.around.signal.throwIfAborted();
+      const submitting = this.connection.call('begin', specOf(command, begun), first.given).then((id) => (this.#id = id));
+      this.#submitting = submitting;
       // Programs of long items are made ready first, which takes a while.
-      await this.#drawing(async () => void (id = await this.connection.call('begin', specOf(command, begun), first.given)));
-      this.#id = id;
+      const id = await this.#drawing(() => submitting);
+      this.around.signal.throwIfAborted();
       const { reason } = command.kind === 'run' && !command.quiet ? await this.connection.call('status') : { reason: '' };
-      if (reason !== '') this.#say(reason);
+      if (reason !== '' && reason !== outdatedDonorsReason) this.#say(reason);
       if (!command.detach && !command.quiet) this.#say(`job ${id}`);
       const feeding = first.last ? Promise.resolve() : this.#feed(begun);
       try {
@@ -177,7 +192,7 @@ class Terminal {
         const [exitCode] = await Promise.all([this.#collect(begun), feeding]);
         return exitCode;
       } catch (error) {
-        if (!(error instanceof OutputError)) throw error;
+        if (!(error instanceof OutputError) || this.around.signal.aborted) throw error;
         return this.#outlive(error, feeding);
       }
     });
@@ -209,14 +224,17 @@ class Terminal {
   }
 
   async ofJob(command: JobCommand): Promise<number> {
-    return this.#unlessCalledOff(false, async () => {
+    return this.#unlessInterrupted(async () => {
       await this.connection.call('find', command.id);
       this.#id = command.id;
       switch (command.kind) {
         case 'results':
-          if ((await this.connection.call('status')).state === 'paused')
-            this.#say(`The job is paused: "lull resume ${command.id}" lets it go on.`);
+          if (command.partial) await this.connection.call('stopWaiting');
+          else if ((await this.connection.call('status')).state === 'paused')
+            this.#say(`The job is paused: "lull resume ${command.id}" lets it go on, and --partial prints what is finished.`);
           return this.#collect();
+        case 'logs':
+          return this.#printLogs();
         case 'pause':
         case 'resume':
         case 'cancel':
@@ -233,15 +251,15 @@ class Terminal {
 
   /** What arrives after the job has begun is appended to it. */
   async #feed({ source, files }: Begun): Promise<void> {
-    this.#isFeeding = true;
     const began = performance.now();
     for (let isOver = false; !isOver;) {
       const settled = sleep(gatherMs(performance.now() - began), undefined, { ref: false });
       const { given, isEmpty, last } = await source.take(settled).catch(async (error: unknown) => {
         // Half an input is no input.
-        await this.#tell('cancel');
+        if (!this.around.signal.aborted) await this.#tell('cancel');
         throw error;
       });
+      if (this.around.signal.aborted) return;
       await this.#hand(files);
       if (!isEmpty) await this.connection.call('append', given);
       isOver = last;
@@ -252,66 +270,134 @@ class Terminal {
 
   /** `begun`: where the job is ours, and we know what it runs. */
   async #collect(begun?: Begun): Promise<number> {
-    const { form, out } = this.command;
-    const nameOf = (index: number) => begun?.source.nameOf(index);
-    const written = out === undefined ? undefined : new WrittenFiles(out, nameOf);
-    await this.#drawing(async () => {
-      for (let isOver = false; !isOver;) {
-        const { pieces, failures, files, over } = await this.connection.call('next', form);
-        isOver = over;
-        if (!this.#reduces)
-          for (const piece of pieces)
-            await this.#write(form === 'full' && begun !== undefined ? withPlaces(piece, failures, begun.program) : piece);
-        for (const file of files) await written?.write(file);
-        for (const failure of failures)
-          if (++this.#failures <= failuresTold && form !== 'full') this.#say(sentenceOf(failure, nameOf(failure.index), begun?.program));
-      }
-    });
-    const { state, reason } = await this.connection.call('status');
-    if (state !== 'done') {
-      if (!this.around.signal.aborted) this.#say(reason || `The job is ${state}.`);
-      return exitCodes.failed;
-    }
-    if (this.#failures > 0) {
-      this.#say(`${this.#failures} ${this.#failures === 1 ? 'item' : 'items'} failed.`);
-      return exitCodes.failed;
-    }
+    const writing = this.#drawing(() => this.#writeResults(begun));
+    this.#collecting = writing;
+    const { state, reason, isComplete, failures } = await writing;
+    if (this.around.signal.aborted) return exitCodes.failed;
+    if (state !== 'done') this.#say(reason || `The job is ${state}.`);
+    else if (failures > 0) this.#say(`${failures} ${failures === 1 ? 'item' : 'items'} failed.`);
+    if (state !== 'done' || failures > 0 || !isComplete) return exitCodes.failed;
     if (this.#reduces) await this.#write(await this.connection.call('reduced'));
     return exitCodes.fine;
   }
 
-  /** `cancels`: who calls us off means the job. */
-  async #unlessCalledOff(cancels: boolean, work: () => Promise<number>): Promise<number> {
-    const leaving = calledOff(this.around.signal).then(async (exitCode) => {
-      this.#bar.clear();
-      if (cancels && exitCode === exitCodes.calledOff) await this.#tell('cancel');
-      else if (this.#isFeeding) await this.#tell('endInput');
-      return exitCode;
-    });
-    const { signal } = this.around;
-    // Of a job that is called off the reading ends too, and may be first.
-    return Promise.race([work().then((exitCode) => (signal.aborted ? leaving : exitCode)), leaving]);
+  async #writeResults(begun: Begun | undefined) {
+    const { form, out } = this.command;
+    const nameOf = (index: number) => begun?.source.nameOf(index);
+    const countsOnly = form === 'full' && !this.#reduces;
+    const report = new ItemReport({ say: (message) => this.#say(message), nameOf, program: begun?.program, countsOnly });
+    const names: ItemNames = {
+      nameOf,
+      renamed: (index, folder) => report.renamed(index, folder),
+      ...(begun === undefined && { isNameOfAnother: (index) => this.connection.call('isNameOfAnother', index) }),
+    };
+    const written = out === undefined ? undefined : new WrittenFiles(out, names);
+    for (let isOver = false; !isOver;) {
+      const output = await this.connection.call('next', form, written !== undefined);
+      const { pieces, failures, files, over } = output;
+      isOver = over;
+      // After SIGHUP there is no terminal to write to, but --out still gets its files.
+      if (!this.#reduces && this.around.signal.reason !== exitCodes.hungUp)
+        for (const piece of pieces)
+          await this.#write(form === 'full' && begun !== undefined ? withPlaces(piece, failures, begun.program) : piece);
+      for (const file of files) await written?.write(file);
+      report.add(output);
+    }
+    const { id, state, reason, progress } = await this.connection.call('status');
+    return { state, reason, isComplete: report.finish(id, progress.items), failures: report.failures };
   }
 
-  /** The last word about the job, which nobody waits for long. */
-  async #tell(word: 'cancel' | 'pause' | 'endInput'): Promise<void> {
+  async #printLogs(): Promise<number> {
+    await this.connection.call('stopWaiting');
+    for (let isOver = false; !isOver;) {
+      const { logs, over } = await this.connection.call('next', 'logs', false);
+      isOver = over;
+      await this.#write(logs.flatMap((item) => logLinesOf(item).map((line) => `${item.index}\t${line}\n`)).join(''));
+    }
+    return exitCodes.fine;
+  }
+
+  async #unlessInterrupted(work: () => Promise<number>): Promise<number> {
+    const { signal } = this.around;
+    try {
+      const exitCode = await Promise.race([calledOff(signal), work()]);
+      if (!signal.aborted) return exitCode;
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+    const exitCode = signal.reason as number;
+    // A command that only reads a job leaves it running.
+    await ('input' in this.command ? this.#stopJob(exitCode === exitCodes.calledOff) : this.#drain());
+    this.#bar.clear();
+    return exitCode;
+  }
+
+  /** Stops the work and writes the finished results. Cancelling deletes them, so it comes last. */
+  async #stopJob(cancels: boolean): Promise<void> {
+    await succeedsWithin(lastWordMsMax, this.#submitting);
+    // A job is announced, and may run, before its submission returns.
+    this.#id ??= (await this.#lastStatus())?.id || undefined;
     if (this.#id === undefined) return;
-    await Promise.race([this.connection.call(word).catch(() => undefined), sleep(lastWordMsMax, undefined, { ref: false })]);
+    const isPaused = await this.#tell('pause');
+    if (!cancels) {
+      if (this.#isFeeding && (await this.#tell('endInput'))) this.#say('The input was cut short: the job has only the items read so far.');
+      // Before the results, in case SIGKILL follows.
+      this.#say(await this.#howToContinue(this.#id, isPaused));
+    }
+    await succeedsWithin(commitMsMax, this.#untilCommitted());
+    await this.#drain();
+    if (cancels) await this.#tell('cancel');
+  }
+
+  async #howToContinue(id: string, isPaused: boolean): Promise<string> {
+    const { form, out } = this.command;
+    const results = `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}"`;
+    if (!isPaused)
+      return `The job could not be paused and may still be running. Stop it with "lull pause ${id}", or collect it with ${results}.`;
+    if ((await this.#lastStatus())?.closable === false)
+      return `The job is paused, but no donor is known to hold a full copy of it. If "lull resume ${id}" fails, submit it again.`;
+    return `The job is paused and its finished results are kept. To continue, run "lull resume ${id}", then ${results}.`;
+  }
+
+  async #untilCommitted(): Promise<void> {
+    for (let waitedMs = 0; waitedMs < commitMsMax && (await this.connection.call('hasClaims')); waitedMs += commitPollMs)
+      await sleep(commitPollMs);
+  }
+
+  async #drain(): Promise<void> {
+    await this.#tell('stopWaiting');
+    if (!(await succeedsWithin(drainMsMax, this.#collecting))) this.#say('Not all finished results could be written.');
+  }
+
+  /** Undefined if the browser is gone or does not respond. */
+  #lastStatus(): Promise<Status | undefined> {
+    return Promise.race([this.connection.call('status').catch(() => undefined), sleep(lastWordMsMax, undefined, { ref: false })]);
+  }
+
+  /** The last word about the job, which nobody waits for long. Returns whether it took effect. */
+  async #tell(word: 'cancel' | 'pause' | 'endInput' | 'stopWaiting'): Promise<boolean> {
+    return this.#id !== undefined && succeedsWithin(lastWordMsMax, this.connection.call(word));
   }
 
   /** Shows how the job stands while `work` goes on. */
-  async #drawing(work: () => Promise<void>): Promise<void> {
+  async #drawing<T>(work: () => Promise<T>): Promise<T> {
     const drawing = new AbortController();
     const draw = async () => {
       while (!drawing.signal.aborted) {
         const status = await this.connection.call('status');
-        if (!drawing.signal.aborted) this.#bar.show(status);
+        if (drawing.signal.aborted) return;
+        // This wait does not end by itself, so it is reported even without a progress bar.
+        if (status.reason === outdatedDonorsReason && !this.#hasWarnedOfDonors) {
+          this.#hasWarnedOfDonors = true;
+          this.#say(status.reason);
+        }
+        this.#bar.show(status);
         await sleep(drawEveryMs, undefined, { signal: drawing.signal });
       }
     };
-    if (this.around.stderr.isTTY && !this.command.quiet) draw().catch(() => undefined);
+    draw().catch(() => undefined);
     try {
-      await work();
+      return await work();
     } finally {
       drawing.abort();
       this.#bar.clear();

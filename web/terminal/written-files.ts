@@ -1,41 +1,107 @@
-// Puts the files that programs wrote into a folder: for each item one of its own, called as the item is.
-import { mkdir, writeFile } from 'node:fs/promises';
+// Writes the output files of programs for `--out`: one folder per item, named after the item. No two items share a folder.
+import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isSharedPath } from '../kernel/lib/shared-path.ts';
 import { OutputError } from './output.ts';
 import type { Written } from './page-results.ts';
 
+const nameBytesMax = 255;
+
+export interface ItemNames {
+  /** Undefined for unnamed items, and past the input that has been read so far. */
+  nameOf(index: number): string | undefined;
+  /** Reports an item whose name could not be used. */
+  renamed(index: number, folder: string): void;
+  /** For `lull results`, which numbers its folders: whether `lull run` would have used that number as another item's name. */
+  isNameOfAnother?(index: number): Promise<boolean>;
+}
+
 export class WrittenFiles {
   readonly #folders = new Map<number, string>();
-  readonly #taken = new Set<string>();
+  /** The first item of each name. It owns the name even if it writes nothing, so folders do not depend on which items finish. */
+  readonly #owners = new Map<string, number>();
+  #namesRead = 0;
+  /** The paths in use, grouped by their case-folded form. */
+  readonly #claimed = new Map<string, string[]>();
 
   constructor(
     private readonly folder: string,
-    private readonly nameOf: (index: number) => string | undefined,
+    private readonly items: ItemNames,
   ) {}
 
   /** @throws OutputError */
   async write({ index, path, base64 }: Written): Promise<void> {
-    // Strangers have named it.
+    // The path comes from an untrusted donor.
     if (!isSharedPath(path))
       throw new OutputError(`Item ${index} has a file that would not be in ${this.folder}: ${JSON.stringify(path)}.`, false);
-    const file = join(this.folder, this.#folderOf(index), path);
+    const file = join(await this.#folderOf(index), path);
+    const bytes = Buffer.from(base64, 'base64');
+    if (!(await this.#claim(file)))
+      throw new OutputError(
+        `${file} would overwrite another file of item ${index}: this file system does not distinguish their names.`,
+        false,
+      );
+    if (this.items.isNameOfAnother && (await hasOtherContent(file, bytes)) && (await this.items.isNameOfAnother(index)))
+      throw new OutputError(
+        `${file} may belong to the item named "${index}", not to item number ${index}. Use a new folder for --out.`,
+        false,
+      );
     try {
       await mkdir(dirname(file), { recursive: true });
-      await writeFile(file, Buffer.from(base64, 'base64'));
+      await writeFile(file, bytes);
     } catch (error) {
       throw new OutputError(`${file} cannot be written: ${(error as Error).message}.`, false);
     }
   }
 
-  /** Its number, where it has no name that can be a folder's, or an item before it has the same. */
-  #folderOf(index: number): string {
-    const known = this.#folders.get(index);
-    if (known !== undefined) return known;
-    const name = basename(this.nameOf(index) ?? '');
-    const folder = isSharedPath(name) && !this.#taken.has(name) ? name : String(index);
-    this.#taken.add(folder);
+  /** The first that is free of: the item's name, its number, "item-" and its number. */
+  async #folderOf(index: number): Promise<string> {
+    const cached = this.#folders.get(index);
+    if (cached !== undefined) return cached;
+    this.#readNames();
+    const isFree = async (name: string) => (this.#owners.get(name) ?? index) === index && this.#claim(join(this.folder, name));
+    const wanted = basename(this.items.nameOf(index) ?? String(index));
+    let name = wanted;
+    if (!(isSharedPath(name) && Buffer.byteLength(name) <= nameBytesMax && (await isFree(name)))) {
+      name = String(index);
+      while (!(await isFree(name))) name = `item-${name}`;
+    }
+    const folder = join(this.folder, name);
+    if (name !== wanted) this.items.renamed(index, folder);
     this.#folders.set(index, folder);
     return folder;
   }
+
+  #readNames(): void {
+    for (; ; this.#namesRead++) {
+      const name = this.items.nameOf(this.#namesRead);
+      if (name === undefined) return;
+      if (!this.#owners.has(basename(name))) this.#owners.set(basename(name), this.#namesRead);
+    }
+  }
+
+  /** False if the path is in use. File systems differ on case, Unicode normalisation and trailing dots, so similar paths are compared on disk. */
+  async #claim(path: string): Promise<boolean> {
+    const folded = path
+      .normalize('NFC')
+      .toLowerCase()
+      .toUpperCase()
+      .replace(/[. ]+$/, '');
+    const similar = this.#claimed.get(folded) ?? [];
+    for (const other of similar) if (other === path || (await isSameFile(path, other))) return false;
+    this.#claimed.set(folded, [...similar, path]);
+    return true;
+  }
 }
+
+const isSameFile = (a: string, b: string): Promise<boolean> =>
+  Promise.all([stat(a, { bigint: true }), stat(b, { bigint: true })]).then(
+    ([first, second]) => first.dev === second.dev && first.ino === second.ino,
+    () => false,
+  );
+
+const hasOtherContent = (file: string, bytes: Buffer): Promise<boolean> =>
+  readFile(file).then(
+    (existing) => !existing.equals(bytes),
+    () => false,
+  );

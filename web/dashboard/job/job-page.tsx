@@ -166,6 +166,7 @@ function FoundJob({ job }: { job: Job }) {
       {overview === null ? null : <Failures job={job} overview={overview} mine={mine} />}
       <StandsOut job={job} />
       <ResultsCard key={reading} job={job} overview={overview} />
+      <LogsCard job={job} overview={overview} />
       {tiles === null && whole && overview !== null ? (
         <HowItRan overview={overview}>
           {order}
@@ -174,7 +175,6 @@ function FoundJob({ job }: { job: Job }) {
       ) : null}
       {ended || job.state === 'uploading' ? null : <MembersCard standing={standing} own={own} paused={job.state === 'paused'} />}
       {job.state === 'uploading' ? null : <StatementCard of={job.id} />}
-      <LogsCard job={job} overview={overview} />
       <SourceCard job={job} manifest={manifest} />
       <KeepingCard job={job} mine={mine} />
     </>

@@ -7,6 +7,7 @@ import { sentenceOf } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { count } from '../view/format.ts';
 import { decidedRanges } from './decided.ts';
+import { downloadLogs } from './download.ts';
 
 interface Line {
   readonly index: number;
@@ -56,7 +57,7 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
       }}
     >
       <summary>
-        Logs <span className="mute">what the code writes with task.log or console</span>
+        Logs <span className="mute">warnings, standard error and printed output of the items</span>
       </summary>
       <div className="stack">
         {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
@@ -84,6 +85,15 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
               ))}
             </ol>
             {shown.length > shownMax ? <p className="mute sm">The first {shownMax} are shown: filter to see others.</p> : null}
+            <div>
+              <button
+                type="button"
+                className="btn ghost small"
+                onClick={() => void downloadLogs(job).catch((error: unknown) => setProblem(sentenceOf(error)))}
+              >
+                Download all logs
+              </button>
+            </div>
           </>
         )}
         {lines === null || hasEnded(job) ? null : (

@@ -207,8 +207,23 @@ export function ResultsTable({
           </button>
         </div>
       ) : null}
+      <LogsNote result={indices.map((item) => cache.get(item)?.result).find((result) => result?.logs !== undefined)} />
       {open === null ? null : <Detail index={open} row={cache.get(open)} own={own} onClose={() => setOpen(null)} />}
     </div>
+  );
+}
+
+/** A warning may call a value into question, so the first one among the visible rows is shown unasked. */
+function LogsNote({ result }: { result: Row['result'] | undefined }) {
+  if (result === undefined) return null;
+  return (
+    <p className="sm mute logs-note">
+      Item {count(result.index)} wrote{' '}
+      <q>
+        <bdi>{result.logs?.[0]?.slice(0, 160)}</bdi>
+      </q>
+      . Open Logs below to see what all items wrote.
+    </p>
   );
 }
 

@@ -59,6 +59,18 @@ export function checksFile(results: readonly Result[]): ZipEntry[] {
   return [{ name: 'checks.csv', bytes: new TextEncoder().encode(rows.map((row) => csvLine(row)).join('')) }];
 }
 
+export const logText = ({ index, logs = [] }: Result): string =>
+  logs
+    .flatMap((entry) => entry.split(/\r\n|[\r\n]/))
+    .map((line) => `${index}\t${line}\n`)
+    .join('');
+
+/** The items' warnings and standard error; no file if there were none. */
+export function logsFile(results: readonly Result[]): ZipEntry[] {
+  const text = results.map(logText).join('');
+  return text === '' ? [] : [{ name: 'items.log', bytes: new TextEncoder().encode(text) }];
+}
+
 function fileOf(result: Result, items: number): ZipEntry {
   const number = String(result.index).padStart(String(Math.max(0, items - 1)).length, '0');
   const text = (content: string) => new TextEncoder().encode(content);

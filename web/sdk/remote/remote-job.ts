@@ -8,6 +8,7 @@ import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, 
 import type { JobKey, JobMethod, JobSnapshot, SentList } from './port-protocol.ts';
 import { Listeners } from '../listeners.ts';
 import { checkIndices, checkStretch } from '../spec-checks.ts';
+import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 import { runReduce } from './reduce.ts';
 import type { Finding } from '../usage-types.ts';
@@ -99,7 +100,8 @@ export class RemoteJob implements Job {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<Result, void> {
-    return this.#results('input');
+    const results = this.#results('input');
+    return isLegacyTerminal() ? withoutGaps(results) : results;
   }
 
   asCompleted(): AsyncGenerator<Result, void> {

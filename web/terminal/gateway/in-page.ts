@@ -28,7 +28,8 @@ export interface Read {
 
 class GatewayPage {
   #connect: () => Promise<Net> = () => Promise.reject(new Error('not connected'));
-  readonly #readings = new Map<number, { readonly job: Job; readonly reading: Reading }>();
+  /** With `job`, a reading ends in an error if that job was stopped. */
+  readonly #readings = new Map<number, { readonly job?: Job; readonly reading: Reading }>();
   #lastReading = 0;
 
   async connect(url: string, identity: string): Promise<void> {
@@ -78,11 +79,18 @@ class GatewayPage {
     return this.#lastReading;
   }
 
+  /** Starts a reading of the finished items' logs, and returns its number. */
+  async readLogs(id: string): Promise<number> {
+    const reading = new Reading(await this.#find(id), 'logs', { stopWaiting: AbortSignal.abort() });
+    this.#readings.set(++this.#lastReading, { reading });
+    return this.#lastReading;
+  }
+
   /** What has come since the last time: waits for something. */
   async next(number: number): Promise<Read> {
     const { job, reading } = this.#readings.get(number)!;
     const { pieces, over } = await reading.take();
-    if (!over || !wasStopped(job)) return { pieces, over };
+    if (!over || job === undefined || !wasStopped(job)) return { pieces, over };
     return { pieces, over, fault: { code: 'job-ended', message: job.reason || `The job is ${job.state}.` } };
   }
 

@@ -2,7 +2,7 @@
 import type { Connection } from '../connection.ts';
 import { appRoutes } from './app-routes.ts';
 import type { GatewayCalls, Read } from './in-page.ts';
-import { anything, list, schemaOf, text, whole, type Schema } from './schemas.ts';
+import { anything, list, object, schemaOf, text, whole, type Schema } from './schemas.ts';
 import { wsdl } from './wsdl.ts';
 
 export interface Asked {
@@ -20,6 +20,8 @@ export interface Asked {
   readonly address: string;
   /** Sets a response header to a JSON value. */
   readonly header: (name: string, value: unknown) => void;
+  /** Adds the headers that name a job and where its logs are. */
+  readonly nameJob: (job: string) => void;
   /** Answers with a text. */
   readonly write: (type: string, text: string, status?: number) => void;
   /** Answers with what the page sends to the address that `ask` gets. */
@@ -64,9 +66,14 @@ const ofResults = {
     enum: Object.keys(forms),
     default: 'full',
     description:
-      'full: a result a line. json: a value a line, null where the item failed. typed: as full, and what JSON has no word for is like {"$date": "2026-05-01T12:00:00.000Z"}. csv: a table, when all is done. stdout: what programs print.',
+      'full: a result a line. json: a value a line, null where the item failed or did not finish. typed: as full, and what JSON has no word for is like {"$date": "2026-05-01T12:00:00.000Z"}. csv: a table, when all is done. stdout: what programs print.',
   },
-  order: { enum: ['input', 'completed'], default: 'input', description: 'completed: as the items finish.' },
+  order: {
+    enum: ['input', 'completed'],
+    default: 'input',
+    description:
+      'completed: as the items finish; use the form full or typed to learn which item each result is of. csv is always in input order.',
+  },
 };
 const results = { 'application/x-ndjson': schemaOf('Result'), 'text/csv': text(), 'application/octet-stream': text() };
 
@@ -121,6 +128,20 @@ export const routes: readonly Route[] = [
     query: ofResults,
     answers: results,
     answer: ({ id, stream }) => stream(id),
+  },
+  {
+    method: 'get',
+    path: '/jobs/{id}/logs',
+    summary: 'The warnings, standard error and log lines of the finished items',
+    answers: { 'application/x-ndjson': object({ index: whole(), logs: list(text()) }, ['index', 'logs']) },
+    answer: async ({ call, id, lines }) => {
+      const reading = await call('readLogs', id);
+      try {
+        await lines(() => call('next', reading));
+      } finally {
+        await call('endReading', reading);
+      }
+    },
   },
   {
     method: 'get',
@@ -212,8 +233,9 @@ export const routes: readonly Route[] = [
     summary: 'Runs a job for a SOAP 1.2 client',
     body: { [soapType]: text() },
     answers: { [soapType]: text() },
-    answer: async ({ call, body, write }) => {
+    answer: async ({ call, body, nameJob, write }) => {
       const answer = await call('soap', body());
+      if (answer.job !== undefined) nameJob(answer.job);
       write(soapType, answer.text, answer.status);
     },
   },

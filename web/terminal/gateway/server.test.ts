@@ -87,6 +87,7 @@ const answers: { [Name in Exclude<keyof GatewayCalls, 'app'>]: Awaited<ReturnTyp
   },
   reduced: '{"sum":3}\n',
   read: 1,
+  readLogs: 2,
   next: { pieces: [], over: true },
   endReading: undefined,
   inputs: { pieces: ['1\n{"$bytes":""}\n'], count: 2, over: true },
@@ -103,6 +104,7 @@ beforeAll(async () => {
   page = await otherSite({}, bodies.answering);
   const call = async (name: keyof GatewayCalls, ...args: readonly unknown[]) => {
     if (name === 'endReading') return undefined;
+    if (name === 'next' && args[0] === answers.readLogs) return { pieces: [line({ index: 1, logs: ['a'] })], over: true };
     if (name === 'next') return reads.shift();
     const at = args.find((arg) => typeof arg === 'string' && arg.startsWith('/')) as string | undefined;
     if (name === 'get') await fetch(page.origin + at, { method: 'POST', body: 'data' });

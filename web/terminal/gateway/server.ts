@@ -110,6 +110,7 @@ async function answer(
     type: request.headers['content-type'],
     address,
     header: (name, content) => void response.setHeader(name, asciiJson(content)),
+    nameJob: (job) => nameJob(response, job),
     write: (as, text, status = 200) => void response.status(status).type(as).send(text),
     pass: (ask) => ask(bodies.take(response)),
     stream: (job) => stream(job, query, response, call),
@@ -142,8 +143,12 @@ async function stream(job: string, query: Readonly<Record<string, string>>, resp
   const form = (query['form'] ?? 'full') as keyof typeof forms;
   const reading = await call('read', job, form, query['order'] === 'completed');
   response.on('close', () => void call('endReading', reading).catch(() => undefined));
-  response.setHeader('Lull-Job', job);
+  nameJob(response, job);
   await send(forms[form], response, () => call('next', reading));
+}
+
+function nameJob(response: Response, job: string): void {
+  response.set({ 'Lull-Job': job, 'Lull-Logs': `/jobs/${job}/logs` });
 }
 
 /** Writes as fast as it is taken, until it is over or nobody listens any more. */
@@ -172,8 +177,9 @@ function fail(response: Response, error: unknown): void {
   const fault = error instanceof SiteError ? error : new SiteError('internal', error instanceof Error ? error.message : String(error));
   if (!response.headersSent) return tell(response, fault);
   // Part of the results is on its way. What follows says why there are no more, and that the answer is cut off says it to any HTTP client.
-  if (response.getHeader('content-type') !== 'application/x-ndjson') response.destroy();
-  else response.write(`${JSON.stringify(wordsOf(fault))}\n`, () => response.destroy());
+  const lastLine = response.getHeader('content-type') === 'application/x-ndjson' ? `${JSON.stringify(wordsOf(fault))}\n` : '';
+  // Destroying it at once would discard the results that are still buffered.
+  response.write(lastLine, () => response.destroy());
 }
 
 function tell(response: Response, fault: SiteError): void {

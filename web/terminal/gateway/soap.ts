@@ -9,6 +9,7 @@ export interface SoapAnswer {
   /** HTTP's. */
   readonly status: number;
   readonly text: string;
+  readonly job?: string;
 }
 
 /** Faults that are the network's, not the caller's. */
@@ -20,7 +21,7 @@ export async function answerSoap(text: string, submit: (spec: JobSpec) => Promis
     const job = await submit(jobOf(text));
     const values = await Promise.all((await job.values()).map((value) => lineOf(value)));
     const elements = values.map((value) => `<value>${escaped(value.trimEnd())}</value>`).join('');
-    return { status: 200, text: envelope('', `<mapResponse xmlns="${serviceNamespace}">${elements}</mapResponse>`) };
+    return { status: 200, job: job.id, text: envelope('', `<mapResponse xmlns="${serviceNamespace}">${elements}</mapResponse>`) };
   } catch (error) {
     const { code = 'bad-input', message, errors: [first] = [] } = error as { code?: string; message: string; errors?: readonly Error[] };
     const isOurs = ours.has(code);
@@ -35,11 +36,13 @@ function jobOf(text: string): JobSpec {
     throw new Error(`There is one operation, map in ${serviceNamespace}, not "${call?.name ?? ''}".`);
   const textOf = (name: string) => child(call, name)?.text;
   const runtime = textOf('runtime');
+  const seed = textOf('seed');
   const all = (name: string) => call.children.filter((one) => one.name === name);
   return {
     name: textOf('name') ?? 'map',
     code: textOf('code') ?? '',
     ...(runtime !== undefined && { runtime: runtime as 'js' }),
+    ...(seed !== undefined && { seed }),
     inputs: { items: all('item').map((item) => parseTyped(item.text)) },
     shared: Object.fromEntries(all('shared').map(({ attributes: { path = '', object } }) => [path, { object } as never])),
   };

@@ -18,6 +18,7 @@ export const wsdl = (url: string) => `<?xml version="1.0"?>
           <xs:annotation><xs:documentation>A file that every item may read: what POST /objects answered, by its id.</xs:documentation></xs:annotation>
           <xs:complexType><xs:attribute name="path" type="xs:string" use="required"/><xs:attribute name="object" type="xs:string" use="required"/></xs:complexType>
         </xs:element>
+        <xs:element name="seed" type="xs:string" minOccurs="0"/>
       </xs:sequence></xs:complexType></xs:element>
       <xs:element name="mapResponse"><xs:complexType><xs:sequence>
         <xs:element name="value" type="xs:string" minOccurs="0" maxOccurs="unbounded">

@@ -57,7 +57,10 @@ test('what an item wrote travels with its result, within a bound, and is no reas
   collector.add(results(9, [1]));
   expect(collector.finish().map(({ bytes }) => decodeResultBlob(bytes)!.logs)).toEqual([
     [{ index: 3, text: 'begun' }],
-    [{ index: 9, text: 'y' }],
+    [
+      { index: 9, text: expect.stringContaining('Log limit reached') },
+      { index: 9, text: 'y' },
+    ],
   ]);
 });
 

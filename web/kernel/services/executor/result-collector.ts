@@ -13,6 +13,7 @@ import { addUsed, type Used } from '../../lib/used.ts';
 export const blobBytesMax = 4 * 1024 * 1024;
 const blobErrorsMax = 2_048;
 const logsMax = 1_000;
+const logsDropped = '(Log limit reached: some lines of this item and of others in its part were dropped.)';
 
 export interface CollectedBlob {
   readonly range: Range;
@@ -36,6 +37,7 @@ export class ResultCollector {
   #errors: ItemError[] = [];
   /** Of items whose blob is not cut yet; those of an item that is run again stay, for they may say why. */
   #logs: ItemLog[] = [];
+  #hasDroppedLogs = false;
   #logsLeft = { lines: logsMax, chars: logBytesPerPartMax };
   /** Items that have an outcome. */
   items = 0;
@@ -91,7 +93,11 @@ export class ResultCollector {
   /** A line of an item in hand. What is too much is left out: chatter never costs results. */
   log(index: number, text: string): void {
     const left = this.#logsLeft;
-    if (left.lines <= 0 || left.chars < text.length) return;
+    if (left.lines <= 0 || left.chars < text.length) {
+      if (!this.#hasDroppedLogs) this.#logs.push({ index, text: logsDropped });
+      this.#hasDroppedLogs = true;
+      return;
+    }
     left.lines--;
     left.chars -= text.length;
     this.#logs.push({ index, text });

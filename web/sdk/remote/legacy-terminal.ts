@@ -1,0 +1,17 @@
+// The installed CLI and gateway of release f0c8a37 load the site's current SDK and pair its results with their inputs by position.
+import { missingResult } from '../../text/paired-rows.ts';
+import type { Result } from '../types.ts';
+
+/** Their hidden page has this title and global. Later releases use another global. */
+export const isLegacyTerminal = (): boolean =>
+  'terminal' in globalThis && typeof Reflect.get(globalThis, 'terminal') === 'function' && document.title === 'lull';
+
+/** Fills each gap with failed results, so that result i is that of item i. */
+export async function* withoutGaps(results: AsyncIterable<Result>): AsyncGenerator<Result, void> {
+  let next = 0;
+  for await (const result of results) {
+    while (next < result.index) yield missingResult(next++);
+    next++;
+    yield result;
+  }
+}

@@ -1,0 +1,88 @@
+// What standard error says about individual items: failures, logs, renamed folders and missing results. Each kind is bounded.
+import { RangeSet } from '../kernel/lib/ranges.ts';
+import type { Failure, ItemLogs, Output } from './page-results.ts';
+import type { Program } from './program.ts';
+
+const failuresMax = 20;
+const renamesMax = 20;
+const logLinesMax = 50;
+/** Keeps one verbose item from hiding the warnings of the others. */
+const logLinesPerItemMax = 10;
+const logLineCharsMax = 500;
+const gapsMax = 10;
+
+/** Donors are untrusted, and a terminal executes escape sequences. */
+export const harmless = (text: string): string => text.replaceAll(/[^\P{Cc}\t\n\r]/gu, '\uFFFD');
+
+/** Split so that every line gets its item's prefix, and none can pass for a message of Lull's. */
+export const logLinesOf = ({ logs }: ItemLogs): string[] =>
+  logs.flatMap((entry) =>
+    harmless(entry)
+      .replaceAll(/[\u202A-\u202E\u2066-\u2069]/g, '\uFFFD')
+      .trimEnd()
+      .split(/\r\n|[\r\n]/),
+  );
+
+interface ReportOptions {
+  readonly say: (message: string) => void;
+  readonly nameOf: (index: number) => string | undefined;
+  readonly program: Program | undefined;
+  /** Standard output has the errors and logs already. */
+  readonly countsOnly: boolean;
+}
+
+export class ItemReport {
+  failures = 0;
+  readonly #received = new RangeSet();
+  /** The runtime's own notices, such as those about the clock, are the same for every item and are shown once. */
+  readonly #notices = new Set<string>();
+  #renames = 0;
+  #logLines = 0;
+  #hasOmittedLogs = false;
+
+  constructor(private readonly options: ReportOptions) {}
+
+  add({ failures, logs, ranges }: Output): void {
+    const { countsOnly } = this.options;
+    for (const range of ranges) this.#received.add(...range);
+    if (!countsOnly) for (const item of logs) this.#showLogs(item);
+    for (const failure of failures) if (++this.failures <= failuresMax && !countsOnly) this.#showFailure(failure);
+  }
+
+  renamed(index: number, folder: string): void {
+    if (++this.#renames <= renamesMax)
+      this.#say(index, `its files are in ${folder}, because its name is taken or is not a valid folder name.`);
+  }
+
+  /** Reports what was omitted. Returns whether every item had a result. */
+  finish(job: string, items: number): boolean {
+    const { say } = this.options;
+    if (this.#hasOmittedLogs) say(`The items wrote more than is shown here: "lull logs ${job}" prints it all.`);
+    const gaps = [...this.#received.gaps(0, items)];
+    if (gaps.length === 0) return true;
+    const listed = gaps.slice(0, gapsMax).map(([first, end]) => (end - first === 1 ? first : `${first}-${end - 1}`));
+    say(`No result for ${items - this.#received.size} of ${items} items: ${listed.join(', ')}${gaps.length > gapsMax ? ' and more' : ''}.`);
+    return false;
+  }
+
+  #showLogs(item: ItemLogs): void {
+    const lines = logLinesOf(item).filter((line) => !this.#notices.has(line));
+    const shown = lines.slice(0, Math.min(logLinesPerItemMax, logLinesMax - this.#logLines));
+    this.#logLines += shown.length;
+    this.#hasOmittedLogs ||= shown.length < lines.length || shown.some((line) => line.length > logLineCharsMax);
+    for (const line of shown) {
+      if (line.startsWith('Lull: ')) this.#notices.add(line);
+      this.#say(item.index, line.slice(0, logLineCharsMax));
+    }
+  }
+
+  #showFailure({ index, message, stack }: Failure): void {
+    const place = this.options.program?.places.innermost(stack);
+    this.#say(index, place === undefined ? message : `${message} (${place})`);
+  }
+
+  #say(index: number, message: string): void {
+    const name = this.options.nameOf(index);
+    this.options.say(`Item ${index}${name === undefined ? '' : `, ${name}`}: ${message}`);
+  }
+}
