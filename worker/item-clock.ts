@@ -14,6 +14,8 @@ export interface ClockOptions {
   /** The donor's monotonic clock, in milliseconds. */
   elapsed(): number;
   log(line: string): void;
+  /** Preferred to `log`. */
+  notice?(line: string): void;
 }
 
 /** Plain data, for checkpoints. */
@@ -54,7 +56,7 @@ export class ItemClock {
     this.origin = originOf(options, index);
     this.#state = { running: 0n, slept: 0n, wall: null, monotonic: null, logged: [], ...saved };
     this.#startedMs = options.elapsed() - Number(this.#state.running) / 1e6;
-    for (const notice of this.#state.logged) options.log(notices[notice]);
+    for (const notice of this.#state.logged) this.#log(notice);
   }
 
   /** A reading by the program. Readings of one clock strictly increase. */
@@ -115,7 +117,11 @@ export class ItemClock {
   #notify(notice: keyof typeof notices): void {
     if (this.#state.logged.includes(notice)) return;
     this.#state.logged = [...this.#state.logged, notice];
-    this.options.log(notices[notice]);
+    this.#log(notice);
+  }
+
+  #log(notice: keyof typeof notices): void {
+    (this.options.notice ?? this.options.log)(notices[notice]);
   }
 }
 

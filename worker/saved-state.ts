@@ -9,14 +9,17 @@ export const savedHeadBytes = 100;
 export interface SavedState {
   readonly ticks: number;
   readonly chance: ChanceState;
+  /** Of `Math.random` and `crypto`, in a JavaScript job with a seed. */
+  readonly globals?: ChanceState | undefined;
   /** Encoded. */
   readonly state: Uint8Array;
 }
 
-export const sealState = ({ ticks, chance, state }: SavedState): Uint8Array<ArrayBuffer> => encodeValue([ticks, chance, state]);
+export const sealState = ({ ticks, chance, state, globals }: SavedState): Uint8Array<ArrayBuffer> =>
+  encodeValue([ticks, chance, state, ...(globals ? [globals] : [])]);
 
 /** @throws where it is none */
 export function openState(bytes: Uint8Array): Omit<SavedState, 'state'> & { readonly state: unknown } {
-  const [ticks, chance, state] = decodeValue(bytes) as [number, ChanceState, Uint8Array];
-  return { ticks, chance, state: decodeValue(state) };
+  const [ticks, chance, state, globals] = decodeValue(bytes) as [number, ChanceState, Uint8Array, ChanceState?];
+  return { ticks, chance, globals, state: decodeValue(state) };
 }

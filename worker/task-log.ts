@@ -33,6 +33,11 @@ export class TaskLog {
     this.sendDue();
   }
 
+  /** A line from Lull itself. Thousands of short items may repeat it, so it only ever uses the first quarter of a part's log. */
+  notice(text: string): void {
+    if (this.#left.lines > 0.75 * logLinesMax && this.#left.chars > 0.75 * logBytesPerPartMax) this.line([text]);
+  }
+
   /** Sends what waits, unless the last lines have only just gone. */
   sendDue(): void {
     if (this.#waiting.length > 0 && this.now() - this.#sentAt >= logEveryMs) this.send(this.take());

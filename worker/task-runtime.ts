@@ -31,6 +31,7 @@ import { openState, savedHeadBytes, sealState } from './saved-state.ts';
 import { SharedFiles } from './shared-files.ts';
 import { quietConsole, TaskLog } from './task-log.ts';
 import { scrub } from './scrub.ts';
+import { seedGlobals } from './seeded-globals.ts';
 import { capWebAssembly } from './wasm-cap.ts';
 import { Meter } from './meter.ts';
 
@@ -60,6 +61,8 @@ let task:
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
+/** Behind `Math.random` and `crypto` in a JavaScript job with a seed: one stream while the module loads, then one per item. */
+let globalRandom: ItemRandom | undefined;
 /** One state after the other, in the order in which they were asked for. */
 let saving = Promise.resolve();
 /** What the next span's first item goes on from. */
@@ -129,6 +132,7 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
       read,
       asset: assetsOf(engine?.assets ?? {}),
       log,
+      notice: (line: string) => taskLog.notice(line),
       memoryMiB,
       epochMs,
       seed,
@@ -139,6 +143,10 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
       elapsed: clockNow,
       pause,
     };
+    if (seeded && engine === undefined) {
+      globalRandom = itemRandom(seed, -1, undefined, 'globals');
+      seedGlobals(globalThis, () => globalRandom!());
+    }
     const program = await start(around);
     const meter = program.meter ?? new Meter({ files: true });
     task = { program, args: decodeValue(job.args), files: new SharedFiles(shared, read, meter.files), job, meter };
@@ -268,6 +276,7 @@ function itemContext(
   let random: ItemRandom | undefined;
   let ticks = before?.ticks ?? 0;
   const chance = () => (random ??= itemRandom(job.seed, index, before?.chance));
+  globalRandom &&= itemRandom(job.seed, index, before?.globals, 'globals');
   let abort: AbortController | undefined;
   return {
     timeUp: () => abort?.abort(new DOMException(`The item took longer than ${job.itemMs / 1000} s.`, 'TimeoutError')),
@@ -288,7 +297,9 @@ function itemContext(
       restored: before?.state,
       checkpoint: (value: unknown) => {
         const state = encodeResult(value, job.resultItemBytesMax - savedHeadBytes, 'state');
-        return job.checkpoints === true ? questions.keep(index, sealState({ ticks, chance: chance().state(), state })) : nothingToWaitFor;
+        return job.checkpoints === true
+          ? questions.keep(index, sealState({ ticks, chance: chance().state(), globals: globalRandom?.state(), state }))
+          : nothingToWaitFor;
       },
     },
   };

@@ -41,6 +41,8 @@ export interface Surroundings extends Semantics {
   asset(name: string): Promise<ArrayBuffer>;
   /** A line for the log of the item that runs. */
   log(line: string): void;
+  /** Like `log`, for lines from Lull that must not crowd out the program's own. */
+  notice?(line: string): void;
   /** How large a memory may grow. */
   readonly memoryMiB: number;
   /** An app, whose items are calls (`SandboxJob.app`). */

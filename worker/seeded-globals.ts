@@ -1,0 +1,24 @@
+// Makes JavaScript's own sources of randomness repeatable, for jobs with a seed.
+
+interface Scope {
+  readonly Math: Pick<Math, 'random'>;
+  readonly crypto: Pick<Crypto, 'getRandomValues'>;
+}
+
+/** Call before the job's code loads, as libraries keep references to these functions. */
+export function seedGlobals(scope: Scope, random: () => number): void {
+  const nativeGetRandomValues = scope.crypto.getRandomValues.bind(scope.crypto);
+  const below = (limit: number) => Math.floor(random() * limit);
+  scope.Math.random = random;
+  Object.assign(scope.crypto, {
+    getRandomValues(array: Uint8Array<ArrayBuffer>) {
+      // Throws the standard errors for a wrong type or length.
+      nativeGetRandomValues(array);
+      const bytes = new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
+      for (let i = 0; i < bytes.length; i++) bytes[i] = below(256);
+      return array;
+    },
+    randomUUID: () =>
+      'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (digit) => (digit === 'x' ? below(16) : 8 + below(4)).toString(16)),
+  });
+}
