@@ -2,7 +2,7 @@
 import type { CommandLine } from '../../web/kernel/lib/command-line.ts';
 import { errors } from '../machine/calls.ts';
 import { entryAt, fromRoot } from '../machine/files.ts';
-import { openAt } from '../machine/kernel.ts';
+import { openAt } from '../machine/directories.ts';
 import {
   addEntry,
   addFolder,
@@ -11,6 +11,7 @@ import {
   newFile,
   newPipe,
   opened,
+  standardError,
   type Machine,
   type MachineOptions,
   type Open,
@@ -48,8 +49,15 @@ export function machineFor(
     addEntry(machine, `/${name}`, newFile(machine, bytes));
   }
   // Both are opened before anything runs, as a shell does.
-  let input = from === undefined ? opened(newFile(machine, stdin, true), '/dev/stdin') : openedAt(machine, from, null);
-  const target = to === undefined ? opened(machine.output, '/dev/stdout', { writes: true }) : openedAt(machine, to.file, to);
+  const standardInput = () => opened(newFile(machine, stdin, true), '/dev/stdin');
+  const standardOutput = () => opened(machine.output, '/dev/stdout', { writes: true });
+  const redirect = (name: string, how: { readonly append: boolean } | null) => {
+    const entry = entryAt(machine.root, fromRoot(name));
+    const isStream = machine.posix && typeof entry === 'object' && entry.kind === 'device';
+    return isStream ? [standardInput, standardOutput, standardError][entry.fd]!() : openedAt(machine, name, how);
+  };
+  let input = from === undefined ? standardInput() : redirect(from, null);
+  const target = to === undefined ? standardOutput() : redirect(to.file, to);
   for (const [place, command] of commands.entries()) {
     const pipe = place === commands.length - 1 ? undefined : newPipe(machine, machine.sideBySide ? pipeBytes : Infinity);
     const stdout = pipe === undefined ? target : opened(pipe, '/dev/stdout', { writes: true });

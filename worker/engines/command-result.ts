@@ -4,6 +4,7 @@ import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox-frame.ts
 import { contentOf, entryAt, type Folder, type HeldFile } from '../machine/files.ts';
 import { encodeRecording } from '../machine/layers.ts';
 import { filesBelow, type Machine, type Process } from '../machine/machine.ts';
+import { resolveIn } from '../machine/paths.ts';
 import type { ErrorText } from './error-text.ts';
 
 export interface CommandResult {
@@ -52,8 +53,8 @@ const endOf = (output: HeldFile) =>
   decoder.decode(contentOf(output).slice(-errorMessageCharsMax / 4)).trim() || 'The program said nothing about it.';
 
 /** @throws ProgramError if it is more than one item may give */
-export function resultOf({ root, output, memory: { recording } }: Machine): CommandResult {
-  const files = filesBelow(entryAt(root, resultFolder) as Folder);
+export function resultOf({ root, output, posix, memory: { recording } }: Machine): CommandResult {
+  const files = posix ? outputFiles(root, resultFolder) : filesBelow(entryAt(root, resultFolder) as Folder);
   const bytes = files.reduce((sum, [, { size }]) => sum + size, output.size);
   if (bytes > outputMax)
     throw new ProgramError(
@@ -65,6 +66,20 @@ export function resultOf({ root, output, memory: { recording } }: Machine): Comm
   );
   if (recording.length > 0) named.push([recordingName, new File([encodeRecording(recording)], recordingName)]);
   return { stdout: textIn(contentOf(output)), files: Object.fromEntries(named), exitCode: 0 };
+}
+
+/** A symbolic link is returned as a copy of its target. @throws ProgramError for anything that a result cannot hold */
+function outputFiles(root: Folder, path: string): [path: string, file: HeldFile][] {
+  const entry = entryAt(root, path);
+  if (typeof entry === 'number') return [];
+  if (entry.kind === 'folder') return [...entry.entries.keys()].flatMap((name) => outputFiles(root, `${path}/${name}`));
+  if (path === resultFolder) throw new ProgramError('Error', 'The program replaced the folder "out". Write result files into that folder.');
+  const target = entry.kind === 'symlink' ? resolveIn(root, path) : entry;
+  if (typeof target === 'object' && target.kind === 'file') return [[path.slice(resultFolder.length + 1), target]];
+  throw new ProgramError(
+    'Error',
+    `"${path.slice(1)}" cannot be returned: it is a shared file, a device, a broken link or a link to a folder. Write a copy instead.`,
+  );
 }
 
 function textIn(bytes: Uint8Array): string | Uint8Array {

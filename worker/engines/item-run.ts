@@ -1,4 +1,5 @@
 // One item on its way through its machine. The machine never waits; this lets the page's messages in between its turns, and fetches what its programs read.
+import { ItemClock, type ClockState } from '../item-clock.ts';
 import { itemRandom, type ChanceState, type ItemRandom } from '../item-random.ts';
 import { canonicalBytes } from '../machine/canonical.ts';
 import type { Machine, Process } from '../machine/machine.ts';
@@ -32,6 +33,7 @@ export interface RunNeeds {
 /** What is saved beside the machine. */
 interface Beside {
   readonly ticks: number;
+  readonly clock?: ClockState;
   readonly chance: ChanceState;
   readonly said: readonly (readonly [process: number, text: string])[];
 }
@@ -43,6 +45,8 @@ export class ItemRun {
   readonly #snapshots: Snapshots;
   readonly #said = new Map<number, ErrorText>();
   readonly #chance: ItemRandom;
+  /** Replaces `#ticks` from manifest version 3 on. */
+  readonly #clock: ItemClock | undefined;
   #ticks: number;
   #stays = false;
 
@@ -63,7 +67,9 @@ export class ItemRun {
     const { around, programs, bytes, task } = needs;
     this.#ticks = beside?.ticks ?? 0;
     this.#chance = itemRandom(around.seed, task.index, beside?.chance);
+    this.#clock = around.version && new ItemClock(around, task.index, beside?.clock);
     const outside = {
+      clock: this.#clock,
       now: () => around.epochMs + this.#ticks++,
       random: this.#chance,
       told: ({ id }: Process, said: Uint8Array) => this.#textOf(id).add(said),
@@ -93,7 +99,7 @@ export class ItemRun {
   /** Runs until `polls`, and answers with everything that decides what the machine does next: equal states have equal bytes. */
   async stateAt(polls: number): Promise<Uint8Array> {
     await this.toItsEnd(polls);
-    return canonicalBytes(this.machine, this.#scheduler.memories(), [this.#ticks, this.#chance.state()]);
+    return canonicalBytes(this.machine, this.#scheduler.memories(), [this.#clock?.state() ?? this.#ticks, this.#chance.state()]);
   }
 
   /** Called while the machine rests, as everything is that comes from the page. */
@@ -101,6 +107,7 @@ export class ItemRun {
     this.#stays ||= stay;
     const beside: Beside = {
       ticks: this.#ticks,
+      ...(this.#clock && { clock: this.#clock.state() }),
       chance: this.#chance.state(),
       said: [...this.#said].map(([id, text]) => [id, text.kept]),
     };

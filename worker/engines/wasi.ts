@@ -117,6 +117,7 @@ class CommandProgram implements Program {
       const recording = await this.#recording();
       return machineFor(line, await givenTo(line, item), this.shared, {
         ...{ outputMax, filesMax: around.memoryMiB * 2 ** 20, sideBySide: this.#sideBySide, layers: this.#layers },
+        posix: around.version !== undefined,
         ...(recording && { recording }),
       });
     };

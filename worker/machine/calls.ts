@@ -1,20 +1,43 @@
 // What a program asks of its machine, as plain data without pointers. Whatever stands between a program and the kernel (to watch, refuse or record what it does)
 // is a function from one `Host` to another.
+import type { ClockName } from '../item-clock.ts';
 
 /** Errors as WASI numbers them. */
 export const errors = {
   access: 2,
   badFile: 8,
+  busy: 10,
   exists: 20,
+  illegalSequence: 25,
   invalid: 28,
   isFolder: 31,
+  loop: 32,
+  tooManyOpenFiles: 33,
+  nameTooLong: 37,
   noEntry: 44,
+  noSpace: 51,
   notFolder: 54,
   notEmpty: 55,
+  notSocket: 57,
   notSupported: 58,
+  notPermitted: 63,
   pipeClosed: 64,
   notSeekable: 70,
+  notCapable: 76,
 } as const;
+
+/** As WASI numbers them. It has no type for pipes, which are "unknown". */
+export const fileTypes = { pipe: 0, characterDevice: 2, folder: 3, file: 4, symlink: 7 } as const;
+export type FileType = keyof typeof fileTypes;
+
+/** Nanoseconds since 1970. */
+export interface FileTimes {
+  readonly accessed: bigint;
+  readonly modified: bigint;
+  readonly changed: bigint;
+}
+/** Undefined leaves a time unchanged. */
+export type NewTimes = Readonly<Record<'accessed' | 'modified', bigint | 'now' | undefined>>;
 
 /** A call that worked and has nothing to tell. */
 export const done = 0;
@@ -23,7 +46,7 @@ interface Asked {
   readonly fd: number;
 }
 interface Named {
-  /** From the root, without `.` and `..`. */
+  /** From the root, without `.` and `..`. Only its last component may be a symbolic link, which is not followed. */
   readonly path: string;
 }
 
@@ -31,16 +54,17 @@ interface Named {
 export interface Blocked {
   /** `wake` names it. */
   readonly waitsFor: string;
-  /** It waits no longer than this. Nanoseconds since 1970. */
+  /** It waits no longer than this, in `machineTime`. */
   readonly until?: bigint;
 }
 
 /** A file or folder, as programs see it. */
 export interface Stat {
   readonly id: number;
-  readonly folder: boolean;
-  readonly pipe: boolean;
+  readonly type: FileType;
   readonly size: number;
+  readonly links: number;
+  readonly times: FileTimes;
 }
 
 /** Each with what it takes, and what it gives when it works. */
@@ -71,14 +95,21 @@ interface Operations {
   /** At most `most` entries from number `from` on. */
   list: [
     Asked & { readonly from: number; readonly most: number },
-    { readonly entries: readonly { readonly name: string; readonly id: number; readonly folder: boolean }[] },
+    { readonly entries: readonly { readonly name: string; readonly id: number; readonly type: FileType; readonly next: number }[] },
   ];
   stat: [Named, Stat];
   makeFolder: [Named, never];
   remove: [Named & { readonly folder: boolean }, never];
   rename: [Named & { readonly to: string }, never];
-  /** Nanoseconds since 1970. */
-  clock: [object, { readonly now: bigint }];
+  /** One step of path resolution. `target`: of a symbolic link. */
+  lookup: [Named, { readonly type: FileType; readonly target: string | undefined }];
+  link: [Named & { readonly to: string }, never];
+  symlink: [Named & { readonly target: string }, never];
+  setTimes: [(Named | Asked) & NewTimes, never];
+  /** In nanoseconds. Without a name: `machineTime`. */
+  clock: [{ readonly name?: ClockName | undefined }, { readonly now: bigint }];
+  /** Converts a time on one of the program's clocks to `machineTime`. */
+  deadline: [{ readonly name: ClockName; readonly time: bigint }, { readonly until: bigint }];
   sleep: [{ readonly until: bigint }, never];
   random: [{ readonly bytes: number }, { readonly data: Uint8Array }];
   /** The others have their turn. */
@@ -96,6 +127,7 @@ export type Operation = keyof Operations;
 export type Call<Op extends Operation = Operation> = { [One in Op]: { readonly op: One } & Operations[One][0] }[Op];
 /** A number is one of `errors`, or `done`. */
 export type Answer<Op extends Operation> = Operations[Op][1] | number | Blocked;
+export type Handlers = { readonly [Op in Operation]: (call: Call<Op>) => Answer<Op> };
 export type Host = <Op extends Operation>(call: Call<Op>) => Answer<Op>;
 
 /** How waiting for an address ends, as WebAssembly numbers it. */

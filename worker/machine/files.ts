@@ -1,7 +1,13 @@
-// The files of a machine: a tree in memory, as plain data. Times are not kept, so that a result does not depend on when it was computed.
-import { errors, Stopped } from './calls.ts';
+// The files of a machine: a tree in memory, as plain data.
+import { errors, Stopped, type FileTimes } from './calls.ts';
 
-export interface HeldFile {
+/** Absent until they change, and always before manifest version 3. */
+interface Metadata {
+  links?: number;
+  times?: FileTimes;
+}
+
+export interface HeldFile extends Metadata {
   readonly kind: 'file';
   readonly id: number;
   /** Longer than the file where it has grown, so that writing bit by bit does not copy it each time. */
@@ -27,7 +33,7 @@ export interface Pipe {
   writers: number;
 }
 /** One of the files that the job shares with all items. Its bytes stay outside of the machine. */
-export interface SharedFile {
+export interface SharedFile extends Metadata {
   readonly kind: 'shared';
   readonly id: number;
   /** Its place in the job's list. */
@@ -47,12 +53,31 @@ export interface Sink {
   /** Whether somebody outside hears it. */
   readonly told: boolean;
 }
-export interface Folder {
+/** A device that never runs out of bytes. */
+export interface Source {
+  readonly kind: 'source';
+  readonly id: number;
+  readonly device: 'zero' | 'full' | 'random';
+}
+export interface Symlink extends Metadata {
+  readonly kind: 'symlink';
+  readonly id: number;
+  readonly target: string;
+}
+export interface Folder extends Metadata {
   readonly kind: 'folder';
   readonly id: number;
   readonly entries: Map<string, Entry>;
 }
-export type Entry = HeldFile | Sink | Folder | Pipe | SharedFile | Device;
+export type Entry = HeldFile | Sink | Folder | Pipe | SharedFile | Device | Source | Symlink;
+
+export const hasMetadata = (entry: Entry): entry is HeldFile | SharedFile | Folder | Symlink =>
+  entry.kind === 'file' || entry.kind === 'shared' || entry.kind === 'folder' || entry.kind === 'symlink';
+
+/** What a directory entry counts against the quota, so that empty files and links are limited too. */
+export const nameCost = (name: string, entry: Entry): number => 256 + name.length + (entry.kind === 'symlink' ? entry.target.length : 0);
+
+export const isBelow = (path: string, folder: string) => path === folder || path.startsWith(folder === '/' ? '/' : `${folder}/`);
 
 /** How much all files together hold, and may hold. */
 export interface Room {
@@ -145,13 +170,18 @@ export function readPipe(pipe: Pipe, most: number): Uint8Array {
   return data;
 }
 
+/** @throws Stopped if there is no room for it */
+export function requireRoom(room: Room, bytes: number): void {
+  if (bytes > room.max - room.held) throw tooMuch(room, "The program's files");
+}
+
 function reserve(room: Room, file: HeldFile, end: number): void {
   const { length } = file.bytes;
   if (end <= length) return;
   if (file.outputMax !== undefined && end > file.outputMax)
     throw new Stopped(`The program printed more than ${mebibytes(file.outputMax)} MiB, which is the most that one item may give.`);
+  requireRoom(room, end - length);
   const free = room.max - room.held;
-  if (end - length > free) throw tooMuch(room, "The program's files");
   const bytes = new Uint8Array(Math.max(end, length + Math.min(length, free)));
   bytes.set(file.bytes.subarray(0, file.size));
   room.held += bytes.length - length;

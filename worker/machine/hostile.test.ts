@@ -1,6 +1,7 @@
 // Programs that mean harm, or are badly broken: whatever they ask of their machine, they get an error or are stopped, with a sentence that says why.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { posixFunctions } from './wasi-posix.ts';
 import { wasiFunctionNames } from '../../web/kernel/lib/wasm-program.ts';
 import { done, errors, Exit, Stopped } from './calls.ts';
 import { kernel } from './kernel.ts';
@@ -9,8 +10,8 @@ import { wasiFunctions } from './wasi.ts';
 
 const outside = { now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
 const filesMax = 2 ** 20;
-const makeOne = () => {
-  const machine = makeMachine({ outputMax: filesMax, filesMax, sideBySide: false });
+const makeOne = (posix: boolean) => {
+  const machine = makeMachine({ posix, outputMax: filesMax, filesMax, sideBySide: false });
   addEntry(machine, '/given', newFile(machine, new Uint8Array(100), true));
   const stdout = opened(machine.output, '/dev/stdout', { writes: true });
   const stdin = opened(newFile(machine, new Uint8Array(0), true), '/dev/stdin');
@@ -19,16 +20,17 @@ const makeOne = () => {
 };
 const functionsOf = (machine: Machine, memory: WebAssembly.Memory) => {
   const [process, thread] = [machine.processes[0]!, [...machine.threads.values()][0]!];
-  return wasiFunctions(process, thread, kernel(machine, process, thread, outside), () => memory);
+  const args = [process, thread, kernel(machine, process, thread, outside), () => memory] as const;
+  return machine.posix ? posixFunctions(machine, ...args) : wasiFunctions(...args);
 };
 
-test('no call, with whatever numbers, reaches beyond its own memory and files, or takes long', () => {
+test.each([false, true])('no call, with whatever numbers, reaches beyond its own memory and files, or takes long (posix: %s)', (posix) => {
   const edges = [0, 1, 3, 4, 8, 65_535, 65_536, 2 ** 31 - 1, -1, -(2 ** 31), 2 ** 30];
   const number = fc.oneof(fc.constantFrom(...edges), fc.integer({ min: 0, max: 65_535 }));
   const call = fc.tuple(fc.constantFrom(...wasiFunctionNames), fc.array(number, { minLength: 9, maxLength: 9 }));
   fc.assert(
     fc.property(fc.array(call, { minLength: 1, maxLength: 12 }), fc.uint8Array({ minLength: 64, maxLength: 64 }), (calls, noise) => {
-      const machine = makeOne();
+      const machine = makeOne(posix);
       const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
       for (let at = 0; at < 65_536; at += 64) new Uint8Array(memory.buffer).set(noise, at);
       const functions = functionsOf(machine, memory);
@@ -53,6 +55,9 @@ const bigPlaces: Readonly<Partial<Record<string, readonly number[]>>> = {
   fd_advise: [1, 2],
   fd_allocate: [1, 2],
   fd_filestat_set_size: [1],
+  fd_fdstat_set_rights: [1, 2],
+  fd_filestat_set_times: [1, 2],
+  path_filestat_set_times: [4, 5],
   fd_pread: [3],
   fd_pwrite: [3],
   fd_readdir: [3],
@@ -60,8 +65,8 @@ const bigPlaces: Readonly<Partial<Record<string, readonly number[]>>> = {
   path_open: [5, 6],
 };
 
-test('no path leads out of its own files, and no folder but their root is open', () => {
-  const machine = makeOne();
+test.each([false, true])('no path leads out of its own files, and no folder but their root is open (posix: %s)', (posix) => {
+  const machine = makeOne(posix);
   const memory = new WebAssembly.Memory({ initial: 1 });
   const functions = functionsOf(machine, memory);
   const opened = (path: string, folder = 3) => {

@@ -1,19 +1,20 @@
 // What the programs of a machine may do: files, pipes, time, chance and threads. Everything that they change is in `Machine`; nothing here waits.
-import { done, errors, Exit, waitEnds, type Answer, type Call, type Host, type Operation } from './calls.ts';
-import { entryAt, placeOf, readPipe, release, resize, writeAt, writePipe, type Entry } from './files.ts';
+import { done, errors, Exit, waitEnds, type Answer, type Call, type Handlers, type Host, type Operation } from './calls.ts';
+import { directoryOperations, openAt } from './directories.ts';
+import { readPipe, resize, writeAt, writePipe } from './files.ts';
 import {
   addThread,
   close,
-  newFile,
-  opened,
+  machineTime,
   pipeKey,
+  skipTime,
   wake,
   type Machine,
-  type Open,
   type Outside,
   type Process,
   type Thread,
 } from './machine.ts';
+import { statOf, touch } from './metadata.ts';
 
 /** What a thread waits for that needs bytes which have not come yet. */
 export const outsideKey = 'outside';
@@ -21,44 +22,14 @@ export const outsideKey = 'outside';
 export const turnKey = 'turn';
 const addressKey = ({ id }: Process, address: number) => `address ${id} ${address}`;
 const nothing = new Uint8Array(0);
-
-/** What is at the path for a program that has these files open. */
-function find({ root }: Machine, open: Process['open'], path: string): Entry | number {
-  const entry = entryAt(root, path);
-  return typeof entry === 'object' && entry.kind === 'device' ? (open[entry.fd]?.entry ?? errors.noEntry) : entry;
-}
-
-/** One of `errors` where it cannot be opened so. */
-export function openAt(machine: Machine, open: Process['open'], how: Omit<Call<'open'>, 'op'>): Open | number {
-  const { path, folder, create, exclusive, truncate, append, write } = how;
-  let entry = find(machine, open, path);
-  if (entry === errors.noEntry && create) {
-    const place = placeOf(machine.root, path);
-    if (typeof place === 'number') return place;
-    entry = newFile(machine, new Uint8Array(0));
-    entry.uses++;
-    place.folder.entries.set(place.name, entry);
-  } else if (typeof entry === 'number') return entry;
-  else if (create && exclusive) return errors.exists;
-  if (folder && entry.kind !== 'folder') return errors.notFolder;
-  if (entry.kind === 'folder' && (write || create)) return errors.isFolder;
-  const readOnly = entry.kind === 'shared' || (entry.kind === 'file' && entry.readOnly);
-  if (readOnly && (write || truncate)) return errors.access;
-  if (truncate && entry.kind === 'file') resize(machine.room, entry, 0);
-  return opened(entry, path, { append, writes: write });
-}
+const openFilesMax = 16_384;
 
 /** The calls of one thread. */
 export function kernel(machine: Machine, process: Process, thread: Thread, outside: Outside): Host {
-  const { root, room } = machine;
+  const { room, posix } = machine;
+  const { clock } = outside;
   const { open } = process;
-  const now = () => BigInt(Math.floor(outside.now())) * 1_000_000n + machine.slept;
-  const statOf = (entry: Entry) => ({
-    id: entry.id,
-    folder: entry.kind === 'folder',
-    pipe: entry.kind === 'pipe',
-    size: entry.kind === 'file' || entry.kind === 'shared' ? entry.size : 0,
-  });
+  const now = () => machineTime(machine, outside);
   const closed = (fd: number): number => {
     const file = open[fd];
     if (file === undefined) return errors.badFile;
@@ -67,12 +38,14 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
     return done;
   };
 
-  const operations: { readonly [Op in Operation]: (call: Call<Op>) => Answer<Op> } = {
+  const operations: Handlers = {
+    ...directoryOperations(machine, process, clock),
     open(call) {
-      const file = openAt(machine, open, call);
-      if (typeof file === 'number') return file;
-      let fd = open.indexOf(undefined, 3);
+      let fd = open.indexOf(undefined, posix ? 0 : 3);
       if (fd < 0) fd = open.length;
+      if (posix && fd >= openFilesMax) return errors.tooManyOpenFiles;
+      const file = openAt(machine, open, call, clock);
+      if (typeof file === 'number') return file;
       open[fd] = file;
       return { fd };
     },
@@ -110,7 +83,10 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
           if (at === null) file.position += data.length;
           return { data };
         }
+        case 'source':
+          return { data: new Uint8Array(most) };
         case 'sink':
+        case 'symlink':
         case 'device':
           return { data: nothing };
       }
@@ -135,13 +111,17 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
           if (entry.readOnly) return errors.badFile;
           const from = file.append || entry.outputMax !== undefined ? entry.size : (at ?? file.position);
           writeAt(room, entry, data, from);
+          if (entry !== machine.output) touch(entry, clock);
           if (at === null) file.position = from + data.length;
           return { written: data.length };
         }
         case 'sink':
           if (entry.told) outside.told(process, data);
           return { written: data.length };
+        case 'source':
+          return entry.device === 'full' ? errors.noSpace : { written: data.length };
         case 'shared':
+        case 'symlink':
         case 'device':
           return errors.badFile;
       }
@@ -150,8 +130,8 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
       const file = open[fd];
       if (file === undefined) return errors.badFile;
       if (file.entry.kind === 'pipe') return errors.notSeekable;
-      const position = by + (from === 'start' ? 0 : from === 'here' ? file.position : statOf(file.entry).size);
-      if (position < 0) return errors.invalid;
+      const position = by + (from === 'start' ? 0 : from === 'here' ? file.position : statOf(machine, file.entry, clock).size);
+      if (position < 0 || (posix && !Number.isSafeInteger(position))) return errors.invalid;
       file.position = position;
       return { position };
     },
@@ -160,6 +140,7 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
       if (entry === undefined) return errors.badFile;
       if (entry.kind !== 'file' || entry.readOnly) return errors.invalid;
       if (!atLeast || size > entry.size) resize(room, entry, size);
+      touch(entry, clock);
       return done;
     },
     append({ fd, on }) {
@@ -172,72 +153,16 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
       const file = open[fd];
       return file === undefined
         ? errors.badFile
-        : { ...statOf(file.entry), append: file.append, terminal: fd === 1 && outside.terminal === true };
+        : { ...statOf(machine, file.entry, clock), append: file.append, terminal: fd === 1 && outside.terminal === true };
     },
-    list({ fd, from, most }) {
-      const file = open[fd];
-      if (file === undefined) return errors.badFile;
-      const { entry } = file;
-      if (entry.kind !== 'folder') return errors.notFolder;
-      if (from === 0) file.listed = [...entry.entries.keys()];
-      const entries = file.listed.slice(from, from + most).map((name) => {
-        const { id, folder } = statOf(entry.entries.get(name) ?? entry);
-        return { name, id, folder };
-      });
-      return { entries };
-    },
-    stat({ path }) {
-      const entry = find(machine, open, path);
-      return typeof entry === 'number' ? entry : statOf(entry);
-    },
-    makeFolder({ path }) {
-      const entry = entryAt(root, path);
-      if (typeof entry !== 'number') return errors.exists;
-      const place = placeOf(root, path);
-      if (typeof place === 'number') return place;
-      place.folder.entries.set(place.name, { kind: 'folder', id: machine.nextId++, entries: new Map() });
-      return done;
-    },
-    remove({ path, folder }) {
-      const entry = entryAt(root, path);
-      const place = placeOf(root, path);
-      if (typeof entry === 'number') return entry;
-      if (typeof place === 'number') return place;
-      if (entry.kind !== 'folder' && folder) return errors.notFolder;
-      if (entry.kind === 'folder' && !folder) return errors.isFolder;
-      if (entry.kind === 'folder' && entry.entries.size > 0) return errors.notEmpty;
-      place.folder.entries.delete(place.name);
-      release(room, entry);
-      return done;
-    },
-    rename({ path, to }) {
-      const entry = entryAt(root, path);
-      const from = placeOf(root, path);
-      const place = placeOf(root, to);
-      if (typeof entry === 'number') return entry;
-      if (typeof from === 'number') return from;
-      if (typeof place === 'number') return place;
-      const before = place.folder.entries.get(place.name);
-      if (before === entry) return done;
-      if (entry === root || `${to}/`.startsWith(`${path}/`)) return errors.invalid;
-      if (before?.kind === 'folder') {
-        if (entry.kind !== 'folder') return errors.isFolder;
-        if (before.entries.size > 0) return errors.notEmpty;
-      } else if (before !== undefined) {
-        if (entry.kind === 'folder') return errors.notFolder;
-        release(room, before);
-      }
-      from.folder.entries.delete(from.name);
-      place.folder.entries.set(place.name, entry);
-      return done;
-    },
-    clock: () => ({ now: now() }),
+    clock: ({ name }) => ({ now: clock && name ? clock.read(name) : now() }),
+    deadline: ({ name, time }) => ({ until: time - (clock?.offset(name) ?? 0n) }),
     sleep({ until }) {
       const ahead = until - now();
       if (ahead <= 0n || thread.woken === 'late') return done;
       if (machine.sideBySide) return { waitsFor: `sleep ${thread.id}`, until };
       // Nothing else happens before it ends, so it goes on at once, at the time it waits for.
-      machine.slept += ahead;
+      skipTime(machine, outside, ahead);
       return done;
     },
     random({ bytes }) {

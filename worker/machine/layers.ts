@@ -2,7 +2,7 @@
 import { decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
 import type { Layer } from '../../web/kernel/lib/layer.ts';
 import { errors, isOver, Stopped, type Answer, type Blocked, type Call, type Host, type Operation } from './calls.ts';
-import { fromRoot } from './files.ts';
+import { fromRoot, isBelow } from './files.ts';
 import type { Machine, Process } from './machine.ts';
 
 export interface Used {
@@ -44,8 +44,6 @@ export function layered(machine: Machine, process: Process, inner: Host): Host {
   }) as Host;
 }
 
-const isBelow = (path: string, folder: string) => path === folder || path.startsWith(folder === '/' ? '/' : `${folder}/`);
-
 /** The files that a call is about: by name, or open. */
 function pathsOf(call: Call, { open }: Process): string[] {
   if ('path' in call) return 'to' in call ? [call.path, call.to] : [call.path];
@@ -53,7 +51,7 @@ function pathsOf(call: Call, { open }: Process): string[] {
   return path === undefined ? [] : [path];
 }
 
-const writing: ReadonlySet<Operation> = new Set(['write', 'resize', 'makeFolder', 'remove', 'rename']);
+const writing: ReadonlySet<Operation> = new Set(['write', 'resize', 'makeFolder', 'remove', 'rename', 'link', 'symlink', 'setTimes']);
 const writes = (call: Call) => writing.has(call.op) || (call.op === 'open' && (call.write || call.truncate));
 /** Standard input, output and error, and whatever is closed, are a program's own. */
 const isOwn = (call: Call) => call.op === 'close' || ('fd' in call && call.fd < 3);

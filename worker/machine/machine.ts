@@ -2,19 +2,23 @@
 // can be stored, and go on elsewhere.
 import type { Layer } from '../../web/kernel/lib/layer.ts';
 import { noMemory, type LayerMemory } from './layers.ts';
-import { release, type Device, type Entry, type Folder, type HeldFile, type Pipe, type Room } from './files.ts';
+import { nameCost, release, type Device, type Entry, type Folder, type HeldFile, type Pipe, type Room } from './files.ts';
+import type { ItemClock } from '../item-clock.ts';
 import type { Meter } from '../meter.ts';
 
 export interface Open {
   readonly entry: Entry;
   /** As it was opened; for a folder, what names inside it begin with. */
-  readonly path: string;
+  path: string;
   /** Of a pipe: which end. */
   readonly writes: boolean;
   position: number;
   append: boolean;
   /** What a folder held when somebody began to list it: a program may remove files while it goes through them. */
   listed: readonly string[];
+  /** WASI's view of the descriptor (rights.ts). Absent until it changes, and always before manifest version 3. */
+  rights?: { readonly base: number; readonly inheriting: number };
+  flags?: number;
 }
 
 /** A program that runs. */
@@ -58,6 +62,8 @@ export interface Thread {
 }
 
 export interface Machine {
+  /** Links, timestamps, rights and devices, from manifest version 3 on. Older jobs and apps must keep their results and snapshots byte for byte. */
+  readonly posix?: true;
   readonly root: Folder;
   readonly room: Room;
   /** What the last program prints. */
@@ -84,7 +90,9 @@ export interface Machine {
 export interface Outside {
   /** Standard output looks like a terminal, so that programs print line by line instead of filling a buffer first. */
   readonly terminal?: boolean;
-  /** Milliseconds since 1970. */
+  /** From manifest version 3 on. */
+  readonly clock?: ItemClock | undefined;
+  /** Milliseconds since 1970, where there is no `clock`. */
   now(): number;
   /** Uniform in [0, 1). */
   random(): number;
@@ -98,8 +106,10 @@ export interface Outside {
 const nothing = new Uint8Array(0);
 const errorSinkId = 2;
 const standard = ['stdin', 'stdout', 'stderr'] as const;
+const sources = { zero: 'zero', full: 'full', random: 'random', urandom: 'random' } as const;
 
 export interface MachineOptions {
+  readonly posix?: boolean;
   readonly outputMax: number;
   readonly filesMax: number;
   readonly sideBySide: boolean;
@@ -108,26 +118,42 @@ export interface MachineOptions {
   readonly recording?: Uint8Array;
 }
 
-export function makeMachine({ outputMax, filesMax, sideBySide, layers = [], recording }: MachineOptions): Machine {
+export function makeMachine({ posix = false, outputMax, filesMax, sideBySide, layers = [], recording }: MachineOptions): Machine {
   const root: Folder = { kind: 'folder', id: 1, entries: new Map() };
   const output: HeldFile = { kind: 'file', id: 7, bytes: nothing, size: 0, uses: 1, readOnly: false, outputMax };
   const machine: Machine = {
     ...{ root, room: { held: 0, max: filesMax }, output, processes: [], threads: new Map(), ready: [], waiting: [], sideBySide },
     ...{ polls: 0, slept: 0n, nextId: 10, layers, memory: noMemory(recording) },
+    ...(posix && { posix }),
   };
   addFolder(machine, '/tmp');
-  const devices = addFolder(machine, '/dev').entries;
-  devices.set('null', { kind: 'sink', id: 3, told: false });
-  for (const [fd, name] of standard.entries()) devices.set(name, { kind: 'device', id: 4 + fd, fd } satisfies Device);
+  addEntry(machine, '/dev/null', { kind: 'sink', id: 3, told: false });
+  for (const [fd, name] of standard.entries()) addEntry(machine, `/dev/${name}`, { kind: 'device', id: 4 + fd, fd } satisfies Device);
+  if (posix) {
+    for (const fd of standard.keys()) addEntry(machine, `/dev/fd/${fd}`, { kind: 'device', id: 4 + fd, fd });
+    for (const [name, device] of Object.entries(sources))
+      addEntry(machine, `/dev/${name}`, { kind: 'source', id: machine.nextId++, device });
+  }
   return machine;
 }
+
+/** The time that deadlines refer to, in nanoseconds. Reading it advances a virtual clock. */
+export const machineTime = ({ slept }: Machine, outside: Outside): bigint =>
+  outside.clock?.elapsed() ?? BigInt(Math.floor(outside.now())) * 1_000_000n + slept;
+
+export function skipTime(machine: Machine, { clock }: Outside, duration: bigint): void {
+  machine.slept += duration;
+  clock?.sleep(duration);
+}
+
+export const standardError = (): Open => opened({ kind: 'sink', id: errorSinkId, told: true }, '/dev/stderr');
 
 /** Starts a program with its turn behind those that are there. */
 export function addProcess(
   machine: Machine,
   { stdin, stdout, ...given }: Pick<Process, 'program' | 'args' | 'environment'> & { readonly stdin: Open; readonly stdout: Open },
 ): Process {
-  const stderr = opened({ kind: 'sink', id: errorSinkId, told: true }, '/dev/stderr');
+  const stderr = standardError();
   const process: Process = { id: machine.nextId++, ...given, open: [stdin, stdout, stderr, opened(machine.root, '/')], ended: undefined };
   machine.processes.push(process);
   addThread(machine, process, '_start', []);
@@ -208,7 +234,7 @@ export function addFolder(machine: Machine, path: string): Folder {
   for (const name of path.split('/')) {
     if (name === '') continue;
     let next = folder.entries.get(name);
-    if (next?.kind !== 'folder') folder.entries.set(name, (next = { kind: 'folder', id: machine.nextId++, entries: new Map() }));
+    if (next?.kind !== 'folder') setEntry(machine, folder, name, (next = { kind: 'folder', id: machine.nextId++, entries: new Map() }));
     folder = next;
   }
   return folder;
@@ -217,8 +243,14 @@ export function addFolder(machine: Machine, path: string): Folder {
 /** Puts it there. */
 export function addEntry(machine: Machine, path: string, entry: Entry): void {
   const cut = path.lastIndexOf('/');
+  setEntry(machine, addFolder(machine, path.slice(0, Math.max(cut, 0))), path.slice(cut + 1), entry);
+}
+
+/** Counts against the quota without enforcing it. */
+export function setEntry({ posix, room }: Machine, folder: Folder, name: string, entry: Entry): void {
   if (entry.kind === 'file') entry.uses++;
-  addFolder(machine, path.slice(0, Math.max(cut, 0))).entries.set(path.slice(cut + 1), entry);
+  if (posix) room.held += nameCost(name, entry);
+  folder.entries.set(name, entry);
 }
 
 /** All files below the folder, by their path from there. */

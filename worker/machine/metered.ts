@@ -10,7 +10,8 @@ export function metered(meter: Meter | undefined, { open }: Process, inner: Host
     const answer: Answer<Operation> = inner(call);
     // A call that has to wait is made again, and counted then.
     if (typeof answer === 'object' && 'waitsFor' in answer) return answer;
-    meter.systemCalls++;
+    // These two are steps within another call.
+    if (call.op !== 'lookup' && call.op !== 'deadline') meter.systemCalls++;
     if (typeof answer === 'number') return answer;
     if (call.op === 'open' && 'fd' in answer) fileAt(answer.fd).opened++;
     else if (call.op === 'read' && 'data' in answer) fileAt(call.fd).readBytes += answer.data.length;

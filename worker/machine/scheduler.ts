@@ -9,9 +9,10 @@ import { wasiModule } from '../../web/kernel/lib/wasm-program.ts';
 import { Exit, isOver, Stopped, type Answer, type Blocked, type Host, type Operation } from './calls.ts';
 import { kernel, outsideKey, turnKey } from './kernel.ts';
 import { layered } from './layers.ts';
-import { close, goOn, type Ended, type Machine, type Outside, type Process, type Thread } from './machine.ts';
+import { close, goOn, machineTime, skipTime, type Ended, type Machine, type Outside, type Process, type Thread } from './machine.ts';
 import { meaningOf } from './traps.ts';
 import { wasiFunctions } from './wasi.ts';
+import { posixFunctions } from './wasi-posix.ts';
 import { metered } from './metered.ts';
 
 export interface Program {
@@ -75,7 +76,7 @@ export class Scheduler {
       if (machine.ready.length === 0 && !this.#passTime(mayPassTime)) return machine.threads.size === 0 ? 'done' : 'stuck';
       const thread = machine.threads.get(machine.ready.shift()!)!;
       const process = this.#processOf(thread);
-      if (thread.left === 0) thread.left = turnPolls;
+      if (thread.left === 0) this.#newTimeSlice(thread);
       this.#turn(thread, process);
       if (process.ended !== undefined && process.ended.exitCode !== 0) return 'failed';
       if (thread.waitsFor === outsideKey) {
@@ -108,17 +109,32 @@ export class Scheduler {
     return this.machine.processes.find(({ id }) => id === thread.process)!;
   }
 
+  #newTimeSlice(thread: Thread): void {
+    thread.left = turnPolls;
+    const { clock } = this.outside;
+    if (clock === undefined) return;
+    // Timers must fire while other threads compute, not only when all of them wait.
+    let now: bigint | undefined;
+    for (const sleeper of this.#sleepers()) if (sleeper.until! <= (now ??= clock.elapsed())) goOn(this.machine, sleeper, 'late');
+  }
+
+  /** Threads with a deadline, earliest first. */
+  #sleepers(): Thread[] {
+    const { waiting, threads } = this.machine;
+    return waiting
+      .map((id) => threads.get(id)!)
+      .filter(({ until }) => until !== undefined)
+      .toSorted((a, b) => Number(a.until! - b.until!));
+  }
+
   /** Everybody waits: it is as late as the first of them wants it to be. False if nobody waits for a time. */
   #passTime(may: RunLimits['mayPassTime']): boolean {
     const { machine } = this;
-    const first = machine.waiting
-      .map((id) => machine.threads.get(id)!)
-      .filter(({ until }) => until !== undefined)
-      .toSorted((a, b) => (a.until! < b.until! ? -1 : a.until! > b.until! ? 1 : 0))[0];
+    const [first] = this.#sleepers();
     if (first === undefined) return false;
-    const ahead = first.until! - BigInt(Math.floor(this.outside.now())) * 1_000_000n - machine.slept;
+    const ahead = first.until! - machineTime(machine, this.outside);
     if (may?.(ahead) === false) return false;
-    if (ahead > 0n) machine.slept += ahead;
+    if (ahead > 0n) skipTime(machine, this.outside, ahead);
     goOn(machine, first, 'late');
     return true;
   }
@@ -170,7 +186,9 @@ export class Scheduler {
     const host = layered(this.machine, process, metered(this.outside.meter, process, kernel(this.machine, process, thread, this.outside)));
     const memory = () => this.#memories.get(process.id)!;
     const functions: Readonly<Record<string, object>> = {
-      [wasiModule]: wasiFunctions(process, thread, host, memory),
+      [wasiModule]: this.machine.posix
+        ? posixFunctions(this.machine, process, thread, host, memory)
+        : wasiFunctions(process, thread, host, memory),
       ...(facts !== undefined && { [machineModule]: threadFunctions(host, memory), wasi: { 'thread-spawn': startThread(host) } }),
     };
     const imports: Record<string, Record<string, WebAssembly.ImportValue>> = {};
@@ -258,7 +276,7 @@ export class Scheduler {
     else if (machine.ready.length > 0 || machine.polls >= this.#pollsMax || !this.#mayGoOn()) machine.ready.push(thread.id);
     else {
       // Nobody else wants the turn.
-      thread.left = turnPolls;
+      this.#newTimeSlice(thread);
       return this.#arm(thread);
     }
     return this.#leave(thread);

@@ -1,16 +1,17 @@
 // WASI preview 1: the functions that a compiled program imports. They turn pointers into calls of the machine's kernel, and answers into bytes of the program's memory.
+// Apps and jobs before manifest version 3 use them as they are; wasi-posix.ts builds on them for newer jobs.
 import type { WasiFunction } from '../../web/kernel/lib/wasm-program.ts';
-import { done, errors, Exit, isOver, Stopped, type Blocked, type Host, type Stat } from './calls.ts';
+import type { ClockName } from '../item-clock.ts';
+import { done, errors, Exit, fileTypes, isOver, Stopped, type Blocked, type Host, type Stat } from './calls.ts';
 import { fromRoot } from './files.ts';
+import { Guest, type Pointer } from './guest.ts';
 import type { Process, Thread } from './machine.ts';
+import { allRights, rights } from './rights.ts';
 
-type Pointer = number;
-const fileTypes = { unknown: 0, terminal: 2, folder: 3, file: 4 } as const;
-const typeOf = ({ folder, pipe }: Stat) => (folder ? fileTypes.folder : pipe ? fileTypes.unknown : fileTypes.file);
-const rightToWrite = 64n;
-const allRights = 0x1fff_ffffn;
+/** By WASI's clock id. Threads share one CPU clock. */
+export const clockNames = ['wall', 'monotonic', 'cpu', 'cpu'] as const;
 /** `isatty` looks for a character device without the rights to seek and tell. */
-const terminalRights = allRights & ~0x24n;
+const terminalRights = allRights & ~(rights.seek | rights.tell);
 const opens = { create: 1, folder: 2, exclusive: 4, truncate: 8 } as const;
 const appending = 1;
 const statBytes = 64;
@@ -18,55 +19,33 @@ const entryBytes = 24;
 const eventBytes = 32;
 const subscriptionBytes = 48;
 const millisecond = 1_000_000n;
+/** Of one read from an endless device. */
+const deviceReadMax = 2 ** 25;
 /** The descriptor of the root, the only folder that a program finds open. */
-const rootFd = 3;
+export const rootFd = 3;
 
-const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
-
-/** The program's memory. Pointers above 2 GiB arrive as negative numbers. */
-class Guest {
-  #bytes = new Uint8Array(0);
-  #view = new DataView(this.#bytes.buffer);
-  constructor(private readonly memory: () => WebAssembly.Memory) {}
-
-  /** The old views are empty when the memory has grown. */
-  #renewed(): boolean {
-    if (this.#bytes.length > 0) return false;
-    const { buffer } = this.memory();
-    this.#bytes = new Uint8Array(buffer);
-    this.#view = new DataView(buffer);
-    return true;
-  }
-  get view(): DataView {
-    return (this.#renewed(), this.#view);
-  }
-  /** @throws RangeError as its other methods do, where that is not all inside the memory */
-  bytes(at: Pointer, length: number): Uint8Array {
-    this.#renewed();
-    const end = (at >>> 0) + (length >>> 0);
-    if (end > this.#bytes.length) throw new RangeError('out of bounds');
-    return this.#bytes.subarray(at >>> 0, end);
-  }
-  put(at: Pointer, bytes: Uint8Array): void {
-    this.#renewed();
-    this.#bytes.set(bytes, at >>> 0);
-  }
-  text(at: Pointer, length: number): string {
-    return decoder.decode(this.bytes(at, length));
-  }
-  u32(at: Pointer): number {
-    return this.view.getUint32(at >>> 0, true);
-  }
-  putU32(at: Pointer, value: number): void {
-    this.view.setUint32(at >>> 0, value, true);
-  }
-  putU64(at: Pointer, value: bigint): void {
-    this.view.setBigUint64(at >>> 0, value, true);
-  }
-}
+const encoder = new TextEncoder();
 
 /** One of `errors`, or `done`. Where the call cannot go on yet it is made again, with the same arguments. */
-type End = number | Blocked;
+export type End = number | Blocked;
+
+export function putStat(guest: Guest, at: Pointer, answer: Stat | End): End {
+  if (isOver(answer)) return answer;
+  const { id, type, links, size, times } = answer;
+  guest.bytes(at, statBytes).fill(0);
+  for (const [i, field] of [id, fileTypes[type], links, size, times.accessed, times.modified, times.changed].entries())
+    guest.putU64(at + 8 + 8 * i, BigInt(field));
+  return done;
+}
+
+export const openMode = (how: number, requested: bigint, flags: number) => ({
+  folder: (how & opens.folder) > 0,
+  create: (how & opens.create) > 0,
+  exclusive: (how & opens.exclusive) > 0,
+  truncate: (how & opens.truncate) > 0,
+  append: (flags & appending) > 0,
+  write: (requested & BigInt(rights.write)) > 0n,
+});
 
 /** For one thread. @param memory what the program exports as `memory`, once it is there */
 export function wasiFunctions(
@@ -101,7 +80,11 @@ export function wasiFunctions(
   const read = (fd: number, list: Pointer, count: number, at: number | null, readBytes: Pointer): End => {
     let most = 0;
     for (let i = 0; i < count; i++) most += guest.u32(list + 8 * i + 4);
-    const answer = host({ op: 'read', fd, most, at });
+    const entry = open[fd]?.entry;
+    const device = entry?.kind === 'source' ? entry.device : undefined;
+    if (device !== undefined) most = Math.min(most, deviceReadMax);
+    // The layers record and replay /dev/urandom like any other randomness.
+    const answer = device === 'random' ? host({ op: 'random', bytes: most }) : host({ op: 'read', fd, most, at });
     if (isOver(answer)) return answer;
     const { data } = answer;
     for (let i = 0, from = 0; from < data.length; i++) {
@@ -133,15 +116,6 @@ export function wasiFunctions(
     return done;
   };
 
-  const putStat = (at: Pointer, answer: Stat | End): End => {
-    if (isOver(answer)) return answer;
-    guest.bytes(at, statBytes).fill(0);
-    guest.putU64(at + 8, BigInt(answer.id));
-    guest.view.setUint8((at + 16) >>> 0, typeOf(answer));
-    guest.putU64(at + 24, 1n);
-    guest.putU64(at + 32, BigInt(answer.size));
-    return done;
-  };
   const seek = (fd: number, by: number, from: 'start' | 'here' | 'end' | undefined, position: Pointer): End => {
     if (from === undefined) return errors.invalid;
     const answer = host({ op: 'seek', fd, by, from });
@@ -149,7 +123,9 @@ export function wasiFunctions(
     guest.putU64(position, BigInt(answer.position));
     return done;
   };
-  const now = () => (host({ op: 'clock' }) as { readonly now: bigint }).now;
+  const now = (name?: ClockName) => (host({ op: 'clock', name }) as { readonly now: bigint }).now;
+  const deadline = (clock: number, time: bigint) =>
+    (host({ op: 'deadline', name: clockNames[clock] ?? 'wall', time }) as { readonly until: bigint }).until;
 
   /** All that can be waited for is a time: files are always ready. */
   const poll = (subscriptions: Pointer, events: Pointer, count: number, happened: Pointer): End => {
@@ -158,14 +134,14 @@ export function wasiFunctions(
       const type = guest.view.getUint8(at + 8);
       if (type !== 0) return { at, type, until: 0n };
       const time = guest.view.getBigUint64(at + 24, true);
-      return { at, type, until: (guest.view.getUint16(at + 40, true) & 1) === 1 ? time : now() + time };
+      return { at, type, until: (guest.view.getUint16(at + 40, true) & 1) === 1 ? deadline(guest.u32(at + 16), time) : now() + time };
     });
     let first = asked[0]?.until;
     if (first === undefined) return errors.invalid;
     for (const { until } of asked) if (until < first) first = until;
     const slept = first > 0n ? host({ op: 'sleep', until: first }) : done;
     if (typeof slept === 'object') return slept;
-    const ready = asked.filter(({ until }) => until <= first);
+    const ready = asked.filter(({ until }) => until <= first || until <= 0n);
     for (const [place, { at, type }] of ready.entries()) {
       const event = events + eventBytes * place;
       guest.bytes(event, eventBytes).fill(0);
@@ -187,7 +163,7 @@ export function wasiFunctions(
     environ_get: (list: number, at: number) => putTexts(environment, list, at),
     environ_sizes_get: (count: number, size: number) => sizesOf(environment, count, size),
     clock_res_get: (_clock: number, resolution: number) => (guest.putU64(resolution, millisecond), done),
-    clock_time_get: (_clock: number, _precision: number, time: number) => (guest.putU64(time, now()), done),
+    clock_time_get: (clock: number, _precision: number, time: number) => (guest.putU64(time, now(clockNames[clock])), done),
     fd_advise: () => done,
     fd_allocate: (fd: number, from: bigint, length: bigint) => host({ op: 'resize', fd, size: Number(from + length), atLeast: true }),
     fd_close: (fd: number) => host({ op: 'close', fd }),
@@ -196,15 +172,15 @@ export function wasiFunctions(
       const answer = host({ op: 'describe', fd });
       if (isOver(answer)) return answer;
       guest.bytes(at, 24).fill(0);
-      guest.view.setUint8(at >>> 0, answer.terminal ? fileTypes.terminal : typeOf(answer));
+      guest.view.setUint8(at >>> 0, fileTypes[answer.terminal ? 'characterDevice' : answer.type]);
       guest.view.setUint16((at + 2) >>> 0, answer.append ? appending : 0, true);
-      guest.putU64(at + 8, answer.terminal ? terminalRights : allRights);
-      guest.putU64(at + 16, allRights);
+      guest.putU64(at + 8, BigInt(answer.terminal ? terminalRights : allRights));
+      guest.putU64(at + 16, BigInt(allRights));
       return done;
     },
     fd_fdstat_set_flags: (fd: number, flags: number) => host({ op: 'append', fd, on: (flags & appending) === appending }),
     fd_fdstat_set_rights: () => done,
-    fd_filestat_get: (fd: number, at: number) => putStat(at, host({ op: 'describe', fd })),
+    fd_filestat_get: (fd: number, at: number) => putStat(guest, at, host({ op: 'describe', fd })),
     fd_filestat_set_size: (fd: number, size: bigint) => host({ op: 'resize', fd, size: Number(size), atLeast: false }),
     fd_filestat_set_times: () => done,
     fd_pread: (fd: number, list: number, count: number, at: bigint, readBytes: number) => read(fd, list, count, Number(at), readBytes),
@@ -223,15 +199,15 @@ export function wasiFunctions(
       if (isOver(answer)) return answer;
       const buffer = guest.bytes(at, length);
       let end = 0;
-      for (const [place, { name, id, folder }] of answer.entries.entries()) {
+      for (const { name, id, type, next } of answer.entries) {
         if (end >= buffer.length) break;
         const text = encoder.encode(name);
         const entry = new Uint8Array(entryBytes + text.length);
         const view = new DataView(entry.buffer);
-        view.setBigUint64(0, BigInt(from + place + 1), true);
+        view.setBigUint64(0, BigInt(next), true);
         view.setBigUint64(8, BigInt(id), true);
         view.setUint32(16, text.length, true);
-        view.setUint8(20, folder ? fileTypes.folder : fileTypes.file);
+        view.setUint8(20, fileTypes[type === 'pipe' ? 'file' : type]);
         entry.set(text, entryBytes);
         buffer.set(entry.subarray(0, buffer.length - end), end);
         end += entry.length;
@@ -248,7 +224,7 @@ export function wasiFunctions(
     fd_write: (fd: number, list: number, count: number, written: number) => write(fd, list, count, null, written),
     path_create_directory: (folder: number, at: number, length: number) => host({ op: 'makeFolder', path: pathIn(folder, at, length) }),
     path_filestat_get: (folder: number, _follow: number, at: number, length: number, stat: number) =>
-      putStat(stat, host({ op: 'stat', path: pathIn(folder, at, length) })),
+      putStat(guest, stat, host({ op: 'stat', path: pathIn(folder, at, length) })),
     path_filestat_set_times: () => done,
     path_link: () => errors.notSupported,
     path_open(
@@ -257,21 +233,12 @@ export function wasiFunctions(
       at: number,
       length: number,
       how: number,
-      rights: bigint,
+      requested: bigint,
       _inherited: bigint,
       flags: number,
       fd: number,
     ) {
-      const answer = host({
-        op: 'open',
-        path: pathIn(folder, at, length),
-        folder: (how & opens.folder) > 0,
-        create: (how & opens.create) > 0,
-        exclusive: (how & opens.exclusive) > 0,
-        truncate: (how & opens.truncate) > 0,
-        append: (flags & appending) > 0,
-        write: (rights & rightToWrite) > 0n,
-      });
+      const answer = host({ op: 'open', path: pathIn(folder, at, length), ...openMode(how, requested, flags) });
       if (isOver(answer)) return answer;
       guest.putU32(fd, answer.fd);
       return done;

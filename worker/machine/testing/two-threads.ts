@@ -1,6 +1,6 @@
 // A program whose two threads take turns by a lock. Every hundredth time that one has it, it prints its name, a letter that depends on the
 // order of all turns so far, and the next byte of the input that both read.
-import binaryen from 'binaryen';
+import { assemble } from './wat.ts';
 
 const text = `(module
   (import "env" "memory" (memory 1 10 shared))
@@ -39,8 +39,4 @@ const text = `(module
       (if (i32.lt_u (i32.atomic.load (i32.const 8)) (i32.const 2))
         (then (drop (memory.atomic.wait32 (i32.const 8) (i32.atomic.load (i32.const 8)) (i64.const -1))) (br $wait))))))`;
 
-export function twoThreads(): Uint8Array<ArrayBuffer> {
-  const module = binaryen.parseText(text);
-  module.setFeatures(binaryen.Features.Atomics);
-  return Uint8Array.from(module.emitBinary());
-}
+export const twoThreads = (): Uint8Array<ArrayBuffer> => assemble(text);

@@ -1,0 +1,47 @@
+// Bounds-checked access to a program's memory.
+
+export type Pointer = number;
+
+const decoder = new TextDecoder();
+
+/** The program's memory. Pointers above 2 GiB arrive as negative numbers. */
+export class Guest {
+  #bytes = new Uint8Array(0);
+  #view = new DataView(this.#bytes.buffer);
+  constructor(private readonly memory: () => WebAssembly.Memory) {}
+
+  /** The old views are empty when the memory has grown. */
+  #renewed(): boolean {
+    if (this.#bytes.length > 0) return false;
+    const { buffer } = this.memory();
+    this.#bytes = new Uint8Array(buffer);
+    this.#view = new DataView(buffer);
+    return true;
+  }
+  get view(): DataView {
+    return (this.#renewed(), this.#view);
+  }
+  /** @throws RangeError as its other methods do, where that is not all inside the memory */
+  bytes(at: Pointer, length: number): Uint8Array {
+    this.#renewed();
+    const end = (at >>> 0) + (length >>> 0);
+    if (end > this.#bytes.length) throw new RangeError('out of bounds');
+    return this.#bytes.subarray(at >>> 0, end);
+  }
+  put(at: Pointer, bytes: Uint8Array): void {
+    this.#renewed();
+    this.#bytes.set(bytes, at >>> 0);
+  }
+  text(at: Pointer, length: number): string {
+    return decoder.decode(this.bytes(at, length));
+  }
+  u32(at: Pointer): number {
+    return this.view.getUint32(at >>> 0, true);
+  }
+  putU32(at: Pointer, value: number): void {
+    this.view.setUint32(at >>> 0, value, true);
+  }
+  putU64(at: Pointer, value: bigint): void {
+    this.view.setBigUint64(at >>> 0, value, true);
+  }
+}
