@@ -138,3 +138,29 @@ test('the New job page suggests checkpoints after a trial with a long item', asy
   await writeCode(page, 'export default (item, task) => task.checkpoint(item);');
   await expect(page.getByLabel('Try it here')).not.toContainText('task.checkpoint');
 });
+
+test('with a seed, Math.random and crypto repeat, also across a checkpoint', async ({ cluster }) => {
+  const code = `const { random } = Math;
+  const atLoad = random();
+  const draw = () => [random(), crypto.getRandomValues(new Uint32Array(1))[0], crypto.randomUUID()];
+  export default async (interrupt, task) => {
+    const before = task.restored ?? draw();
+    if (interrupt && !task.restored) {
+      await task.checkpoint(before);
+      await new Promise(() => task.progress(0.5));
+    }
+    return [atLoad, task.random(), ...before, ...draw()];
+  };`;
+  const [submitter, donor] = await joined(cluster, 2);
+  const run = (seed: number, items: boolean[]) =>
+    submitter!.page.evaluate((job) => globalThis.lull.map(job.code, job.items, { seed: job.seed }).values(), { code, seed, items });
+  await donate(donor!.page);
+  const interrupted = run(1, [true]);
+  await reached(donor!, 2, 1);
+  await comeBack(donor!);
+  await donate(submitter!.page);
+  const [first, second] = await run(1, [false, false]);
+  expect(await interrupted).toEqual([first]);
+  // Items of one job share only the number drawn at load.
+  expect(new Set([first, second, ...(await run(2, [false]))].flat()).size).toBe(3 * 8 - 1);
+});

@@ -74,3 +74,10 @@ test('progress is told ten times a second at most', () => {
   for (time.now = 0; time.now < 1_000; time.now++) if (log.mayReport()) told++;
   expect(told).toBe(1_000 / progressEveryMs);
 });
+
+test('notices leave room for the lines of the program', () => {
+  const { rest, log } = setUp();
+  for (let i = 0; i < 2 * logLinesMax; i++) log.notice('notice');
+  log.line(['warning']);
+  expect(rest().slice(-2)).toEqual(['0: notice', '0: warning']);
+});

@@ -51,6 +51,8 @@ const nothingToWaitFor = Promise.resolve();
 const prober = new Prober(clockNow);
 /** It rests so long at once at least: shorter waits cost more than they spare. */
 const restMsMin = 20;
+/** An item that reads `task.now()` this often is probably trying to measure time. */
+const pollingReadings = 100;
 
 /** Stands in stacks as the name of a random blob: else the same error would read differently everywhere. */
 let codeUrl = '';
@@ -292,7 +294,11 @@ function itemContext(
       log: (...parts: unknown[]) => taskLog.line(parts),
       read: async (path: unknown, from?: number, end?: number) => task!.files.read(path, from, end),
       text: async (path: unknown) => task!.files.text(path),
-      now: () => job.epochMs + ticks++,
+      now: () => {
+        if (ticks === pollingReadings && job.runtime !== 'python')
+          taskLog.notice('Lull: task.now() advances 1 ms per reading. Use performance.now() to measure time.');
+        return job.epochMs + ticks++;
+      },
       random: () => chance()(),
       restored: before?.state,
       checkpoint: (value: unknown) => {

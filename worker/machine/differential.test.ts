@@ -148,9 +148,9 @@ test('file calls behave as on the real file system', () => {
         const ambiguous =
           (step.op === 'open' && (step.flags & O_CREAT) !== 0 && expected.errno === errors.isFolder) ||
           ((step.op === 'rename' || step.op === 'link') && `${step.path}${step.other}`.includes('/'));
-        if (isLinux && !ambiguous) expect(errno).toBe(expected.errno);
-        else expect(errno === done).toBe(expected.errno === done);
-        if (errno === done && value) expect(value()).toEqual(expected.value);
+        const outcome = isLinux && !ambiguous ? Number : (code: unknown) => code === done;
+        expect(outcome(errno)).toBe(outcome(expected.errno));
+        expect(errno === done ? value?.() : undefined).toEqual(value && expected.value);
       }
     } finally {
       for (const [, fd] of open) fs.closeSync(fd);
