@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { Dispatcher } from '../../dispatcher.ts';
 import { groupId, jobId, makePeerId } from '../../lib/ids.ts';
 import { carryOver } from '../../carry-over.ts';
@@ -341,6 +341,14 @@ test('a store that cannot keep the choice still honours it, and the report says 
   expect(await ask(true)).toBe('ok');
   expect(last().donating).toBe(true);
   expect(reports).toEqual(['warning: the choice could not be kept: The storage is closed.']);
+});
+
+test('a stalled store does not turn a choice that took effect into an error', async () => {
+  const { service, ask, last, platform } = tab();
+  await service.start();
+  vi.spyOn(platform.storage, 'write').mockReturnValue(new Promise(() => undefined));
+  expect(await ask(true)).toBe('ok');
+  expect(last().donating).toBe(true);
 });
 
 test('after stop no timer runs and no input is heard; start and stop may be called twice', async () => {

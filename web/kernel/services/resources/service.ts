@@ -1,6 +1,7 @@
 // Decides how many workers may run now. It keeps the facts (consent, limits, the last input, what the machine reports), decides anew on
 // each event (decide.ts), publishes at once, and tells the group through membership's offer.
 import * as v from 'valibot';
+import { atMost } from '../../lib/at-most.ts';
 import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -34,6 +35,8 @@ const recentMs = 5_000;
 const roomBytesMin = 16 * 1024 * 1024;
 /** The system reports that nobody is there after a minute without input. */
 const awayMs = 60_000;
+/** A choice takes effect before it is stored, so a slow disk must not make its request time out. */
+const storeWaitMs = 2_000;
 
 const stretchesSchema = v.pipe(v.array(v.pipe(v.number(), v.finite(), v.minValue(0))), v.maxLength(stretchesMax));
 
@@ -323,8 +326,10 @@ class Resources implements Service<typeof resourcesContract> {
   /** The choice counts at once. If it cannot be stored, the person is asked again next time. */
   async #remember(key: string, value: unknown): Promise<void> {
     const { platform } = this.context;
-    const outcome = await platform.storage.write([{ table: 'meta', key, value }]);
-    if (!outcome.ok) platform.report('warning', `the choice could not be kept: ${outcome.fault.message}`);
+    const stored = platform.storage.write([{ table: 'meta', key, value }]).then((outcome) => {
+      if (!outcome.ok) platform.report('warning', `the choice could not be kept: ${outcome.fault.message}`);
+    });
+    await atMost(platform.clock, storeWaitMs, stored);
   }
 
   #offer(): Offer {
