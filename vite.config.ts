@@ -1,4 +1,3 @@
-import { availableParallelism } from 'node:os';
 import react from '@vitejs/plugin-react';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { defineConfig } from 'vitest/config';
@@ -15,7 +14,7 @@ const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.
 
 const sources = '{web,worker,signaling,e2e}';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
-const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts'];
+const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/{dispersal,groups,lending}.test.ts'];
 
 /** A fresh clone knows nothing of how long each file takes: the simulator's, which take longest, are not to be the last, each alone on one core. */
 class LongestFirst extends BaseSequencer {
@@ -48,8 +47,6 @@ export default defineConfig({
     reporters: ['default', './e2e/failure-reporter.ts'],
     environment: 'node',
     testTimeout: 60_000,
-    // All cores: the default leaves one free, which on two is half of the machine.
-    maxWorkers: availableParallelism(),
     // No test file changes what another reads, and a process for each file was a fifth of all their time.
     pool: 'threads',
     isolate: false,

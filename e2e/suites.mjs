@@ -1,9 +1,12 @@
 // The steps of each test command. Between them, `quick` and `full` run every test once; suites.full.test.ts checks that.
+import { availableParallelism } from 'node:os';
 
 /** @typedef {{ readonly name: string, readonly command: readonly string[], readonly env?: Readonly<Record<string, string>> }} Step */
 
 const npx = ['npx', '--no-install'];
 export const vitest = [...npx, 'vitest'];
+// The default leaves one core free, which on two is half of the machine.
+const unitTests = [...vitest, 'run', '--maxWorkers', String(availableParallelism())];
 export const playwright = [...npx, 'playwright', 'test', '--config', 'e2e/playwright.config.ts'];
 const simulator = ['node', 'e2e/run.mjs', '--plain', '../web/sim/main.ts'];
 
@@ -12,13 +15,13 @@ export const quick = [
   { name: 'types', command: [...npx, 'tsc', '-b'] },
   { name: 'lint', command: [...npx, 'oxlint', '--config', '.oxlintrc.json', '--type-aware', '--deny-warnings'] },
   { name: 'format', command: [...npx, 'oxfmt', '--check', '.'] },
-  { name: 'unit', command: [...vitest, 'run', '--project', 'quick'] },
+  { name: 'unit', command: [...unitTests, '--project', 'quick'] },
   { name: 'browser', command: [...playwright, '--project', 'quick', '--workers', '2'] },
 ];
 
 /** `npm run test:full`: needs what .ci/run installs. @type {readonly Step[]} */
 export const full = [
-  { name: 'unit', command: [...vitest, 'run', '--project', 'full'] },
+  { name: 'unit', command: [...unitTests, '--project', 'full'] },
   { name: 'fixtures', command: ['node', 'e2e/run.mjs', '--plain', 'build-fixtures.ts'] },
   { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },
   { name: 'browser-alone', command: [...playwright, '--project', 'alone', '--workers', '1'] },
@@ -28,7 +31,7 @@ const env = { SOAK: '1' };
 
 /** `npm run soak`: the same tests at their large size, and repeated to expose flakiness. @type {readonly Step[]} */
 export const soak = [
-  { name: 'unit', command: [...vitest, 'run'], env },
+  { name: 'unit', command: [...unitTests], env },
   { name: 'seeds', command: [...simulator, '--seeds', '300'] },
   { name: 'plants', command: [...simulator, '--plants', '--seeds', '1000'] },
   { name: 'scale', command: [...simulator, '--peers', '10000', '--groups', '500', '--churn', '0.3'] },

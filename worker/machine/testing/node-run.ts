@@ -3,7 +3,11 @@
 import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { WASI } from 'node:wasi';
+
+// With fast API calls, node:wasi crashes Node 20 with a segmentation fault under memory pressure.
+setFlagsFromString('--no-turbo-fast-api-calls');
 
 export interface Ran {
   readonly exitCode: number;
