@@ -147,7 +147,7 @@ test('a tab that starts while the server is away is told so, and reached once it
     .toMatch(/^[0-9a-f]{128}$/);
 });
 
-test('a tab that closes is noticed by the other side', async () => {
+test('a tab that closes is noticed by the other side', { tag: '@alone' }, async () => {
   const { near, far } = await linkedTabs();
   const began = Date.now();
   await far.close();
@@ -277,7 +277,7 @@ test('one tab of a profile speaks for it; when it goes another takes over', asyn
   await expect.poll(() => speaks(third)).toEqual(['waiting', 'elected']);
 });
 
-test('timers tick from a Worker, also where the page’s own are throttled', async () => {
+test('timers tick from a Worker, also where the page’s own are throttled', { tag: '@alone' }, async () => {
   const page = await tab();
   expect(await page.evaluate(() => globalThis.adapters.ticksFrom())).toBe('worker');
   const session = await context.newCDPSession(page);
@@ -294,7 +294,7 @@ test('timers tick from a Worker, also where the page’s own are throttled', asy
   expect(worst).toBeLessThan(500);
 });
 
-test('input is heard in the same event, in the tab itself and in the profile’s other tabs', async () => {
+test('input is heard in the same event, in the tab itself and in the profile’s other tabs', { tag: '@alone' }, async () => {
   const [typed, other] = [await tab(), await tab()];
   for (const page of [typed, other]) expect((await page.evaluate(() => globalThis.adapters.watchMachine())).cores).toBeGreaterThan(0);
   await typed.bringToFront();

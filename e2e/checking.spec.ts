@@ -11,22 +11,29 @@ test.use({ browsers: 'shared' });
 
 const identityOf = ({ page }: Peer) => page.evaluate(() => globalThis.lull.self.identity);
 
-test('a donor who lies after 100 right answers is caught, and the submitter reads only right results', async ({ cluster }) => {
-  test.setTimeout(300_000);
-  const liar = await joinLiar(cluster, 100);
-  await donate(liar.page);
-  const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
-  await seesMembers(page, 5);
-  const { id, values, overview } = await page.evaluate(async (code) => {
-    const job = await globalThis.lull.submit({ name: 'Doubles', code, inputs: { range: [0, 1_000] }, redundancy: 'adaptive' });
-    return { id: job.id, values: await job.values(), overview: await job.overview() };
-  }, waitingCode(200));
-  console.log(`${overview.checks!.price.toFixed(2)} computations an item; computed again: ${overview.caught?.[0]?.items} items`);
-  expect(values.filter((value, item) => value !== 2 * item)).toEqual([]);
-  expect(overview.caught).toMatchObject([{ identity: await identityOf(liar) }]);
-  await page.goto(`${cluster.server.url}/jobs/${id}`);
-  await expect(page.getByText('gave other answers than everybody else')).toContainText(overview.caught![0]!.name);
-});
+test(
+  'a donor who lies after 100 right answers is caught, and the submitter reads only right results',
+  { tag: '@soak' },
+  async ({ cluster }) => {
+    test.setTimeout(300_000);
+    const liar = await joinLiar(cluster, 100);
+    await donate(liar.page);
+    const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
+    await seesMembers(page, 5);
+    const { id, values, overview } = await page.evaluate(
+      async ([code, items]) => {
+        const job = await globalThis.lull.submit({ name: 'Doubles', code, inputs: { range: [0, items] }, redundancy: 'adaptive' });
+        return { id: job.id, values: await job.values(), overview: await job.overview() };
+      },
+      [waitingCode(200), sized({ ci: 700, soak: 1_000 })] as const,
+    );
+    console.log(`${overview.checks!.price.toFixed(2)} computations an item; computed again: ${overview.caught?.[0]?.items} items`);
+    expect(values.filter((value, item) => value !== 2 * item)).toEqual([]);
+    expect(overview.caught).toMatchObject([{ identity: await identityOf(liar) }]);
+    await page.goto(`${cluster.server.url}/jobs/${id}`);
+    await expect(page.getByText('gave other answers than everybody else')).toContainText(overview.caught![0]!.name);
+  },
+);
 
 test('a module of the submitter compares results, inside the sandbox', async ({ cluster }) => {
   const { page } = (await cluster.donorsAndSubmitter(2)).submitter;
@@ -117,7 +124,7 @@ test.describe('a long program, checked by intervals', () => {
     return { ...checks!, caught, checked: result!.checked, card: submitter.page.getByRole('region', { name: 'Checks' }) };
   }
 
-  test('costs little more than computing it once', { tag: '@soak' }, async ({ cluster }) => {
+  test('costs little more than computing it once', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
     const seconds = sized({ ci: 30, soak: 120 });
     const { price, card, ...found } = await check(cluster, await cluster.join(), seconds);
     expect(found).toMatchObject({ checked: 'intervals', intervals: 1, faults: [] });

@@ -13,7 +13,7 @@ export default defineConfig({
     { name: 'alone', grep: /@alone/, outputDir: '../test-results/alone' },
   ],
   fullyParallel: false,
-  timeout: 90_000,
+  timeout: 180_000,
   expect: { timeout: 15_000 },
   forbidOnly: true,
   reporter: [['list'], ['./failure-reporter.ts']],

@@ -20,6 +20,7 @@ interface Run {
   /** With `tool` as the program's name. */
   readonly command: string;
   readonly files: Readonly<Record<string, string>>;
+  readonly checkpoints?: false;
   readonly shared?: Readonly<Record<string, string>>;
 }
 
@@ -27,19 +28,24 @@ interface Run {
 async function ranInTabs(page: Page, { program, ...run }: Run): Promise<Ran[]> {
   await page.evaluate(() => document.body.append(Object.assign(document.createElement('input'), { type: 'file', id: 'program' })));
   await page.locator('#program').setInputFiles(program);
-  return page.evaluate(async ({ command, files, shared = {} }) => {
-    const input = document.querySelector<HTMLInputElement>('#program')!;
-    const items = Object.entries(files).map(([name, text]) => new File([text], name));
-    const job = globalThis.lull.run(command, { programs: { tool: input.files![0]! }, inputs: items, shared, limits: { itemMs: 120_000 } });
-    input.remove();
-    const values = (await job.values()) as { stdout: string; files: Record<string, File>; exitCode: 0 }[];
-    return Promise.all(
-      values.map(async ({ files: written, ...rest }) => {
-        const texts = await Promise.all(Object.entries(written).map(async ([path, file]) => [path, await file.text()]));
-        return { ...rest, files: Object.fromEntries(texts) as Record<string, string> };
-      }),
-    );
-  }, run);
+  // With a limit above one minute the browser first rewrites the program for checkpoints, which takes minutes for these.
+  const limits = { itemMs: sized({ ci: 60_000, soak: 120_000 }) };
+  return page.evaluate(
+    async ({ command, files, shared = {}, ...options }) => {
+      const input = document.querySelector<HTMLInputElement>('#program')!;
+      const items = Object.entries(files).map(([name, text]) => new File([text], name));
+      const job = globalThis.lull.run(command, { programs: { tool: input.files![0]! }, inputs: items, shared, ...options });
+      input.remove();
+      const values = (await job.values()) as { stdout: string; files: Record<string, File>; exitCode: 0 }[];
+      return Promise.all(
+        values.map(async ({ files: written, ...rest }) => {
+          const texts = await Promise.all(Object.entries(written).map(async ([path, file]) => [path, await file.text()]));
+          return { ...rest, files: Object.fromEntries(texts) as Record<string, string> };
+        }),
+      );
+    },
+    { ...run, limits },
+  );
 }
 
 test('CPython runs over files in other tabs as under node:wasi', { tag: '@soak' }, async ({ cluster }) => {
@@ -48,7 +54,12 @@ test('CPython runs over files in other tabs as under node:wasi', { tag: '@soak' 
   const count = sized({ ci: 6, soak: 100 });
   const files = Object.fromEntries(Array.from({ length: count }, (_, n) => [`s${n}.fa`, fasta([letters(n + 1, 2_000)])]));
   const { submitter } = await cluster.donorsAndSubmitter(3);
-  const there = await ranInTabs(submitter.page, { program: python, command: `PYTHONHASHSEED=0 tool -S -c '${script}' {}`, files });
+  const there = await ranInTabs(submitter.page, {
+    program: python,
+    command: `PYTHONHASHSEED=0 tool -S -c '${script}' {}`,
+    files,
+    checkpoints: false,
+  });
   const module = await WebAssembly.compile(await readFile(python));
   for (const [at, [name, text]] of Object.entries(files).entries()) {
     const here = await ranInNode(module, ['tool', '-S', '-c', script, name], { files: { [name]: text }, env: { PYTHONHASHSEED: '0' } });
@@ -56,7 +67,7 @@ test('CPython runs over files in other tabs as under node:wasi', { tag: '@soak' 
   }
 });
 
-test('FastTree, SQLite and minimap2, built from their sources, do so too', async ({ cluster }) => {
+test('FastTree, SQLite and minimap2, built from their sources, do so too', { tag: '@soak' }, async ({ cluster }) => {
   test.setTimeout(15 * 60_000);
   const genome = letters(7, 60_000);
   const reads = fasta(Array.from({ length: 20 }, (_, n) => genome.slice(n * 2_500, n * 2_500 + 1_500)));

@@ -105,7 +105,7 @@ test("lull usage prints what its own identity has used, and nobody else's", asyn
   expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
 });
 
-test('a slow donor is named on the page, and its last part moves before a lease would end', async () => {
+test('a slow donor is named on the page, and its last part moves before a lease would end', { tag: '@alone' }, async () => {
   const slow = givers[0]!;
   // A changed tab, whose sandboxes get other code: nine times as slow, and after ten items stuck for most of a minute.
   await slow.evaluate(() => {
