@@ -92,3 +92,14 @@ describe('packages of a script', () => {
     ]);
   });
 });
+
+test.each([
+  ['PIL', 'pillow'],
+  ['jinja2', 'jinja2'],
+  ['pydantic', 'pydantic_core'],
+  ['zoneinfo', 'tzdata'],
+])('import %s brings the wheel of %s, however the lock file spells it', async (module, wheel) => {
+  const site = folderWith(...Object.values(lock.packages).map((one) => one.file_name));
+  const { packages } = await pythonPackages(`import ${module}`, [], [], site);
+  expect(names(packages).map((name) => name.toLowerCase().split('-')[0])).toContain(wheel);
+});

@@ -52,7 +52,10 @@ export async function pythonPackages(
   folder: PackageFolder = folderOfSite,
 ): Promise<PythonPackages> {
   const own = new Set(paths.map((path) => path.replace(/\.py$/, '').split('/')[0]!));
-  const imports = importsOf(code).filter(({ module }) => !standardModules.has(module) && !own.has(module));
+  const imports = importsOf(code)
+    // Browsers' Python has no time zone database of its own.
+    .map((one) => (one.module === 'zoneinfo' ? { module: 'tzdata', optional: true } : one))
+    .filter(({ module }) => !standardModules.has(module) && !own.has(module));
   // Most scripts need none, and then nothing is fetched.
   if (imports.length === 0 && given.length === 0) return { packages: [], problems: [] };
 
@@ -74,9 +77,12 @@ export async function pythonPackages(
   const byModule = new Map(Object.values(lock.packages).flatMap((one) => one.imports.map((module) => [module, one.name] as const)));
   /** Which packages are to come from the site, and for what. */
   const wanted = new Map<string, { readonly why: string; readonly optional: boolean }>();
-  const want = (name: string, why: string, optional: boolean): boolean => {
-    if (has.has(packageName(name)) || wanted.get(name)?.optional === false) return true;
-    const locked = lock.packages[name];
+  // The lock file spells one package in several ways, such as Jinja2 and jinja2.
+  const byName = new Map(Object.values(lock.packages).map((one) => [packageName(one.name), one]));
+  const want = (spelling: string, why: string, optional: boolean): boolean => {
+    const name = packageName(spelling);
+    if (has.has(name) || wanted.get(name)?.optional === false) return true;
+    const locked = byName.get(name);
     if (locked === undefined) return false;
     wanted.set(name, { why, optional });
     for (const needed of locked.depends) want(needed, `${name} needs ${needed}`, optional);
@@ -96,9 +102,9 @@ export async function pythonPackages(
         problems.push(`${fileName} needs the package ${name}. Add its wheel too: \`pip download --no-deps ${name}\` gets the file.`);
   }
 
-  const files = await Promise.all([...wanted.keys()].map((name) => folder.file(lock.packages[name]!.file_name)));
+  const files = await Promise.all([...wanted.keys()].map((name) => folder.file(byName.get(name)!.file_name)));
   for (const [place, [name, { why, optional }]] of [...wanted].entries()) {
-    const { file_name: fileName } = lock.packages[name]!;
+    const { file_name: fileName } = byName.get(name)!;
     const file = files[place];
     if (file !== undefined) packages.push(new File([file], fileName));
     else if (!optional)
