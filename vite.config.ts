@@ -2,6 +2,7 @@ import react from '@vitejs/plugin-react';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { defineConfig } from 'vitest/config';
 import { fileURLToPath } from 'node:url';
+import { pythonClient } from './web/python/client-plugin.ts';
 import { samplePrograms } from './web/samples/programs-plugin.ts';
 import { sdkFiles } from './web/sdk/remote/sdk-plugin.ts';
 import { engineFilesOfSite } from './worker/engines-plugin.ts';
@@ -28,7 +29,17 @@ class LongestFirst extends BaseSequencer {
 export default defineConfig({
   root: 'web',
   publicDir: '../public',
-  plugins: [react(), sandboxPage(), engineFilesOfSite(), sdkFiles(), samplePrograms(), serviceWorker(), preload(['peerjs']), precompress()],
+  plugins: [
+    react(),
+    sandboxPage(),
+    engineFilesOfSite(),
+    sdkFiles(),
+    pythonClient(),
+    samplePrograms(),
+    serviceWorker(),
+    preload(['peerjs']),
+    precompress(),
+  ],
   worker: { format: 'es' },
   build: {
     outDir: '../dist/site',

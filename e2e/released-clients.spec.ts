@@ -94,9 +94,14 @@ test('the installed command line and lull.py work against the new site', async (
   expect(await lull('map', 'square.mjs', '--range', '1..4')).toBe('1\n4\n9\n');
   expect(await lull('map', 'ratio.py', '--table', 'rows.csv')).toBe('a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n');
   expect(await lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1')).toBe('Welcome.\n1\n2\n3\n');
+  const current = test.info().outputPath('current');
+  await mkdir(current);
+  await writeFile(join(current, 'lull.py'), await (await fetch(`${release.url}/lull.py`)).text());
+  await writeFile(join(current, 'exact.py'), 'import lull\nprint(lull.map(lambda x: (x, 10**18), [2.0]))');
   for (const cli of [release.cli, currentCli]) {
     const stop = await shell.start('The gateway is at', cli, 'gateway', ...site);
     expect(await shell.run('python3', 'client.py'), `through the gateway of ${cli}`).toBe(clientOutput);
+    expect(await shell.run('python3', 'current/exact.py'), `the current lull.py with ${cli}`).toBe('[(2.0, 1000000000000000000)]\n');
     await stop();
   }
 });

@@ -23,6 +23,7 @@ export const quick = [
 export const full = [
   { name: 'unit', command: [...unitTests, '--project', 'full'] },
   { name: 'fixtures', command: ['node', 'e2e/run.mjs', '--plain', 'build-fixtures.ts'] },
+  { name: 'python', command: ['npm', 'run', 'test:python'] },
   { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },
   { name: 'browser-alone', command: [...playwright, '--project', 'alone', '--workers', '1'] },
 ];

@@ -95,6 +95,7 @@ const rooms: readonly {
   },
   { room: 'sim', files: /^web\/sim\//, uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling'] },
   { room: 'text', files: /^web\/text\//, uses: ['lib'] },
+  { room: 'python', files: /^web\/python\//, uses: [] },
   { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
   { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text'] },
   { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk'] },
@@ -106,7 +107,7 @@ const rooms: readonly {
     files: /^web\/[a-z-]+\.tsx?$/,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed'],
   },
-  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text'] },
+  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python'] },
   { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
 ];
 const roomOf = (file: string) => rooms.find(({ files }) => files.test(file));

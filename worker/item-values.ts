@@ -1,5 +1,4 @@
 // The value that an item is, and the bytes that its result travels as.
-import { decodeItem } from '../web/kernel/lib/table-row.ts';
 import { encodeValue, decodeValue } from '../web/kernel/lib/value-codec.ts';
 import type { SandboxSpan } from '../web/kernel/protocol/sandbox.ts';
 import { describeThrown, ResultError } from './item-errors.ts';
@@ -8,11 +7,10 @@ import { describeThrown, ResultError } from './item-errors.ts';
 const text = new TextDecoder();
 const decodeText = text.decode.bind(text);
 
-/** From manifest `version` 3 on, engines can ask a table row for its cells. */
 export function inputOf(
   { first, offset, inputs }: Pick<SandboxSpan, 'first' | 'offset' | 'inputs'>,
   index: number,
-  version?: number,
+  decode = decodeValue,
 ): unknown {
   if (inputs.kind === 'range') return index + offset;
   const place = index - first;
@@ -21,8 +19,7 @@ export function inputOf(
   if (inputs.encoding === 'text') return decodeText(inputs.bytes.subarray(from, to));
   // A copy: whatever the code does to its item, it cannot reach the next one.
   const bytes = inputs.bytes.slice(from, to);
-  if (inputs.encoding === 'bytes') return bytes;
-  return version === undefined ? decodeValue(bytes) : decodeItem(bytes);
+  return inputs.encoding === 'bytes' ? bytes : decode(bytes);
 }
 
 /** Also the state that an item saves. @throws ResultError in words that a person understands */

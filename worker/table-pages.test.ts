@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseCommandLine } from '../web/kernel/lib/command-line.ts';
 import { unpack } from '../web/kernel/lib/packed.ts';
-import { cellsOf, type TableRow } from '../web/kernel/lib/table-row.ts';
+import { cellsOf, decodeItem, type TableRow } from '../web/kernel/lib/table-row.ts';
 import { resultsTable } from '../web/text/results-table.ts';
 import { givenTo } from './engines/command-item.ts';
 import { inputOf } from './item-values.ts';
@@ -16,7 +16,7 @@ function itemsOf(packed: PackedTable, version: 3 | undefined): TableRow[] {
   if ('sentence' in packed) throw new Error(packed.sentence);
   return packed.pages.flatMap(({ page, items }) => {
     const inputs = { kind: 'packed', encoding: 'value', ...unpack(page)! } as const;
-    return Array.from({ length: items }, (_, i) => inputOf({ first: 0, offset: 0, inputs }, i, version) as TableRow);
+    return Array.from({ length: items }, (_, i) => inputOf({ first: 0, offset: 0, inputs }, i, version && decodeItem) as TableRow);
   });
 }
 

@@ -151,7 +151,7 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
     }
     const program = await start(around);
     const meter = program.meter ?? new Meter({ files: true });
-    task = { program, args: decodeValue(job.args), files: new SharedFiles(shared, read, meter.files), job, meter };
+    task = { program, args: (program.decode ?? decodeValue)(job.args), files: new SharedFiles(shared, read, meter.files), job, meter };
     post({ t: 'ready' });
   } catch (thrown) {
     post({ t: 'failed', error: describeThrown(thrown, 0, codeUrl) });
@@ -217,7 +217,7 @@ async function runSpan(span: SentSpan): Promise<void> {
       const from = index === span.first && saved.length > 0 ? saved : undefined;
       // What a program saves by itself is one value; the rest is its engine's business.
       const context = itemContext(index, job, program.save ? undefined : from?.at(-1));
-      const input = inputOf(span, index, job.version);
+      const input = inputOf(span, index, program.decode);
       let result = span.check
         ? runCheck(span.check, program, input, context.task, saved)
         : program.run(input, context.task, program.save && from);

@@ -238,6 +238,7 @@ export class EmbedHost {
       case 'standing':
       case 'findings':
       case 'inputs':
+      case 'encodedInputs':
       case 'cells':
       case 'source':
         if (key === null) throw new LullError('malformed', `Of which job is ${method} asked?`);
@@ -280,6 +281,7 @@ export class EmbedHost {
         return job.retry(argsOf(method, args)[0]);
       case 'peek':
       case 'inputs':
+      case 'encodedInputs':
       case 'cells':
         return job[method](...argsOf(method, args));
     }
@@ -335,7 +337,7 @@ export class EmbedHost {
     if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
       throw tooMany(`${this.#limits.streamsAtOnceMax} readings at once`);
     const job = this.#jobs.of(key);
-    const results = order === 'input' ? job : job.asCompleted();
+    const results = order === 'input' ? job : order === 'encoded' ? job.encodedResults() : job.asCompleted();
     this.#streams.set(id, new ResultStream(results[Symbol.asyncIterator](), this.#clock));
   }
 

@@ -38,10 +38,14 @@ function refuseIncomplete(job: ReadJob, results: number): void {
 }
 
 /** In input order, once all are there. */
-export async function allResults(job: ReadJob, onProgress?: ReduceOptions['onProgress']): Promise<Result[]> {
+export async function allResults(
+  job: ReadJob,
+  onProgress?: ReduceOptions['onProgress'],
+  results: AsyncIterable<Result> = job,
+): Promise<Result[]> {
   const all: Result[] = [];
   try {
-    for await (const result of job) {
+    for await (const result of results) {
       all.push(result);
       if (onProgress === undefined) continue;
       const { items } = job.progress;
@@ -55,8 +59,12 @@ export async function allResults(job: ReadJob, onProgress?: ReduceOptions['onPro
 }
 
 /** @throws AggregateError with an ItemError for each failed item; LullError 'job-ended' if the job ended early */
-export async function allValues(job: ReadJob, onProgress?: ReduceOptions['onProgress']): Promise<unknown[]> {
-  const all = await allResults(job, onProgress);
+export async function allValues(
+  job: ReadJob,
+  onProgress?: ReduceOptions['onProgress'],
+  results?: AsyncIterable<Result>,
+): Promise<unknown[]> {
+  const all = await allResults(job, onProgress, results);
   const failures = all.flatMap((result) => ('error' in result ? [new ItemError(result.index, result.error)] : []));
   if (failures.length > 0) throw new AggregateError(failures, `${failures.length} of ${all.length} items failed.`);
   refuseIncomplete(job, all.length);

@@ -14,15 +14,24 @@ const shownBytesMax = 64 * 1024;
 /** Pages of packed values that were fetched already: neighbours lie in the same one. */
 export type Pages = Map<string, Promise<Packed | undefined>>;
 
+export type Decode = (bytes: Uint8Array) => unknown;
+
 /** The value, or a sentence if it can no longer be fetched. */
-export async function itemInput(bus: Bus, job: JobId, manifest: JobManifest, index: number, pages: Pages = new Map()): Promise<unknown> {
-  if (manifest.open !== true) return valueIn(bus, manifest.input, index, pages);
+export async function itemInput(
+  bus: Bus,
+  job: JobId,
+  manifest: JobManifest,
+  index: number,
+  pages: Pages = new Map(),
+  decode: Decode = decodeItem,
+): Promise<unknown> {
+  if (manifest.open !== true) return valueIn(bus, manifest.input, index, pages, decode);
   const answer = await bus.ask(ledgerContract, 'batches', 'query', { job, from: index, end: index + 1 });
   const batch = answer.ok ? answer.value.body.batches[0] : undefined;
-  return batch === undefined ? unknownInput : valueIn(bus, batch.input, index - batch.first, pages);
+  return batch === undefined ? unknownInput : valueIn(bus, batch.input, index - batch.first, pages, decode);
 }
 
-async function valueIn(bus: Bus, input: JobInput, index: number, pages: Pages): Promise<unknown> {
+async function valueIn(bus: Bus, input: JobInput, index: number, pages: Pages, decode: Decode): Promise<unknown> {
   try {
     switch (input.kind) {
       case 'range':
@@ -33,7 +42,7 @@ async function valueIn(bus: Bus, input: JobInput, index: number, pages: Pages): 
         if (!pages.has(key)) pages.set(key, segmentOf(bus, input.object, segment).then(unpack));
         const page = await pages.get(key);
         if (page === undefined) return unknownInput;
-        return decodeItem(page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!));
+        return decode(page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!));
       }
       case 'lines': {
         const { segment, within } = placeOf(input.perSegment, index);

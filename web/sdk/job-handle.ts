@@ -4,15 +4,13 @@ import { hasEnded, wasStopped } from '../kernel/lib/job-ends.ts';
 import { RangeSet } from '../kernel/lib/ranges.ts';
 import type { TableCell } from '../kernel/lib/table-cell.ts';
 import { cellsOf } from '../kernel/lib/table-row.ts';
-import { decodeValue } from '../kernel/lib/value-codec.ts';
+import { decodeItemForPython } from '../kernel/lib/python/item.ts';
+import { decodeForPython, decodeValue } from '../kernel/lib/value-codec.ts';
 import { itemAttemptsMax, jobsPublishEveryMs } from '../kernel/limits.ts';
-import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { executorContract } from '../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
-import { membershipContract, type Member } from '../kernel/protocol/contracts/membership.ts';
 import { queueContract } from '../kernel/protocol/contracts/queue.ts';
 import { failedRangesMax, type EventBody } from '../kernel/protocol/event.ts';
-import { sharedFilesOf } from '../kernel/protocol/job-manifest.ts';
 import { reduceSemanticsOf, semanticsOf } from '../kernel/protocol/job-semantics.ts';
 import type { Range } from '../kernel/protocol/schemas.ts';
 import type { Runtime } from '../kernel/lib/runtimes.ts';
@@ -23,12 +21,13 @@ import type { Layer } from '../kernel/lib/layer.ts';
 import { badInput, LullError, valueOf } from './errors.ts';
 import { allResults, allValues, foldValues, orItsReason, refuseStopped } from './fold.ts';
 import type { UploadedInput } from './inputs.ts';
-import { itemInput, type Pages } from './item-input.ts';
+import { itemInput, type Decode, type Pages } from './item-input.ts';
 import { Listeners } from './listeners.ts';
 import { bytesOfObject } from './objects.ts';
 import { moveItem } from './move-item.ts';
 import { overviewOf } from './overview.ts';
 import { runReduceStep } from './reduce-step.ts';
+import { isReplicated } from './replication.ts';
 import { ResultReader } from './results.ts';
 import { Readings } from './readings.ts';
 import { checkLayers } from './layers-check.ts';
@@ -203,6 +202,10 @@ export class JobHandle implements Job {
     return orItsReason(this, this.#readings.asTheyEnd());
   }
 
+  encodedResults(): AsyncGenerator<Result, void> {
+    return orItsReason(this, this.#readings.inOrder(decodeForPython));
+  }
+
   results(): Promise<Result[]> {
     return allResults(this);
   }
@@ -224,7 +227,7 @@ export class JobHandle implements Job {
     const bus = this.host.bus();
     const code = new TextDecoder().decode(await bytesOfObject(bus, manifest.reduce));
     const program = { ...reduceProgram(manifest, code), ...(manifest.v === 3 && { semantics: reduceSemanticsOf(id, manifest) }) };
-    return runReduceStep(bus, program, manifest.args, await allValues(this, options.onProgress));
+    return runReduceStep(bus, program, manifest.args, await allValues(this, options.onProgress, this.encodedResults()));
   }
 
   reduce<A>(step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A> {
@@ -252,12 +255,20 @@ export class JobHandle implements Job {
     return (await import('./findings.ts')).findingsOf(this.host.bus(), this.#id(), hasEnded(summary));
   }
 
-  async inputs(from: number, max: number): Promise<unknown[]> {
+  inputs(from: number, max: number): Promise<unknown[]> {
+    return this.#inputs(from, max);
+  }
+
+  encodedInputs(from: number, max: number): Promise<unknown[]> {
+    return this.#inputs(from, max, decodeItemForPython);
+  }
+
+  async #inputs(from: number, max: number, decode?: Decode): Promise<unknown[]> {
     checkStretch(from, max);
     const { items, manifest } = await this.#known();
     const indices = Array.from({ length: Math.max(0, Math.min(items, from + max) - from) }, (_, i) => from + i);
     const pages: Pages = new Map();
-    return Promise.all(indices.map((index) => itemInput(this.host.bus(), this.#id(), manifest, index, pages)));
+    return Promise.all(indices.map((index) => itemInput(this.host.bus(), this.#id(), manifest, index, pages, decode)));
   }
 
   async cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]> {
@@ -409,38 +420,10 @@ export class JobHandle implements Job {
     this.#checking = true;
     this.#stale = false;
     try {
-      this.setClosable(await this.#isKeptElsewhere(summary));
+      this.setClosable(await isReplicated(this.host.bus(), summary));
     } finally {
       this.#checking = false;
     }
-  }
-
-  async #isKeptElsewhere({ id, manifest, items }: JobSummary): Promise<boolean> {
-    const bus = this.host.bus();
-    const view = await bus.ask(membershipContract, 'members', 'query', {});
-    const isOther = (member: Member) => member.peer !== bus.self.peer && member.store !== null && member.status === 'alive';
-    const others = view.ok ? view.value.body.members.filter(isOther) : [];
-    if (others.length === 0) return false;
-    const { code, reduce } = manifest;
-    const inputs = [manifest.input];
-    if (manifest.open === true) {
-      const grown = await bus.ask(ledgerContract, 'batches', 'query', { job: id, from: 0, end: items });
-      if (!grown.ok) return false;
-      inputs.push(...grown.value.body.batches.map(({ input }) => input));
-    }
-    const shared = sharedFilesOf(manifest).map(({ object }) => object);
-    const objects = [code, reduce, ...shared, ...inputs.map((input) => ('object' in input ? input.object : null))].filter(
-      (object) => object !== null,
-    );
-    for (const object of new Set(objects)) {
-      const held = await bus.ask(blocksContract, 'objects', 'lookup', { id: object });
-      if (!held.ok || held.value.body.copies < 1) return false;
-    }
-    for (const { peer } of others) {
-      const known = await bus.ask(ledgerContract, 'jobs', 'get', { job: id }, { peer });
-      if (known.ok) return true;
-    }
-    return false;
   }
 
   #id(): JobId {

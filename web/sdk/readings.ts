@@ -31,7 +31,7 @@ export class Readings {
     for (const news of this.#news) news.tell(ranges);
   }
 
-  async *inOrder(): AsyncGenerator<Result, void> {
+  async *inOrder(decode?: (bytes: Uint8Array) => unknown): AsyncGenerator<Result, void> {
     const { job } = this;
     const news = new News(this.#news);
     try {
@@ -45,7 +45,7 @@ export class Readings {
           continue;
         }
         const end = Math.min(items, at + resultsPerRead);
-        const { results } = await job.reader().read(at, end, 'final');
+        const { results } = await job.reader().read(at, end, 'final', decode);
         for (const result of results) {
           if (result.index !== at) break;
           at++;

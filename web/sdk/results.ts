@@ -68,7 +68,12 @@ export class ResultReader {
    * If it cannot be read at all, its items have errors, because waiting would not change that. `final` leaves out results that
    * checks may still replace.
    */
-  async read(from: number, end: number, which: 'all' | 'final' = 'all'): Promise<{ results: Result[]; missing: string | null }> {
+  async read(
+    from: number,
+    end: number,
+    which: 'all' | 'final' = 'all',
+    decode = decodeValue,
+  ): Promise<{ results: Result[]; missing: string | null }> {
     const results: Result[] = [];
     const taken: DecidedSpan[] = [];
     let missing: string | null = null;
@@ -84,7 +89,7 @@ export class ResultReader {
         continue;
       }
       for (let index = span.range[0]; index < span.range[1]; index++) {
-        const result = blob === undefined ? undefined : await this.#result(blob, index, span);
+        const result = blob === undefined ? undefined : await this.#result(blob, index, span, decode);
         results.push(result ?? (await this.#unreadable(index, span)));
         if (result === undefined) continue;
         const last = taken.at(-1);
@@ -105,7 +110,7 @@ export class ResultReader {
   }
 
   /** Undefined if the blob does not have the item, or has something else than a value for it. */
-  async #result(blob: ResultBlob, index: number, span: DecidedSpan): Promise<Result | undefined> {
+  async #result(blob: ResultBlob, index: number, span: DecidedSpan, decode: typeof decodeValue): Promise<Result | undefined> {
     const at = index - blob.first;
     if (at < 0 || at >= blob.values.ends.length) return undefined;
     const origin = { by: peopleOf(span), ...checkOf(span) };
@@ -129,7 +134,7 @@ export class ResultReader {
     }
     const bytes = blob.values.bytes.subarray(at === 0 ? 0 : blob.values.ends[at - 1]!, blob.values.ends[at]!);
     try {
-      return { index, value: decodeValue(bytes), ...origin, tookMs, ...logs };
+      return { index, value: decode(bytes), ...origin, tookMs, ...logs };
     } catch {
       return undefined;
     }

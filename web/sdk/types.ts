@@ -260,6 +260,9 @@ export interface Job extends AsyncIterable<Result> {
   /** All values in input order. If items have failed, rejects with an AggregateError that lists them. */
   values(): Promise<unknown[]>;
   asCompleted(): AsyncIterable<Result>;
+  /** For clients in Python: results in input order, and `inputs`, with Python values left encoded as `{ 'lull:python': bytes }`. */
+  encodedResults(): AsyncIterable<Result>;
+  encodedInputs(from: number, max: number): Promise<unknown[]>;
   /** The results in [from, from + max) that there are so far, in input order. */
   peek(from: number, max: number): Promise<Result[]>;
   /** At most `overviewSpansMax` spans (10 000). If there are more, neighbours in the same state are joined. */

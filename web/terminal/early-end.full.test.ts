@@ -47,7 +47,13 @@ beforeAll(async () => {
   await writeFile(join(folder, 'job.mjs'), 'export default (row) => row;');
   await writeFile(join(folder, 'rows.ndjson'), rows.map((row) => JSON.stringify(row)).join('\n'));
   const { call } = await connect('gateway');
-  gateway = gatewayServer({ call: call as never, bodies: new Bodies(), token: 'secret', url: () => '' }).listen(0, '127.0.0.1');
+  gateway = gatewayServer({
+    about: { network: null, attached: false },
+    call: call as never,
+    bodies: new Bodies(),
+    token: 'secret',
+    url: () => '',
+  }).listen(0, '127.0.0.1');
   await once(gateway, 'listening');
 });
 afterAll(async () => {

@@ -58,8 +58,8 @@ export interface ReadingOptions {
   readonly stopWaiting?: AbortSignal;
 }
 
-/** 'typed': whole results, with tags for what JSON cannot express. 'logs': an `ItemLogs` per line, for the items that have any. */
-export type ReadingForm = Form | 'typed' | 'logs';
+/** 'typed': whole results, with tags for what JSON cannot express. 'encoded': likewise, with Python values left encoded. 'logs': an `ItemLogs` per line, for the items that have any. */
+export type ReadingForm = Form | 'typed' | 'encoded' | 'logs';
 
 export class Reading {
   #pieces: Piece[] = [];
@@ -118,7 +118,8 @@ export class Reading {
     const results: Result[] = [];
     const { asCompleted = false, withFiles = false, stopWaiting } = this.options;
     let next = 0;
-    for await (const result of asCompleted ? job.asCompleted() : inInputOrder(job, stopWaiting)) {
+    const source = this.form === 'encoded' ? job.encodedResults() : asCompleted ? job.asCompleted() : inInputOrder(job, stopWaiting);
+    for await (const result of source) {
       // Only its position ties a bare value to its item, so items without a result keep their lines.
       if (this.form === 'json' && !asCompleted) this.#push('null\n'.repeat(result.index - next));
       next = result.index + 1;
@@ -165,8 +166,9 @@ export class Reading {
       return;
     }
     // A failed item has a line too: otherwise those of all later items would stand beside the wrong inputs.
-    const isWhole = this.form === 'full' || this.form === 'typed';
-    this.#push(await lineOf(isWhole ? result : 'error' in result ? null : result.value, this.form === 'typed' ? typed : plain));
+    const isTyped = this.form === 'typed' || this.form === 'encoded';
+    const isWhole = this.form === 'full' || isTyped;
+    this.#push(await lineOf(isWhole ? result : 'error' in result ? null : result.value, isTyped ? typed : plain));
   }
 
   #addPrinted(index: number, value: unknown): void {

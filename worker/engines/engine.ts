@@ -16,6 +16,8 @@ export interface Program {
   reaches?(item: unknown, task: object, from: readonly Uint8Array[], to: readonly Uint8Array[]): Promise<boolean>;
   /** Of compiled programs: what stands between them and their machine from now on. */
   setLayers?(layers: readonly Layer[]): void;
+  /** Replaces the default decoding of items and args. An engine is a bundle of its own, so it shares no module state with the runtime. */
+  readonly decode?: (bytes: Uint8Array) => unknown;
   /** Absent: only what `task.read` and `task.text` give is counted. */
   readonly meter?: Meter;
   /** The size of a memory that all items share. It is metered after each item. */

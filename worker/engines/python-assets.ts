@@ -1,6 +1,6 @@
 /// <reference types="node" />
 // The files that Python is made of. To start it from nothing takes four seconds of a donor's machine; from a snapshot of its memory, less than
-// one. The snapshot is made here, and kept for the next build with the same version of Pyodide and program.py.
+// one. The snapshot is made here, and kept for the next build with the same version of Pyodide and the same modules.
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { loadPyodide, version } from 'pyodide';
+import { amalgamate } from '../../web/python/amalgamate.ts';
 import { pythonOptions } from './python/options.ts';
 
 const compressed = promisify(gzip);
@@ -16,11 +17,14 @@ const cache = fileURLToPath(new URL('../../node_modules/.cache/lull/', import.me
 const { resolve } = createRequire(import.meta.url);
 
 export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
-  const program = await readFile(new URL('python/program.py', import.meta.url), 'utf8');
+  const modules = JSON.stringify({
+    lull_worker: amalgamate('lull_worker'),
+    lull_program: await readFile(new URL('python/program.py', import.meta.url), 'utf8'),
+  });
   const [wasm, library, snapshot] = await Promise.all([
     kept(version, async () => compressed(await readFile(resolve('pyodide/pyodide.asm.wasm')))),
     readFile(resolve('pyodide/python_stdlib.zip')),
-    kept(`${version}\0${program}\0${JSON.stringify(pythonOptions)}`, async () => compressed(await snapshotWith(program))),
+    kept(`${version}\0${modules}\0${JSON.stringify(pythonOptions)}`, async () => compressed(await snapshotWith(modules))),
   ]);
   return { 'python.wasm.gz': wasm, 'python-library.zip': library, 'python.snapshot.gz': snapshot };
 }
@@ -45,18 +49,20 @@ async function kept(from: string, make: () => Promise<Uint8Array>): Promise<Uint
   }
 }
 
-async function snapshotWith(program: string): Promise<Uint8Array> {
+/** `modules`: their sources by name, as JSON. */
+async function snapshotWith(modules: string): Promise<Uint8Array> {
   // It would look for its files where a stack trace says that its script is, and test runners write other names there.
   const python = await loadPyodide({ ...pythonOptions, indexURL: dirname(resolve('pyodide/pyodide.mjs')), _makeSnapshot: true });
-  python.globals.set('source', program);
+  python.globals.set('modules', modules);
   python.runPython(`
-import sys, types
-module = sys.modules["lull_program"] = types.ModuleType("lull_program")
-module.__file__ = "lull_program.py"
-exec(compile(source, module.__file__, "exec"), module.__dict__)
+import json, sys, types
+for name, source in json.loads(modules).items():
+    module = sys.modules[name] = types.ModuleType(name)
+    module.__file__ = f"{name}.py"
+    exec(compile(source, module.__file__, "exec"), module.__dict__)
 # Else every Python that starts from here would draw the same numbers from a generator that nobody has seeded.
 sys.modules.pop("random", None)
-del source, module, types, sys
+del modules, name, source, module, json, types, sys
 `);
   return python.makeMemorySnapshot();
 }

@@ -4,11 +4,12 @@ import { amongFiles, place, takeAway } from './python/stand-ins.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
 import { loadPyodide } from 'pyodide';
 import type { Engine, Surroundings } from './engine.ts';
+import { redirectGlobals } from './python/environment.ts';
 import { pythonOptions } from './python/options.ts';
-import { followTask, openProgram } from './python/program.ts';
+import { openProgram } from './python/program.ts';
 
 takeAway();
-followTask();
+redirectGlobals();
 
 async function start({ asset, log }: Surroundings) {
   const bytes = async (name: string) => new Uint8Array(await asset(name));

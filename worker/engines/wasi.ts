@@ -5,6 +5,8 @@ import { commandProblem } from '../../web/kernel/lib/command-check.ts';
 import { parseCommandLine, type CommandLine } from '../../web/kernel/lib/command-line.ts';
 import { factsIn, stoppableSection, stoppableVersion } from '../../web/kernel/lib/stoppable.ts';
 import type { Layer } from '../../web/kernel/lib/layer.ts';
+import { decodeItem } from '../../web/kernel/lib/table-row.ts';
+import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
 import { isThreaded, threadsNeedStops } from '../../web/kernel/lib/wasm-program.ts';
 import { LoadError } from '../item-errors.ts';
 import { fromRoot } from '../machine/files.ts';
@@ -57,6 +59,8 @@ async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram
 
 class CommandProgram implements Program {
   readonly meter = new Meter({ files: true, memory: true, system: true });
+  /** From manifest version 3 on, a table row keeps its cells as written. */
+  readonly decode = (bytes: Uint8Array) => (this.around.version === undefined ? decodeValue(bytes) : decodeItem(bytes));
   readonly #bytes: SharedBytes;
   readonly #sideBySide: boolean;
   #runs: ItemRun | undefined;

@@ -4,6 +4,7 @@
 // Two numbers that are close are still rounded differently where a boundary lies between them. The smaller their difference is against
 // `close`, the rarer that is, and it costs only one more computation.
 import { slicePacked, type Packed } from './packed.ts';
+import { pythonExtension } from './python/encoded-value.ts';
 
 export const closeMin = 1e-15;
 export const closeMax = 0.1;
@@ -11,8 +12,8 @@ export const closeMax = 0.1;
 export const closeDefault = 1e-9;
 
 const depthMax = 100;
-/** Extensions whose content is an encoded value: Map, Set, and files or pictures. */
-const nested: ReadonlySet<number> = new Set([1, 2, 7]);
+/** Extensions whose content is an encoded value: Map, Set, files or pictures, and Python values. */
+const nested: ReadonlySet<number> = new Set([1, 2, 7, pythonExtension]);
 const typedArray = 4;
 const float32Kind = 6;
 const float64Kind = 7;

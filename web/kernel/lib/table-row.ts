@@ -33,11 +33,11 @@ export function encodeRow(cells: readonly TableCell[]): Uint8Array<ArrayBuffer> 
 }
 
 /** Like `decodeValue`, but a table row keeps its cells. @throws Error if the bytes are malformed */
-export function decodeItem(bytes: Uint8Array): unknown {
-  if (bytes[0] !== map32) return decodeValue(bytes);
+export function decodeItem(bytes: Uint8Array, decodeOther = decodeValue): unknown {
+  if (bytes[0] !== map32) return decodeOther(bytes);
   const size = new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(1);
   const [firstKey, metadata, ...entries] = decodeValue(withHeader(array32, 2 * size, bytes.subarray(5))) as unknown[];
-  if (firstKey !== entries[0] || !v.is(metadataSchema, metadata)) return decodeValue(bytes);
+  if (firstKey !== entries[0] || !v.is(metadataSchema, metadata)) return decodeOther(bytes);
   const [texts, floats] = metadata;
   return rowOf(
     Array.from({ length: size - 1 }, (_, i) => {

@@ -4,6 +4,8 @@
 import { decodeTimestampExtension, Decoder, encodeTimestampExtension, Encoder, EXT_TIMESTAMP, ExtensionCodec } from '@msgpack/msgpack';
 import { bytesIn } from './bytes-in.ts';
 import { fileBytes, isFile, isPicture, makeFile, readFiles, type FileLike, type Picture } from './files.ts';
+import { encodedPythonValue, pythonBytesOf, pythonExtension } from './python/encoded-value.ts';
+import { toJavaScript } from './python/to-javascript.ts';
 import { refusalOf, unsendable } from './unsendable.ts';
 
 const bigintDigitsMax = 10_000;
@@ -111,6 +113,11 @@ codec.register({
     return new ImageData(data as Uint8ClampedArray, width, height, settings);
   },
 });
+codec.register({
+  type: pythonExtension,
+  encode: (value) => pythonBytesOf(value) ?? null,
+  decode: (data) => toJavaScript(outer(data), data.length, outer),
+});
 
 // Older browsers lack Float16Array.
 const Float16 = (typeof Float16Array === 'undefined' ? class None {} : Float16Array) as new (buffer: ArrayBuffer) => object;
@@ -160,14 +167,22 @@ class ExactDecoder extends (Decoder as unknown as new (options: object) => Readi
 // undefined becomes null.
 const options = { extensionCodec: codec, maxDepth: 100, ignoreUndefined: true } as const;
 const encoder = new ExactEncoder(options);
-const decoder = new ExactDecoder({
-  extensionCodec: codec,
+const limits = {
   maxStrLength: 64 * 1024 * 1024,
   // The saved state of an app is the largest.
   maxBinLength: 128 * 1024 * 1024,
   maxArrayLength: 16_777_216,
   maxMapLength: 1_048_576,
   maxExtLength: 64 * 1024 * 1024,
+};
+const decoder = new ExactDecoder({ ...limits, extensionCodec: codec });
+const decoderForPython = new ExactDecoder({
+  ...limits,
+  extensionCodec: {
+    // A copy, since structured clone would copy the whole buffer behind a view.
+    decode: (data: Uint8Array, type: number) =>
+      type === pythonExtension ? encodedPythonValue(data.slice()) : codec.decode(data, type, undefined),
+  },
 });
 
 // The shared encoder is in use during a nested encode, so that needs its own.
@@ -217,3 +232,6 @@ const undefinedBytes = new Uint8Array([0xc7, 0x00, 0x05]);
 export function decodeValue(bytes: Uint8Array): unknown {
   return decoder.decode(bytes);
 }
+
+/** Like `decodeValue`, but Python values stay encoded, so that they keep their types. */
+export const decodeForPython = (bytes: Uint8Array): unknown => decoderForPython.decode(bytes);

@@ -71,6 +71,7 @@ async function onTheSite(lull: Lull): Promise<Net> {
   await lull.ready;
   const more = {
     site: location.origin,
+    encodedValues: true,
     kept: true,
     exportIdentity: () => Promise.reject(new LullError('refused', "The site's own identity is exported on its Settings page.")),
     close: () => undefined,

@@ -1,6 +1,6 @@
 // The installed CLI and gateway of release f0c8a37 load the site's current SDK and pair its results with their inputs by position.
 import { missingResult } from '../../text/paired-rows.ts';
-import type { Result } from '../types.ts';
+import type { JobSpec, Result } from '../types.ts';
 
 /** Their hidden page has this title and global. Later releases use another global. */
 export const isLegacyTerminal = (): boolean =>
@@ -14,4 +14,11 @@ export async function* withoutGaps(results: AsyncIterable<Result>): AsyncGenerat
     next++;
     yield result;
   }
+}
+
+/** Their gateway cannot ask for `encodedResults()`, but it passes on the options that the current lull.py adds to a job. */
+export function legacyOptions(given: JobSpec & { readonly encodedResults?: boolean }): { spec: JobSpec; encodedResults: boolean } {
+  if (!isLegacyTerminal()) return { spec: given, encodedResults: false };
+  const { encodedResults = false, ...spec } = given;
+  return { spec, encodedResults };
 }

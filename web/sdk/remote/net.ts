@@ -17,6 +17,8 @@ export interface ConnectOptions {
 export interface Net extends Lull {
   /** The site's origin. */
   readonly site: string;
+  /** Its jobs have `encodedResults`. Absent in older releases. */
+  readonly encodedValues?: boolean;
   /** The identity, and the jobs with it, are found again after a reload; false where the browser keeps nothing for embedded pages. */
   readonly kept: boolean;
   /** The secret of this identity, 64 hex digits: whoever has it has its jobs. */

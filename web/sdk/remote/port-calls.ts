@@ -8,6 +8,7 @@ import {
   resultsPerPullMax,
   streamsAtOnceMax,
   type JobKey,
+  type ResultOrder,
   type JobMethod,
   type NetMethod,
   type State,
@@ -88,7 +89,7 @@ export class PortCalls {
   }
 
   /** The results of a job, a batch ahead of whoever reads them. */
-  async *results(job: JobKey, order: 'input' | 'completed'): AsyncGenerator<Result, void> {
+  async *results(job: JobKey, order: ResultOrder): AsyncGenerator<Result, void> {
     const leave = await this.#streams.enter();
     const id = this.#next++;
     const pull = () => this.#ask(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;

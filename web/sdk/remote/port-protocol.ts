@@ -55,6 +55,7 @@ export const jobMethods = [
   'standing',
   'findings',
   'inputs',
+  'encodedInputs',
   'cells',
   'source',
 ] as const;
@@ -64,6 +65,9 @@ export const appMethods = ['find', 'call', 'upgrade', 'configure', 'grant', 'all
 export type AppMethod = (typeof appMethods)[number];
 export const netMethods = ['start', 'values', 'find', 'put', 'get', 'usage', 'host', 'app', 'exportIdentity'] as const;
 export type NetMethod = (typeof netMethods)[number];
+
+/** 'encoded' is input order, as `Job.encodedResults` gives it. */
+export type ResultOrder = 'input' | 'completed' | 'encoded';
 
 export type ToHost =
   /** `job` is null for the methods of the network. */
@@ -75,7 +79,7 @@ export type ToHost =
       readonly args: readonly unknown[];
     }
   | { readonly t: 'abort'; readonly id: number }
-  | { readonly t: 'open'; readonly id: number; readonly job: JobKey; readonly order: 'input' | 'completed' }
+  | { readonly t: 'open'; readonly id: number; readonly job: JobKey; readonly order: ResultOrder }
   /** The next results of an open reading: at most `max`, at least one unless it is over. */
   | { readonly t: 'pull'; readonly id: number; readonly max: number }
   | { readonly t: 'shut'; readonly id: number }

@@ -5,7 +5,7 @@ import { allResults, allValues, foldValues } from '../fold.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from '../types.ts';
-import type { JobKey, JobMethod, JobSnapshot, SentList } from './port-protocol.ts';
+import type { JobKey, JobMethod, JobSnapshot, ResultOrder, SentList } from './port-protocol.ts';
 import { Listeners } from '../listeners.ts';
 import { checkIndices, checkStretch } from '../spec-checks.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
@@ -25,6 +25,7 @@ export interface RemoteJobHost {
 export class RemoteJob implements Job {
   #snapshot: JobSnapshot;
   readonly args: unknown;
+  defaultOrder: ResultOrder = 'input';
   readonly #listeners = new Listeners();
   #watched = false;
   readonly #ready = deferred<void>();
@@ -100,7 +101,7 @@ export class RemoteJob implements Job {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<Result, void> {
-    const results = this.#results('input');
+    const results = this.#results(this.defaultOrder);
     return isLegacyTerminal() ? withoutGaps(results) : results;
   }
 
@@ -108,7 +109,11 @@ export class RemoteJob implements Job {
     return this.#results('completed');
   }
 
-  async *#results(order: 'input' | 'completed'): AsyncGenerator<Result, void> {
+  encodedResults(): AsyncGenerator<Result, void> {
+    return this.#results('encoded');
+  }
+
+  async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
     // A job that could not be handed over has no results, and the reason is what should be thrown.
     await this.ready;
     yield* this.host.calls.results(this.key, order);
@@ -160,6 +165,10 @@ export class RemoteJob implements Job {
   async cells(from: number, max: number): ReturnType<Job['cells']> {
     checkStretch(from, max);
     return this.#call('cells', from, max) as ReturnType<Job['cells']>;
+  }
+  async encodedInputs(from: number, max: number): Promise<unknown[]> {
+    checkStretch(from, max);
+    return this.#call('encodedInputs', from, max) as Promise<unknown[]>;
   }
   async pause(): Promise<void> {
     await this.#call('pause');

@@ -11,6 +11,7 @@ import { Turns } from '../turns.ts';
 import { unsendableItem } from '../unsendable-item.ts';
 import type { GroupInfo, Inputs, Job, JobSpec, Lull, Metrics, ObjectRef, PeerInfo } from '../types.ts';
 import { wrap } from '../wrap.ts';
+import { legacyOptions } from './legacy-terminal.ts';
 import type { Net } from './net.ts';
 import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type JobSnapshot, type State } from './port-protocol.ts';
@@ -146,6 +147,7 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
   const net: Net = {
     ...apps,
     site,
+    encodedValues: true,
     ready: up,
     get kept() {
       return kept;
@@ -159,9 +161,11 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
     map: (fn, inputs, options) => begin(mapSpec(fn as Parameters<Lull['map']>[0], inputs, options)),
     run: (command, options) => begin(runSpec(command, options)),
     wrap: ((fn, options) => wrap(net.map, Date.now, fn as () => unknown, options)) as Lull['wrap'],
-    async submit(spec) {
+    async submit(given) {
+      const { spec, encodedResults } = legacyOptions(given);
       checkSpec(spec);
       const job = begin(spec);
+      if (encodedResults) job.defaultOrder = 'encoded';
       await job.ready;
       return job;
     },

@@ -9,6 +9,7 @@ import { pageScript } from 'virtual:gateway-page-script';
 import { UsageError, type GatewayCommand } from '../arguments.ts';
 import { Connection } from '../connection.ts';
 import { identityOf, usualPlace } from '../identity-file.ts';
+import { aboutGateway } from './about.ts';
 import { Bodies } from './bodies.ts';
 import type { GatewayCalls } from './in-page.ts';
 import { gatewayServer } from './server.ts';
@@ -33,7 +34,7 @@ export async function keepGateway(
   const file = join(dirname(usualPlace(env)), 'gateway');
   let line = '';
   let url = '';
-  const server = createServer(gatewayServer({ call: page.call, bodies, token, url: () => url }));
+  const server = createServer(gatewayServer({ call: page.call, bodies, about: aboutGateway(command), token, url: () => url }));
   try {
     await Promise.race([page.call('network'), over]);
     server.listen(port, host);
@@ -53,8 +54,9 @@ export async function keepGateway(
   } finally {
     // Another gateway may have written it since.
     if ((await readFile(file, 'utf8').catch(() => '')) === line) await rm(file, { force: true });
+    // Older copies of lull.py share an attached gateway, so other scripts may still be reading their results.
+    await Promise.race([new Promise((drained) => server.close(drained)), signal.aborted || once(signal, 'abort')]);
     server.closeAllConnections();
-    server.close();
     await page.close();
   }
 }

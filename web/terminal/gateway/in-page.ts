@@ -17,6 +17,8 @@ export interface Network {
   readonly name: string;
   /** Besides this page. */
   readonly others: number;
+  /** Whether the site supports the form 'encoded'. */
+  readonly encodedValues: boolean;
 }
 
 export interface Read {
@@ -40,8 +42,8 @@ class GatewayPage {
   }
 
   async network(): Promise<Network> {
-    const { site, self, peers } = await this.#connect();
-    return { site, identity: self.identity, name: self.name, others: peers().filter((peer) => !peer.self).length };
+    const { site, self, peers, encodedValues = false } = await this.#connect();
+    return { site, identity: self.identity, name: self.name, others: peers().filter((peer) => !peer.self).length, encodedValues };
   }
 
   async submit(body: string): Promise<Status> {
@@ -73,7 +75,7 @@ class GatewayPage {
   }
 
   /** Answers with the number of the reading. */
-  async read(id: string, form: Form | 'typed', asCompleted: boolean): Promise<number> {
+  async read(id: string, form: Form | 'typed' | 'encoded', asCompleted: boolean): Promise<number> {
     const job = await this.#find(id);
     this.#readings.set(++this.#lastReading, { job, reading: new Reading(job, form, { asCompleted }) });
     return this.#lastReading;
@@ -100,9 +102,9 @@ class GatewayPage {
   }
 
   /** Some of the items, from item `from` on. */
-  async inputs(id: string, from: number): Promise<Read & { readonly count: number }> {
+  async inputs(id: string, from: number, encoded = false): Promise<Read & { readonly count: number }> {
     const job = await this.#find(id);
-    const items = await job.inputs(from, inputsMax);
+    const items = await job[encoded ? 'encodedInputs' : 'inputs'](from, inputsMax);
     const pieces = await Promise.all(items.map((item) => lineOf(item, typed)));
     return { pieces: [pieces.join('')], count: items.length, over: items.length === 0 || from + items.length >= job.progress.items };
   }

@@ -1,5 +1,6 @@
 // Everything that can be asked of a gateway: what answers a request, and what /openapi.json says of it, side by side.
 import type { Connection } from '../connection.ts';
+import type { About } from './about.ts';
 import { appRoutes } from './app-routes.ts';
 import type { GatewayCalls, Read } from './in-page.ts';
 import { anything, list, object, schemaOf, text, whole, type Schema } from './schemas.ts';
@@ -7,6 +8,7 @@ import { wsdl } from './wsdl.ts';
 
 export interface Asked {
   readonly call: Connection<GatewayCalls>['call'];
+  readonly about: About;
   /** What the path names. */
   readonly id: string;
   readonly query: Readonly<Record<string, string>>;
@@ -57,6 +59,7 @@ export const forms = {
   full: 'application/x-ndjson',
   json: 'application/x-ndjson',
   typed: 'application/x-ndjson',
+  encoded: 'application/x-ndjson',
   csv: 'text/csv',
   stdout: 'application/octet-stream',
 } as const;
@@ -66,7 +69,7 @@ const ofResults = {
     enum: Object.keys(forms),
     default: 'full',
     description:
-      'full: a result a line. json: a value a line, null where the item failed or did not finish. typed: as full, and what JSON has no word for is like {"$date": "2026-05-01T12:00:00.000Z"}. csv: a table, when all is done. stdout: what programs print.',
+      'full: a result a line. json: a value a line, null where the item failed or did not finish. typed: as full, and what JSON has no word for is like {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, always in input order, with Python values left encoded for lull.py. csv: a table, when all is done. stdout: what programs print.',
   },
   order: {
     enum: ['input', 'completed'],
@@ -91,7 +94,7 @@ export const routes: readonly Route[] = [
     path: '/',
     summary: 'Which network this is, and whose jobs',
     answers: json(schemaOf('Network')),
-    answer: ({ call }) => call('network'),
+    answer: async ({ call, about }) => ({ ...(await call('network')), ...about }),
   },
   {
     method: 'post',
@@ -161,11 +164,12 @@ export const routes: readonly Route[] = [
     method: 'get',
     path: '/jobs/{id}/inputs',
     summary: 'Its items, each a line, written as in the form `typed`',
+    query: { form: { enum: ['typed', 'encoded'], default: 'typed', description: 'As for results.' } },
     answers: { 'application/x-ndjson': anything('An item.') },
-    answer: ({ call, id, lines }) => {
+    answer: ({ call, id, query, lines }) => {
       let from = 0;
       return lines(async () => {
-        const read = await call('inputs', id, from);
+        const read = await call('inputs', id, from, query['form'] === 'encoded');
         from += read.count;
         return read;
       });

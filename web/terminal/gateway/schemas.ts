@@ -4,6 +4,7 @@ import type { JobSpec, MemberStanding, ObjectRef, Progress, Result, Standing } f
 import { separators } from '../../text/separators.ts';
 import type { TableOptions } from '../../text/table-options.ts';
 import type { Status } from '../page-calls.ts';
+import type { About } from './about.ts';
 import type { Network } from './in-page.ts';
 
 export interface Schema {
@@ -182,7 +183,10 @@ const standing: PropertiesOf<Standing> = {
   journeys: list({ type: 'object' }),
 };
 
-const network: PropertiesOf<Network> = {
+const network: PropertiesOf<Network & About> = {
+  network: { type: ['string', 'null'], description: 'SHA-256 of "gateway " and the key of its private network; null for the public one.' },
+  attached: { type: 'boolean', description: 'It exits with the program that started it.' },
+  encodedValues: { type: 'boolean', description: 'The site supports the form `encoded`.' },
   site: text(),
   identity: id('Whose jobs these are.'),
   name: text('Two words for the identity.'),

@@ -70,7 +70,7 @@ const appAnswers = new Map<unknown, unknown>([
 /** As the page answers. */
 const answers: { [Name in Exclude<keyof GatewayCalls, 'app'>]: Awaited<ReturnType<GatewayCalls[Name]>> } = {
   connect: undefined,
-  network: { site: 'http://localhost:8787', identity: id, name: 'calm-otter', others: 3 },
+  network: { site: 'http://localhost:8787', identity: id, name: 'calm-otter', others: 3, encodedValues: true },
   submit: status,
   soap: { status: 200, text: '<a/>' },
   jobs: [status],
@@ -112,7 +112,7 @@ beforeAll(async () => {
     if (name !== 'read') asked = { name, args, ...(sent !== undefined && { sent }) };
     return name === 'app' ? JSON.stringify(appAnswers.get(args[0]) ?? app) : answers[name];
   };
-  server = createServer(gatewayServer({ call: call as never, bodies, token, url: () => url }));
+  server = createServer(gatewayServer({ about: { network: null, attached: false }, call: call as never, bodies, token, url: () => url }));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 });
@@ -206,7 +206,7 @@ describe('requests', () => {
   });
 
   test.each([
-    ['/jobs?form=xml', 400, 'bad-input', 'form is one of full, json, typed, csv, stdout.'],
+    ['/jobs?form=xml', 400, 'bad-input', 'form is one of full, json, typed, encoded, csv, stdout.'],
     ['/jobs?from=1', 400, 'bad-input', 'There is no "from" here: after "?" come form and order.'],
     ['/job', 404, 'not-found', 'There is no POST /job: /openapi.json lists what there is.'],
     [`/jobs/${id}`, 404, 'not-found', `There is no POST /jobs/${id}: there is GET.`],

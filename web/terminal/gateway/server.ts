@@ -5,6 +5,7 @@ import express, { type Express, type Request, type Response } from 'express';
 import { json } from 'node:stream/consumers';
 import type { Connection } from '../connection.ts';
 import { SiteError } from '../site-error.ts';
+import type { About } from './about.ts';
 import type { Bodies } from './bodies.ts';
 import type { GatewayCalls, Read } from './in-page.ts';
 import { openApi } from './openapi.ts';
@@ -32,11 +33,12 @@ const headersMsMax = 10_000;
 interface Around {
   readonly call: Connection<GatewayCalls>['call'];
   readonly bodies: Bodies;
+  readonly about: About;
   readonly token: string;
   readonly url: () => string;
 }
 
-export function gatewayServer({ call, bodies, token, url }: Around): Express {
+export function gatewayServer({ token, url, ...context }: Around): Express {
   const app = express().disable('x-powered-by').disable('etag');
   app.get('/openapi.json', (_, response) => void response.json(openApi(url())));
   app.use((request, response, next) => {
@@ -47,7 +49,7 @@ export function gatewayServer({ call, bodies, token, url }: Around): Express {
   for (const route of routes)
     app[route.method](route.path.replace('{id}', ':id'), (request, response) => {
       const address = url().replace('//', `//lull:${token}@`);
-      answer(route, request, response, call, bodies, address).catch((error: unknown) => fail(response, error));
+      answer(route, request, response, context, address).catch((error: unknown) => fail(response, error));
     });
   app.use((request, response) => {
     const others = routes.filter(({ path }) => new RegExp(`^${path.replace('{id}', '[^/]+')}$`).test(request.path));
@@ -87,13 +89,13 @@ async function answer(
   route: Route,
   request: Request,
   response: Response,
-  call: Around['call'],
-  bodies: Bodies,
+  { call, bodies, about }: Omit<Around, 'token' | 'url'>,
   address: string,
 ): Promise<void> {
   const query = checkedQuery(route, request.query);
   const value = await route.answer({
     call,
+    about,
     id: request.params['id'] ?? '',
     query,
     body: () => bodies.offer(request),

@@ -10,6 +10,7 @@ import types
 from array import array
 from datetime import date, datetime, time, timezone
 
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 
 FILE = "job.py"
@@ -32,28 +33,11 @@ CODES = {
 }
 
 outside = None  # the functions of program.ts
+worker = None  # None before manifest version 3, whose values pass through JavaScript's
+resumed = None  # the checkpoint that the next item resumes from
 entry = None
 takes_task = True
 drawn = None  # where the shared generators of a restored item were
-
-
-class File:
-    """A file that is an item, or part of one."""
-
-    def __init__(self, name, data, type=""):
-        self.name = name
-        self.type = type
-        self._data = data.encode() if isinstance(data, str) else bytes(data)
-        self.size = len(self._data)
-
-    def bytes(self):
-        return self._data
-
-    def text(self, encoding="utf-8-sig"):
-        return self._data.decode(encoding)
-
-    def __repr__(self):
-        return f"<File {self.name!r}, {self.size} bytes>"
 
 
 class Task:
@@ -76,7 +60,9 @@ class Task:
     def checkpoint(self, state):
         """Saves the state. It is on its way when this returns; `await` works, too."""
         try:
-            outside.checkpoint(sent([state, chance()]))
+            outside.checkpoint(to_js(worker.checkpoint(state)) if worker else sent([state, chance()]))
+        except UnsupportedValue as error:
+            raise TypeError(f"The state cannot be saved: {error.describe('state')}.") from None
         except ResultError as error:
             raise TypeError(f"The state cannot be saved: {error.words}.") from None
         return SAVED
@@ -107,7 +93,10 @@ def chance():
 
 def restore(saved):
     """What `checkpoint` saved, for the item that runs next; None where it begins anew."""
-    global drawn
+    global drawn, resumed
+    if worker:
+        resumed = arrived(saved)
+        return
     task.restored, drawn = (None, None) if saved is None else arrived(saved)
 
 
@@ -143,8 +132,19 @@ printed = Lines()
 # Values that arrive
 
 
+class Boxed:
+    """What a converter returns passes through JavaScript, which would turn a bare 2.0 into 2."""
+
+    def __init__(self, value: object) -> None:
+        self.value = value
+
+
+def unboxed(value: object) -> object:
+    return value.value if type(value) is Boxed else value
+
+
 def arrived(value):
-    return value.to_py(default_converter=unwrapped) if isinstance(value, JsProxy) else value
+    return unboxed(value.to_py(default_converter=unwrapped)) if isinstance(value, JsProxy) else value
 
 
 def unwrapped(wrapped, _convert, _cache):
@@ -155,6 +155,14 @@ def unwrapped(wrapped, _convert, _cache):
     content = wrapped.content
     if kind == "bytes":
         return content.to_bytes()
+    if kind == "input":
+        return Boxed(worker.decode_input(content.to_bytes()))
+    if kind == "result":
+        return Boxed(worker.decode_untrusted(content.to_bytes()))
+    if kind == "results":
+        return [unboxed(one) for one in arrived(content)]
+    if kind == "row":
+        return {name: float(cell) if is_float else cell for name, cell, is_float in content.to_py()}
     if kind == "date":
         return datetime.fromtimestamp(content / 1000, timezone.utc)
     if kind == "file":
@@ -188,6 +196,25 @@ class ResultError(TypeError):
 
     def __str__(self):
         return f"The result cannot be sent: result{''.join(reversed(self.place))} {self.words}."
+
+
+def result(value: object) -> object:
+    """What program.ts gets for an item's return value."""
+    if not worker:
+        return sent(value)
+    worker.streams.end_item(task.index)
+    kind = type(value)
+    if kind is bool or (kind is int and abs(value) < SAFE_INTEGER_MAX) or (kind is str and value.isascii()):
+        return value
+    return to_js(worker.encode_result(value))
+
+
+def reduce_foreign(value: object) -> tuple | None:
+    if isinstance(value, JsBigInt):
+        return "int", hex(value)
+    if isinstance(value, JsProxy) or value is jsnull:
+        return "javascript", outside.encode(value).to_bytes()
+    return None
 
 
 def sent(value):
@@ -328,10 +355,12 @@ def tell(error):
     """Hands an exception to program.ts. The traceback begins where the user's own code does."""
     if isinstance(error, ResultError):
         return outside.fail("ResultError", str(error), "")
+    if isinstance(error, UnsupportedValue):
+        return outside.fail("ResultError", f"The result cannot be sent: {error.describe('result')}.", "")
     if isinstance(error, SyntaxError) and error.filename == FILE:
         return outside.fail(type(error).__name__, syntax(error), "")
     step = error.__traceback__
-    while step is not None and step.tb_frame.f_code.co_filename == __file__:
+    while step is not None and step.tb_frame.f_code.co_filename in (__file__, "lull_worker.py"):
         step = step.tb_next
     report = traceback.TracebackException(type(error), error, step, limit=-FRAMES_MAX, compact=True)
     stack = "".join(report.format()).rstrip()
@@ -355,9 +384,9 @@ def syntax(error):
 # The job
 
 
-def open_job(source, functions):
+def open_job(source, functions, version, checked):
     """Runs the user's module and finds its function."""
-    global outside, entry, takes_task
+    global outside, worker, entry, takes_task
     outside = functions
     sys.stdout = sys.stderr = printed
     task.index = 0
@@ -366,6 +395,10 @@ def open_job(source, functions):
     module = sys.modules["job"] = types.ModuleType("job")
     module.__file__ = FILE
     try:
+        if version >= 3:
+            worker = Worker(reduce_foreign)
+        if checked:
+            report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)
         entry = getattr(module, "run", None) or getattr(module, "reduce", None)
         if not callable(entry):
@@ -375,6 +408,18 @@ def open_job(source, functions):
             return outside.fail("LoadError", "The function must take the item and the task: `def run(item, task):`.", "")
     except BaseException as error:
         return tell(error)
+
+
+def report_sleeps() -> None:
+    """The virtual clock of a checked job advances by the time slept."""
+    module = sys.modules["time"]
+    wait = module.sleep
+
+    def sleep(seconds: float) -> None:
+        wait(seconds)
+        outside.slept(float(seconds))
+
+    module.sleep = sleep
 
 
 def takes(function, count):
@@ -399,26 +444,36 @@ def redraw(plain, numpy):
 
 
 def set_args(args):
-    task.args = arrived(args)
+    try:
+        task.args = arrived(args)
+        if worker:
+            worker.prepare(sys.modules["job"], task.args)
+    except BaseException as error:
+        tell(error)
+
+
+def reseed_defaults() -> None:
+    """Before manifest version 3, only the default generators follow the item."""
+    if "random" in sys.modules:
+        sys.modules["random"].seed()
+    if "numpy.random" in sys.modules:
+        sys.modules["numpy.random"].seed()
+    if drawn is not None:
+        redraw(*pickle.loads(drawn))
 
 
 def run(index, item):
     """Computes one item. What fails is told to program.ts."""
     task.index = index
     try:
-        # What they take for chance is the item's (program.ts).
-        if "random" in sys.modules:
-            sys.modules["random"].seed()
-        if "numpy.random" in sys.modules:
-            sys.modules["numpy.random"].seed()
-        if drawn is not None:
-            redraw(*pickle.loads(drawn))
+        if worker:
+            task.restored = worker.begin_item(index, resumed)
+        else:
+            reseed_defaults()
         if type(item) not in PLAIN:
             item = arrived(item)
         value = entry(item, task) if takes_task else entry(item)
-        if type(value) in PLAIN:
-            return value
-        return finished(value) if inspect.isawaitable(value) else sent(value)
+        return finished(value) if type(value) not in PLAIN and inspect.isawaitable(value) else result(value)
     except BaseException as error:
         return tell(error)
     finally:
@@ -428,7 +483,7 @@ def run(index, item):
 
 async def finished(value):
     try:
-        return sent(await value)
+        return result(await value)
     except BaseException as error:
         return tell(error)
     finally:

@@ -1,8 +1,12 @@
 // One Python and the job's module in it. program.py is the other half.
 import type { PyodideAPI } from 'pyodide';
 import type { PyProxy } from 'pyodide/ffi';
-import { itemRandom } from '../../item-random.ts';
+import { encodedPythonValue } from '../../../web/kernel/lib/python/encoded-value.ts';
+import { decodeItemForPython } from '../../../web/kernel/lib/python/item.ts';
+import { encodeValue } from '../../../web/kernel/lib/value-codec.ts';
+import type { ClockState } from '../../item-clock.ts';
 import type { Program, Surroundings } from '../engine.ts';
+import { Environment } from './environment.ts';
 import { forPython } from './values.ts';
 import { Meter } from '../../meter.ts';
 
@@ -17,9 +21,15 @@ interface Task {
   readonly restored: unknown;
 }
 
+/** From manifest version 3 on. Before, a checkpoint is the list that program.py gives. */
+interface Checkpoint {
+  readonly state: unknown;
+  readonly clock?: ClockState | undefined;
+}
+
 /** The functions of program.py. */
 interface ProgramModule extends PyProxy {
-  open_job(source: string, functions: object): void;
+  open_job(source: string, functions: object, version: number, checked: boolean): void;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
   run(index: number, item: unknown): unknown;
@@ -34,39 +44,22 @@ interface Installer {
 /** The item that is computed now. */
 let task: Task | undefined;
 
-/**
- * Python's clock, and all that it takes for chance (`random`, numpy's generators, `os.urandom`), follow the item's task. So an item gives the
- * same result everywhere. Clocks that only measure go on as they do.
- */
-export function followTask(): void {
-  const { now } = Date;
-  const beforeItems = itemRandom('0'.repeat(64), 0);
-  Date.now = () => task?.now() ?? now();
-  const getRandomValues = (view: Uint8Array) => {
-    const random = task?.random ?? beforeItems;
-    // Whole words: a generator takes 2 496 bytes to start, and Python's own starts anew with each item.
-    const words = new Uint32Array(Math.ceil(view.length / 4));
-    for (let i = 0; i < words.length; i++) words[i] = random() * 2 ** 32;
-    view.set(new Uint8Array(words.buffer, 0, view.length));
-    return view;
-  };
-  Object.defineProperty(crypto, 'getRandomValues', { value: getRandomValues });
-}
-
 /** Runs the job's module. @throws what is wrong with it, with a name, a message and a traceback */
 export async function openProgram(around: Surroundings, start: () => Promise<PyodideAPI>): Promise<Program> {
   let heap: { readonly HEAP8: Int8Array };
   let running: Program | undefined = await opened();
 
   async function opened(): Promise<Program> {
+    const environment = Environment.activate(around);
     const python = await start();
     heap = (python as unknown as { readonly _module: typeof heap })._module;
     await putFiles(python, around);
-    return programIn(python, around, () => (running = undefined));
+    return programIn(python, around, environment, () => (running = undefined));
   }
 
   return {
     meter: new Meter({ memory: true }),
+    ...(around.version && { decode: decodeItemForPython }),
     memoryBytes: () => heap.HEAP8.length,
     run: (item, itsTask) => {
       if (running !== undefined) return running.run(item, itsTask);
@@ -92,7 +85,7 @@ async function putFiles(python: PyodideAPI, { shared, read }: Surroundings): Pro
   }
 }
 
-function programIn(python: PyodideAPI, around: Surroundings, onCrash: () => void): Program {
+function programIn(python: PyodideAPI, around: Surroundings, environment: Environment, onCrash: () => void): Program {
   let failure: object | undefined;
   const check = () => {
     if (failure === undefined) return;
@@ -101,21 +94,27 @@ function programIn(python: PyodideAPI, around: Surroundings, onCrash: () => void
     throw thrown;
   };
   const program = python.pyimport('lull_program') as ProgramModule;
-  program.open_job(around.code, {
+  const isExact = around.version !== undefined;
+  const functions = {
     fail: (name: string, message: string, stack: string) => void (failure = { name, message, stack }),
     progress: (fraction: number) => task?.progress(fraction),
     log: around.log,
-    checkpoint: (state: unknown) => void task?.checkpoint(state),
+    checkpoint: (state: unknown) =>
+      void task?.checkpoint(isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state),
+    slept: (seconds: number) => environment.slept(seconds),
+    encode: encodeValue,
     now: () => task?.now() ?? 0,
     random: () => task?.random() ?? 0,
     date: (ms: number) => new Date(ms),
     map: (entries: [unknown, unknown][]) => new Map(entries),
     set: (values: unknown[]) => new Set(values),
     file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) => new File([bytes], name, { type }),
-  });
+  };
+  program.open_job(around.code, functions, around.version ?? 2, around.checked === true);
   check();
 
   const { run } = program;
+  const resultOf = (value: unknown) => (isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value);
   const compute = (item: unknown): unknown => {
     let value: unknown;
     try {
@@ -126,13 +125,13 @@ function programIn(python: PyodideAPI, around: Surroundings, onCrash: () => void
       throw { name: 'PythonCrash', message: `Python itself crashed: ${(thrown as Error).message}`, stack: '' };
     }
     if (failure !== undefined) check();
-    return isProxy(value) ? awaited(value) : value;
+    return isProxy(value) ? awaited(value) : resultOf(value);
   };
   const awaited = async (promise: PyProxy & PromiseLike<unknown>) => {
     const value = await promise;
     promise.destroy();
     check();
-    return value;
+    return resultOf(value);
   };
 
   let argsAreSet = false;
@@ -142,16 +141,21 @@ function programIn(python: PyodideAPI, around: Surroundings, onCrash: () => void
       task = itsTask as Task;
       const given = forPython(item);
       if (!argsAreSet || given instanceof Promise || task.restored !== undefined || wasRestored) return withFiles(given, task);
+      environment.beginItem(task);
       return compute(given);
     },
   };
 
   /** Also with what only the first item needs, or one that goes on from a checkpoint and the one after it. */
-  async function withFiles(item: unknown, { args, restored }: Task) {
+  async function withFiles(item: unknown, itsTask: Task) {
+    const { args, restored } = itsTask;
+    const checkpoint = isExact ? (restored as Checkpoint | undefined) : { state: restored };
     if (!argsAreSet) program.set_args(await forPython(args));
+    check();
     argsAreSet = true;
-    if (wasRestored || restored !== undefined) program.restore(await forPython(restored));
+    if (wasRestored || restored !== undefined) program.restore(await forPython(checkpoint?.state));
     wasRestored = restored !== undefined;
+    environment.beginItem(itsTask, checkpoint?.clock);
     return compute(await item);
   }
 

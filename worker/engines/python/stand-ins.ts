@@ -1,5 +1,6 @@
 // Pyodide looks around, when its script is read and when it starts: is this a Worker, where am I, what can I fetch? Lull's Worker has none of
 // that left, so it gets stand-ins that reach only the files given here. They are gone again before anybody else's code runs.
+import { withClockHook } from './environment.ts';
 
 /** The address of the files, which nobody ever asks a network for. */
 export const place = 'https://files.invalid/';
@@ -19,7 +20,8 @@ const standIns = [
   [
     WebAssembly,
     'instantiateStreaming',
-    async (response: ReturnType<typeof fetch>, imports: WebAssembly.Imports) => WebAssembly.instantiate((await response).bytes!, imports),
+    async (response: ReturnType<typeof fetch>, imports: WebAssembly.Imports) =>
+      WebAssembly.instantiate((await response).bytes!, withClockHook(imports)),
   ],
 ] as const;
 

@@ -1,6 +1,8 @@
 // Values on their way into Python. Its own conversion (JsProxy.to_py) takes numbers, texts, lists and plain objects as they are meant.
 // What it would take for something else is wrapped, and program.py unwraps it.
 import { isFile, type FileLike } from '../../../web/kernel/lib/files.ts';
+import { pythonBytesOf } from '../../../web/kernel/lib/python/encoded-value.ts';
+import type { PythonRow } from '../../../web/kernel/lib/python/item.ts';
 
 /** No plain object, so Python's conversion asks program.py what it is. */
 class Wrapped {
@@ -18,7 +20,10 @@ let unread: { readonly wrapped: Wrapped; readonly file: FileLike }[] = [];
 /** May change the value, which must belong to the caller alone. A promise only where there are files in it. */
 export function forPython(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  const made = wrap(value);
+  if (pythonBytesOf(value)) return new Wrapped('input', pythonBytesOf(value));
+  if ('lull:row' in value) return new Wrapped('row', (value as PythonRow)['lull:row']);
+  // A reduce step gets a list of results, which strangers wrote.
+  const made = Array.isArray(value) && value.some(pythonBytesOf) ? new Wrapped('results', wrap(value)) : wrap(value);
   if (unread.length === 0) return made;
   const files = unread;
   unread = [];
@@ -34,6 +39,7 @@ function wrap(value: unknown): unknown {
     for (let i = 0; i < value.length; i++) if (typeof value[i] === 'object') value[i] = wrap(value[i]);
     return value;
   }
+  if (pythonBytesOf(value)) return new Wrapped('result', pythonBytesOf(value));
   if (ArrayBuffer.isView(value)) return fromView(value);
   if (value instanceof ArrayBuffer) return new Wrapped('bytes', new Uint8Array(value));
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : new Wrapped('date', value.getTime());

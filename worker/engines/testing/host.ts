@@ -11,16 +11,17 @@ Object.assign(globalThis, heldFiles);
 let program: Program;
 let logs: string[] = [];
 let args: unknown;
+let seed: string;
 /** The latest state that an item saved: the next one goes on from it. */
 let saved: Uint8Array | undefined;
 // As in the sandbox.
 console.error = console.warn = (...parts: unknown[]) => void logs.push(parts.map(String).join(' '));
 
 const jobs = {
-  async open({ code, shared, args: given, assets }: Opened) {
+  async open({ code, shared, args: given, assets, semantics }: Opened) {
     const loaded = (await import(/* @vite-ignore */ engine)) as { readonly default: Engine };
     saved = undefined;
-    args = given === undefined ? undefined : decodeValue(given);
+    seed = semantics?.seed ?? '5'.repeat(64);
     program = await loaded.default.open({
       url: '',
       code,
@@ -34,7 +35,9 @@ const jobs = {
       seed: '0'.repeat(64),
       elapsed: () => performance.now(),
       pause: async () => undefined,
+      ...semantics,
     });
+    args = given === undefined ? undefined : (program.decode ?? decodeValue)(given);
     return undefined;
   },
   async run({ index, item }: { readonly index: number; readonly item: Uint8Array }) {
@@ -44,11 +47,11 @@ const jobs = {
       args,
       progress: () => undefined,
       now: () => 1_000_000 + ticks++,
-      random: itemRandom('5'.repeat(64), index),
+      random: itemRandom(seed, index),
       restored: saved === undefined ? undefined : decodeValue(saved),
       checkpoint: async (state: unknown) => void (saved = encodeValue(state)),
     };
-    return encodeValue(await program.run(decodeValue(item), task));
+    return encodeValue(await program.run((program.decode ?? decodeValue)(item), task));
   },
 };
 

@@ -4,12 +4,14 @@ import { Worker } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
 import { decodeValue, encodeValue } from '../../../web/kernel/lib/value-codec.ts';
 import type { SharedFile } from '../../../web/kernel/protocol/job-manifest.ts';
+import type { Semantics } from '../../../web/kernel/protocol/sandbox.ts';
 import { scriptOf } from '../../engines-plugin.ts';
 
 export interface Opened {
   readonly code: string;
   readonly shared: readonly (Pick<SharedFile, 'path' | 'role'> & { readonly content: Uint8Array<ArrayBuffer> })[];
   readonly args?: Uint8Array;
+  readonly semantics?: Partial<Semantics>;
   readonly assets: Readonly<Record<string, Uint8Array>>;
 }
 export interface Asked {
@@ -68,7 +70,11 @@ export class EngineInNode {
   }
 
   async run(item: unknown, index = 0): Promise<unknown> {
-    return decodeValue((await this.#ask('run', { index, item: encodeValue(item) }))!);
+    return decodeValue(await this.runEncoded(encodeValue(item), index));
+  }
+
+  async runEncoded(item: Uint8Array, index = 0): Promise<Uint8Array> {
+    return (await this.#ask('run', { index, item }))!;
   }
 
   async end(): Promise<void> {

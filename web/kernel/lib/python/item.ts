@@ -1,0 +1,13 @@
+// An item as Python needs it: Python values still encoded, and table rows with their column order and their floats.
+import { cellsOf, decodeItem } from '../table-row.ts';
+import { decodeForPython } from '../value-codec.ts';
+
+export interface PythonRow {
+  readonly 'lull:row': readonly (readonly [column: string, value: unknown, float: boolean])[];
+}
+
+export function decodeItemForPython(bytes: Uint8Array): unknown {
+  const item = decodeItem(bytes, decodeForPython);
+  const cells = cellsOf(item);
+  return cells ? ({ 'lull:row': cells.map(({ column, value, float }) => [column, value, float]) } satisfies PythonRow) : item;
+}

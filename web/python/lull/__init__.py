@@ -1,0 +1,132 @@
+"""Runs a function over many inputs, on the idle machines of others.
+
+    import lull
+
+    def simulate(row):
+        return {"r0": row["beta"] / row["gamma"]}
+
+    results = lull.map(simulate, table="sweep.csv")
+
+Needs Python 3.9 or later and no packages. `lull.site` is the address of the site; a gateway to it
+(`lull gateway`) is found or started.
+"""
+
+from __future__ import annotations
+
+import os
+import pathlib
+from collections.abc import Iterable
+from typing import Any, Callable
+
+from lull._app import App, app_request
+from lull._errors import ItemError, LullError, LullWarning, warn
+from lull._file import File
+from lull._gateway import DefaultSite, current_gateway
+from lull._job import Job
+from lull._results import Results
+from lull._submit import Inputs, submit_command, submit_function
+
+__all__ = ["map", "submit", "run", "job", "put", "get", "host", "app", "apps"]
+__all__ += ["App", "Job", "Results", "File", "ItemError", "LullError", "LullWarning"]
+
+site: str = os.environ.get("LULL_URL") or DefaultSite("http://localhost:8787")
+
+
+def map(
+    fn: Callable[..., Any] | str,
+    rows: Iterable[Any] | None = None,
+    *,
+    return_exceptions: bool = False,
+    progress: bool = True,
+    **options: Any,
+) -> Results:
+    """Calls `fn(item)` or `fn(item, task)` for each of `rows` on donors, and returns a list.
+
+    rows       any iterable or a DataFrame; a path stands for its file
+    table      instead of rows: a CSV, TSV or .xlsx file, whose rows arrive as dicts
+    args       becomes task.args
+    shared     files that the function opens by name: paths, or {name: path}
+    packages   paths of wheels that the site does not have
+    seed       makes the job's random numbers repeatable
+
+    Other options are those of the SDK, such as name, priority and limits. The first failed item
+    raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job.
+    """
+    inputs = Inputs(rows, options)
+    if inputs.items == []:
+        return Results()
+    return _wait(submit_function(fn, inputs, options), return_exceptions, progress)
+
+
+def submit(fn: Callable[..., Any] | str, rows: Iterable[Any] | None = None, **options: Any) -> Job:
+    """Like `map`, but returns the job without waiting for it."""
+    return submit_function(fn, Inputs(rows, options), options)
+
+
+def run(
+    command: str,
+    rows: Iterable[Any] | None = None,
+    *,
+    programs: Any = (),
+    return_exceptions: bool = False,
+    progress: bool = True,
+    **options: Any,
+) -> Results:
+    """Runs a compiled program for each item. Each result is a dict with `stdout` and `files`.
+
+    For example: run("fasttree -nt {}", Path().glob("*.fa"), programs=["fasttree.wasm"])
+    """
+    inputs = Inputs(rows, options)
+    submitted = submit_command(command, inputs, {**options, "programs": programs})
+    return _wait(submitted, return_exceptions, progress)
+
+
+def _wait(submitted: Job, return_exceptions: bool, progress: bool) -> Results:
+    try:
+        return submitted.results(return_exceptions, progress)
+    except KeyboardInterrupt:
+        submitted.cancel()
+        raise
+
+
+def job(id: str) -> Job:
+    """Finds a job that was submitted earlier."""
+    found = Job(id)
+    found.status()
+    if not current_gateway().reads_encoded_values:
+        warn("The gateway is too old to keep the types of this job's results. Update Lull.")
+    return found
+
+
+def put(data: bytes | str | os.PathLike[str], name: str = "") -> Any:
+    """Stores bytes, text or the file at a path in the network, and returns a reference."""
+    if isinstance(data, os.PathLike):
+        name, data = name or os.path.basename(data), pathlib.Path(data).read_bytes()
+    return current_gateway().put(data.encode() if isinstance(data, str) else data, name)
+
+
+def get(reference: dict[str, Any] | str) -> bytes:
+    """Returns the bytes behind a reference."""
+    id = reference["object"] if isinstance(reference, dict) else reference
+    with current_gateway().open("GET", f"/objects/{id}") as response:
+        return response.read()
+
+
+def host(code: str | os.PathLike[str], **options: Any) -> App:
+    """Starts an app in the tabs of donors.
+
+    `code` is JavaScript that exports onCall(call, state), as text or a path; with `programs`, it is
+    a command line. `shared` and `programs` are as for `run`. Other options are those of the SDK.
+    """
+    gateway = current_gateway()
+    return App(gateway.request("POST", "/apps", app_request(gateway, code, options))["id"])
+
+
+def app(id: str, credential: str | None = None) -> App:
+    """Refers to an app that is hosted already."""
+    return App(id, credential)
+
+
+def apps() -> list[dict[str, Any]]:
+    """Lists the apps of this group."""
+    return list(current_gateway().request("GET", "/apps"))

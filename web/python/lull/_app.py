@@ -1,0 +1,68 @@
+"""Apps: programs that donors keep running."""
+
+from __future__ import annotations
+
+import json
+import os
+import pathlib
+import urllib.parse
+from typing import Any
+
+from lull._errors import LullError
+from lull._gateway import Gateway, current_gateway
+from lull._submit import with_uploads
+from lull._typed_json import dump_fields, load_typed, to_typed
+
+
+class App:
+    """Only the owner may use methods other than `call` and `info`."""
+
+    def __init__(self, id: str, credential: str | None = None) -> None:
+        self.id = id
+        self._gateway = current_gateway()
+        self._path = f"/apps/{urllib.parse.quote(id, safe='')}"
+        query = {"form": "typed", **({"credential": credential} if credential else {})}
+        self._query = urllib.parse.urlencode(query)
+
+    def __repr__(self) -> str:
+        return f"<App {self.id}>"
+
+    def call(self, value: Any) -> Any:
+        """Returns the app's response. Raises LullError if it throws or cannot be reached."""
+        body = json.dumps(to_typed(value, "The call")).encode()
+        with self._gateway.open("POST", f"{self._path}/call?{self._query}", body) as response:
+            return load_typed(response.read())
+
+    def info(self) -> Any:
+        return self._gateway.request("GET", self._path)
+
+    def upgrade(self, code: str | os.PathLike[str], **options: Any) -> int:
+        """Replaces the code while the app runs. Returns the new version number."""
+        return int(self._post("upgrade", app_request(self._gateway, code, options))["version"])
+
+    def configure(self, **settings: Any) -> None:
+        self._post("configure", dump_fields(settings))
+
+    def grant(self, name: str) -> str:
+        """Returns a credential for a caller, if access is "invited"."""
+        return str(self._post("grant", json.dumps(name).encode()))
+
+    def revoke(self, name: str) -> None:
+        self._post("revoke", json.dumps(name).encode())
+
+    def restart(self) -> None:
+        self._post("restart")
+
+    def end(self) -> None:
+        self._post("end")
+
+    def _post(self, action: str, body: bytes | None = None) -> Any:
+        return self._gateway.request("POST", f"{self._path}/{action}", body)
+
+
+def app_request(gateway: Gateway, code: str | os.PathLike[str], options: dict[str, Any]) -> bytes:
+    if isinstance(code, os.PathLike):
+        code = pathlib.Path(code).read_text(encoding="utf-8-sig")
+    if not isinstance(code, str):
+        raise LullError("An app is JavaScript or a compiled program; Python cannot be hosted.")
+    return dump_fields(with_uploads(gateway, {**options, "code": code}))

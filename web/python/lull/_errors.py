@@ -1,0 +1,52 @@
+"""The exceptions and the warning that callers see."""
+
+from __future__ import annotations
+
+import sys
+import warnings
+from typing import Any
+
+
+class LullError(Exception):
+    """A request was refused or could not be completed. `code` identifies the cause."""
+
+    def __init__(self, message: str, code: str = "bad-input") -> None:
+        super().__init__(message)
+        self.code = code
+        self.results: list[Any] | None = None
+        """If a job ended early: its results, with an ItemError for each unfinished item."""
+
+
+class ItemError(Exception):
+    """An item failed for good. `results` has all results, with an ItemError for each failure."""
+
+    def __init__(self, index: int, error: dict[str, Any]) -> None:
+        super().__init__(f"Item {index}: {error['name']}: {error['message']}")
+        self.index = index
+        self.input = error.get("input")
+        self.results: list[Any] | None = None
+        self.__cause__ = _RemoteTraceback(error["stack"])
+
+
+class _RemoteTraceback(Exception):
+    def __str__(self) -> str:
+        return f'\n"""\n{self.args[0]}\n"""'
+
+
+class LullWarning(UserWarning):
+    """Something was left out or approximated, so results may differ from a local run."""
+
+
+PACKAGE = __name__.removesuffix("._errors")
+
+
+def is_lull_module(name: str) -> bool:
+    return f"{name}.".startswith(f"{PACKAGE}.")
+
+
+def warn(message: str) -> None:
+    """Attributes the warning to the first caller outside this package."""
+    frame, level = sys._getframe(), 1
+    while frame.f_back is not None and is_lull_module(frame.f_globals.get("__name__", "")):
+        frame, level = frame.f_back, level + 1
+    warnings.warn(message, LullWarning, stacklevel=level)

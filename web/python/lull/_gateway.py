@@ -1,0 +1,156 @@
+"""HTTP requests to a gateway that is known to serve the right site."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import hashlib
+import http.client
+import json
+import os
+import re
+import sys
+import threading
+import urllib.parse
+from typing import Any
+
+from lull._errors import PACKAGE, LullError
+from lull._gateway_process import advertised_gateway, start_gateway
+
+_JSON = "application/json"
+_PROBE_TIMEOUT_SECONDS = 60
+
+
+class DefaultSite(str):
+    """The site when the user has named none. Then any running gateway will do."""
+
+
+class Gateway:
+    def __init__(self, site: str) -> None:
+        self._site = site
+        self._lock = threading.Lock()
+        self._address: str | None = None
+        self._info: dict[str, Any] = {}
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Jobs and apps can be handed to another process, which connects by itself."""
+        return Gateway, (self._site,)
+
+    @property
+    def reads_encoded_values(self) -> bool:
+        self._connect()
+        return bool(self._info.get("encodedValues"))
+
+    def request(self, method: str, path: str, body: bytes | None = None, type: str = _JSON) -> Any:
+        with self.open(method, path, body, type) as response:
+            return json.loads(response.read())
+
+    def open(
+        self, method: str, path: str, body: bytes | None = None, type: str = _JSON
+    ) -> http.client.HTTPResponse:
+        address = self._connect()
+        try:
+            try:
+                return _send(address, method, path, body, type)
+            except ConnectionRefusedError:
+                # Nothing was sent, so the request is safe to repeat.
+                return _send(self._connect(instead_of=address), method, path, body, type)
+        except (OSError, http.client.HTTPException) as error:
+            raise LullError(f"Lost the connection to the gateway: {error}", "unreachable") from None
+
+    def put(self, data: bytes, name: str) -> Any:
+        path = f"/objects?name={urllib.parse.quote(name)}"
+        return self.request("POST", path, data, "application/octet-stream")
+
+    def _connect(self, instead_of: str | None = None) -> str:
+        with self._lock:
+            if self._address is None or self._address == instead_of:
+                self._address, self._info = self._find()
+            return self._address
+
+    def _find(self) -> tuple[str, dict[str, Any]]:
+        if address := os.environ.get("LULL_GATEWAY"):
+            info = _probe(address)
+            if not self._is_served_by(info):
+                raise LullError(
+                    f"The gateway in LULL_GATEWAY (for {info['site']}) does not serve the site or "
+                    "private network in lull.site. Unset one of the two.",
+                    "refused",
+                )
+            return address, info
+        if address := advertised_gateway():
+            with contextlib.suppress(LullError):
+                info = _probe(address)
+                if self._is_served_by(info) and not info.get("attached"):
+                    return address, info
+        if self._info and not _serves(self._info, self._site, exactly=True):
+            # A new gateway would silently move the work to another site or network.
+            raise LullError(
+                f"The gateway for {self._info['site']} has stopped. Start it again.", "unreachable"
+            )
+        address = start_gateway(self._site)
+        return address, {**_probe(address), "network": _network_digest(self._site)}
+
+    def _is_served_by(self, info: dict[str, Any]) -> bool:
+        return isinstance(self._site, DefaultSite) or _serves(info, self._site, exactly=False)
+
+
+_gateways: dict[tuple[Any, ...], Gateway] = {}
+
+
+def current_gateway() -> Gateway:
+    """Reads `lull.site` anew, since a program may change it between jobs."""
+    site = sys.modules[PACKAGE].site
+    if isinstance(site, DefaultSite):
+        site = os.environ.get("LULL_URL") or site
+    return _gateways.setdefault((site, type(site), os.environ.get("LULL_GATEWAY")), Gateway(site))
+
+
+def _serves(info: dict[str, Any], site: str, exactly: bool) -> bool:
+    """A site named without an invite accepts a gateway that the user opened with one."""
+    network = _network_digest(site)
+    is_same_network = info.get("network", "unknown") == network or not (network or exactly)
+    return is_same_network and _origin(info["site"]) == _origin(site)
+
+
+def _origin(url: str) -> tuple[str, str | None, int]:
+    parts = urllib.parse.urlsplit(url)
+    host = "localhost" if parts.hostname in ("127.0.0.1", "::1") else parts.hostname
+    return parts.scheme, host, parts.port or (443 if parts.scheme == "https" else 80)
+
+
+def _network_digest(url: str) -> str | None:
+    invite = re.match(r"join=([0-9a-f]*)", urllib.parse.unquote(url.partition("#")[2]).lower())
+    return hashlib.sha256(f"gateway {invite[1]}".encode()).hexdigest() if invite else None
+
+
+def _probe(address: str) -> dict[str, Any]:
+    try:
+        with _send(address, "GET", "/", timeout=_PROBE_TIMEOUT_SECONDS) as response:
+            info: dict[str, Any] = json.loads(response.read())
+            return {**info, "site": info["site"]}
+    except (OSError, http.client.HTTPException, ValueError, KeyError) as error:
+        raise LullError(f"The gateway does not respond: {error}", "unreachable") from None
+
+
+def _send(
+    address: str,
+    method: str,
+    path: str,
+    body: bytes | None = None,
+    type: str = _JSON,
+    timeout: float | None = None,
+) -> http.client.HTTPResponse:
+    parts = urllib.parse.urlsplit(address)
+    token = base64.b64encode(f"{parts.username}:{parts.password}".encode()).decode()
+    headers = {"Authorization": f"Basic {token}", "Connection": "close"}
+    if body is not None:
+        headers["Content-Type"] = type
+    connection = http.client.HTTPConnection(parts.hostname or "", parts.port or 80, timeout)
+    connection.request(method, path, body, headers)
+    response = connection.getresponse()
+    if response.status >= 400:
+        with response:
+            error = json.loads(response.read())
+        raise LullError(error["message"], error["code"])
+    return response

@@ -1,0 +1,80 @@
+"""Finds the gateway that the user started, or starts one that belongs to this process alone."""
+
+from __future__ import annotations
+
+import atexit
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+from lull._errors import LullError
+
+_START_TIMEOUT_SECONDS = 90
+
+
+def _config_folder() -> pathlib.Path:
+    base = os.environ.get("XDG_CONFIG_HOME") or os.environ.get("APPDATA")
+    return pathlib.Path(base or pathlib.Path.home() / ".config", "lull")
+
+
+def advertised_gateway(folder: pathlib.Path | None = None) -> str | None:
+    try:
+        line = ((folder or _config_folder()) / "gateway").read_text()
+    except OSError:
+        return None
+    return line.strip().partition("=")[2] if line.endswith("\n") else None
+
+
+def start_gateway(site: str) -> str:
+    """Returns its address. It exits when this process closes its standard input."""
+    installed, npx = shutil.which("lull"), shutil.which("npx")
+    if not installed and not npx:
+        raise _start_failure("the lull command was not found", site)
+    print("lull: starting the gateway", file=sys.stderr)
+    # A settings folder of its own keeps its address from other programs, which may outlive it.
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="lull-"))
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    identity = os.environ.get("LULL_IDENTITY") or str(_config_folder() / "identity")
+    command = [installed] if installed else [str(npx), "--no", "lull"]
+    with open(folder / "log", "wb") as log:
+        child = subprocess.Popen(
+            [*command, "gateway", "--attached", "--identity", identity],
+            # An invite link is a secret, and other users can read command lines.
+            env={**os.environ, "XDG_CONFIG_HOME": str(folder), "LULL_URL": site},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=log,
+            # After Ctrl-C, the gateway is still needed to cancel the job.
+            start_new_session=True,
+        )
+    atexit.register(_release, child)
+    deadline = time.monotonic() + _START_TIMEOUT_SECONDS
+    while child.poll() is None:
+        if address := advertised_gateway(folder / "lull"):
+            return address
+        if time.monotonic() > deadline:
+            _release(child)
+            raise _start_failure(f"it was not ready after {_START_TIMEOUT_SECONDS} s", site)
+        time.sleep(0.05)
+    output = (folder / "log").read_text(errors="replace").splitlines()
+    messages = [line.removeprefix("lull: ") for line in output if line.startswith("lull: ")]
+    raise _start_failure(
+        messages[-1].rstrip(".") if messages else "Lull is not installed here", site
+    )
+
+
+def _release(child: subprocess.Popen[bytes]) -> None:
+    if child.stdin is not None:
+        child.stdin.close()
+
+
+def _start_failure(cause: str, site: str) -> LullError:
+    return LullError(
+        f"Could not start a gateway: {cause}\n"
+        f'Run this where Lull is installed, and leave it open: npx lull gateway --url "{site}"',
+        "unreachable",
+    )

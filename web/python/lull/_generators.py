@@ -1,0 +1,44 @@
+"""One interface over the random generators of the standard library and NumPy."""
+
+from __future__ import annotations
+
+import random
+import sys
+from typing import Any
+
+
+def is_generator(value: Any) -> bool:
+    kind = type(value)
+    if issubclass(kind, random.Random):
+        return not issubclass(kind, random.SystemRandom)
+    numpy = sys.modules.get("numpy.random")
+    return numpy is not None and issubclass(kind, (numpy.Generator, numpy.RandomState))
+
+
+def generator_state(generator: Any) -> Any:
+    if isinstance(generator, random.Random):
+        return generator.getstate()
+    if hasattr(generator, "get_state"):
+        return generator.get_state(legacy=False)
+    return generator.bit_generator.state
+
+
+def set_generator_state(generator: Any, state: Any) -> None:
+    if isinstance(generator, random.Random):
+        generator.setstate(state)
+    elif hasattr(generator, "set_state"):
+        generator.set_state(state)
+    else:
+        generator.bit_generator.state = state
+
+
+def seed_generator(generator: Any, seed: int) -> None:
+    if isinstance(generator, random.Random):
+        generator.seed(seed)
+    elif hasattr(generator, "bit_generator"):
+        # Unlike setting the state, this also replaces the sequence that `spawn` derives from.
+        generator.bit_generator.__init__(seed)
+    elif (name := generator_state(generator)["bit_generator"]) == "MT19937":
+        generator.seed([seed >> shift & 0xFFFFFFFF for shift in range(0, 192, 32)])
+    else:
+        generator.set_state(getattr(sys.modules["numpy.random"], name)(seed).state)

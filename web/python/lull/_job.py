@@ -1,0 +1,180 @@
+"""A submitted job, and reading its results."""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from lull._display import Display, printable
+from lull._errors import ItemError, LullError, warn
+from lull._gateway import Gateway, current_gateway
+from lull._results import Results
+from lull._typed_json import load_typed
+from lull._values.decoder import Decoder
+
+ENCODED_VALUE = "lull:python"
+_TABLE_ROW = "lull:row"
+_RECONNECTS_MAX = 3
+
+
+class Job:
+    """Iterate over it for the results in order, as they arrive. A failed item raises ItemError."""
+
+    def __init__(
+        self,
+        id: str,
+        gateway: Gateway | None = None,
+        items: Any = None,
+        index: Any = None,
+        objects: dict[int, Any] | None = None,
+        file_aliases: dict[str, str] | None = None,
+    ) -> None:
+        self.id = id
+        self.index = index
+        """The index of the DataFrame or Series that the items came from."""
+        self._gateway = gateway or current_gateway()
+        self._items = items
+        self._decoder = Decoder(objects or {})
+        self._file_aliases = file_aliases or {}
+
+    def __repr__(self) -> str:
+        return f"<Job {self.id}>"
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Job, (self.id, self._gateway, None, self.index)
+
+    def __iter__(self) -> Iterator[Any]:
+        expected = 0
+        with contextlib.closing(Display(self.id, self.status, progress=False)) as display:
+            for index, outcome in self._outcomes(display):
+                if isinstance(outcome, ItemError):
+                    raise outcome
+                # After a gap, positions would no longer match the items.
+                if index == expected:
+                    expected += 1
+                    yield outcome
+
+    def results(self, return_exceptions: bool = False, progress: bool = True) -> Results:
+        """Waits for all results. If the job ends early, the error's `results` has what finished."""
+        results = Results()
+        results.job = self
+        try:
+            with contextlib.closing(Display(self.id, self.status, progress)) as display:
+                for index, outcome in self._outcomes(display):
+                    results += [*self._unfinished(len(results), index), outcome]
+        except LullError as error:
+            if error.code == "job-ended":
+                results += self._unfinished(len(results), self.status()["progress"]["items"])
+                error.results = results
+            raise
+        failures = [outcome for outcome in results if isinstance(outcome, ItemError)]
+        if failures and not return_exceptions:
+            first = failures[0]
+            first.results = results
+            if len(failures) > 1:
+                count = f"{len(failures)} of {len(results)} items failed"
+                first.args = (f"{first} ({count}; see .results)",)
+            raise first
+        return results
+
+    def inputs(self) -> list[Any]:
+        """The items."""
+        if self._items is not None:
+            return list(self._items)
+        query = "?form=encoded" if self._gateway.reads_encoded_values else ""
+        items = [self._decode_input(line) for line in self._lines(f"inputs{query}")]
+        if len(items) != self.status()["progress"]["items"]:
+            raise LullError("The job's input could not be read completely.", "unreachable")
+        return items
+
+    def logs(self) -> dict[int, list[str]]:
+        """What finished items have printed or warned of, by index."""
+        return {line["index"]: line["logs"] for line in self._lines("logs")}
+
+    def status(self) -> Any:
+        return self._gateway.request("GET", f"/jobs/{self.id}")
+
+    def pause(self) -> None:
+        self._gateway.request("POST", f"/jobs/{self.id}/pause")
+
+    def resume(self) -> None:
+        self._gateway.request("POST", f"/jobs/{self.id}/resume")
+
+    def cancel(self) -> None:
+        self._gateway.request("POST", f"/jobs/{self.id}/cancel")
+
+    def _outcomes(self, display: Display) -> Iterator[tuple[int, Any]]:
+        """In ascending order. Gaps occur only if the job ends early, and then this raises."""
+        form = "encoded" if self._gateway.reads_encoded_values else "typed"
+        next_index, reconnects = 0, 0
+        while True:
+            try:
+                for line in self._lines(f"results?form={form}"):
+                    if "index" not in line:
+                        raise LullError(printable(line["message"]), line["code"])
+                    if line["index"] >= next_index:
+                        outcome = self._outcome(line)
+                        display.log(line["index"], line.get("logs", []))
+                        next_index, reconnects = line["index"] + 1, 0
+                        yield line["index"], outcome
+                return
+            except ImportError as error:
+                if form == "typed":
+                    raise
+                warn(f"{error.name} is not installed here, so results arrive as lists and dicts.")
+                form = "typed"
+            except LullError as error:
+                # The job goes on without its gateway.
+                if error.code != "unreachable" or reconnects == _RECONNECTS_MAX:
+                    raise
+                time.sleep(0.25 * 2**reconnects)
+                reconnects += 1
+
+    def _lines(self, resource: str) -> Iterator[Any]:
+        with self._gateway.open("GET", f"/jobs/{self.id}/{resource}") as response:
+            pieces: list[bytes] = []
+            try:
+                # Iterating over the response would take a cut connection for its end.
+                while chunk := response.read1(2**20):
+                    *complete, rest = chunk.split(b"\n")
+                    for end in complete:
+                        yield load_typed(b"".join([*pieces, end]))
+                        pieces = []
+                    pieces.append(rest)
+            except (OSError, http.client.HTTPException):
+                raise LullError("Lost the connection to the gateway.", "unreachable") from None
+
+    def _outcome(self, line: dict[str, Any]) -> Any:
+        if "error" in line:
+            return self._error(line["index"], **line["error"])
+        try:
+            return self._decode(line.get("value"))
+        except ValueError as error:
+            return self._error(line["index"], "UnreadableResult", str(error))
+
+    def _decode(self, value: Any) -> Any:
+        if isinstance(value, dict) and ENCODED_VALUE in value:
+            return self._decoder.decode(value[ENCODED_VALUE])
+        return value
+
+    def _decode_input(self, item: Any) -> Any:
+        if isinstance(item, dict) and _TABLE_ROW in item:
+            return {name: float(v) if is_float else v for name, v, is_float in item[_TABLE_ROW]}
+        return self._decode(item)
+
+    def _unfinished(self, start: int, stop: int) -> list[ItemError]:
+        message = "The job ended before this item finished."
+        return [self._error(index, "Unfinished", message) for index in range(start, stop)]
+
+    def _error(
+        self, index: int, name: str, message: str, stack: str = "", input: Any = None, **_: Any
+    ) -> ItemError:
+        for path, alias in self._file_aliases.items():
+            stack = stack.replace(f'File "{alias}"', f'File "{path}"')
+        if self._items is not None and index < len(self._items):
+            input = self._items[index]
+        texts = {"name": printable(name), "message": printable(message), "stack": printable(stack)}
+        return ItemError(index, {**texts, "input": input})

@@ -1,0 +1,54 @@
+"""The list that `map` returns."""
+
+from __future__ import annotations
+
+import dataclasses
+from typing import Any
+
+from lull._errors import ItemError
+
+
+class Results(list[Any]):
+    """The function's return values, in input order."""
+
+    job: Any = None
+
+    def to_pandas(self) -> Any:
+        """A DataFrame with the columns of the items, then those of the results."""
+        import pandas
+
+        if self.job is None:
+            return pandas.DataFrame({"result": self})
+        columns: dict[str, Any] = {}
+
+        def add(name: str, prefix: str, values: list[Any]) -> None:
+            while name in columns:
+                name = prefix + name
+            # Beside a gap or a float, pandas would round large integers.
+            has_large = any(type(value) is int and abs(value) > 2**53 for value in values)
+            is_mixed = has_large and not all(type(value) is int for value in values)
+            columns[name] = pandas.Series(values, dtype=object if is_mixed else None)
+
+        for label, values in (("item", self.job.inputs()), ("result", self)):
+            rows = [_as_row(value) for value in values]
+            if all(row is not None for row in rows):
+                for name in dict.fromkeys(name for row in rows for name in row):
+                    add(str(name), f"{label}_", [row.get(name) for row in rows])
+            else:
+                add(label, f"{label}_", [None if isinstance(v, ItemError) else v for v in values])
+        if any(isinstance(value, ItemError) for value in self):
+            add("error", "item_", [str(v) if isinstance(v, ItemError) else None for v in self])
+        frame = pandas.DataFrame(columns)
+        if self.job.index is not None:
+            frame.index = self.job.index
+        return frame
+
+
+def _as_row(value: Any) -> Any:
+    if isinstance(value, ItemError):
+        return {}
+    if dataclasses.is_dataclass(value):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    if type(value).__name__ == "Series" and value.index.is_unique:
+        return None if type(value.index).__name__ == "RangeIndex" else value.to_dict()
+    return value if isinstance(value, dict) else None

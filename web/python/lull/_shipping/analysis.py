@@ -1,0 +1,93 @@
+"""What a piece of code reaches outside itself, read from its syntax and bytecode."""
+
+from __future__ import annotations
+
+import ast
+import dis
+import importlib.util
+import re
+import types
+from collections.abc import Iterator
+from typing import Any
+
+from lull._shipping.source import nested_code
+
+_GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
+
+
+def global_names(code: types.CodeType) -> list[str]:
+    instructions = (one for inner in nested_code(code) for one in dis.get_instructions(inner))
+    return list(dict.fromkeys(one.argval for one in instructions if one.opname in _GLOBAL_READS))
+
+
+def words_in(value: Any) -> set[str]:
+    """The words of all strings inside built-in containers."""
+    words: set[str] = set()
+    pending, seen = [value], set()
+    while pending:
+        value = pending.pop()
+        if isinstance(value, str):
+            words.update(re.findall(r"\w+", value))
+        elif isinstance(value, (list, tuple, set, dict)) and id(value) not in seen:
+            seen.add(id(value))
+            pending += [*value, *value.values()] if isinstance(value, dict) else value
+    return words
+
+
+class Usage:
+    def __init__(self, tree: ast.AST, package: str | None) -> None:
+        self.chains: dict[tuple[str, ...], None] = {}
+        """Dotted names at their full length, such as ("os", "path", "join")."""
+        self.imports: dict[str, bool] = {}
+        """Imported modules, each with whether the code can do without it."""
+        self.aliases: list[tuple[str, tuple[str, ...]]] = []
+        """The names that those imports bind, each with the module and attribute it stands for."""
+        self.attributes: set[str] = set()
+        self.strings: set[str] = set()
+        self.accumulators: set[str] = set()
+        """Outer variables that the code updates in place, as in `global total; total += x`."""
+        self._package = package
+        declared: set[str] = set()
+        pending = [(tree, False)]
+        while pending:
+            node, optional = pending.pop()
+            if isinstance(node, (ast.Global, ast.Nonlocal)):
+                declared.update(node.names)
+            guard = ast.unparse(node.test) if isinstance(node, ast.If) else ""
+            optional = optional or isinstance(node, ast.Try) or "TYPE_CHECKING" in guard
+            pending += [(child, optional) for child in self._visit(node, optional)]
+        self.accumulators &= declared
+
+    def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:
+        """Records the node, and yields the children that remain to be visited."""
+        if isinstance(node, (ast.Name, ast.Attribute)):
+            path: list[str] = []
+            while isinstance(node, ast.Attribute):
+                path.insert(0, node.attr)
+                node = node.value
+            self.attributes.update(path)
+            if isinstance(node, ast.Name):
+                self.chains[(node.id, *path)] = None
+            else:
+                yield node
+            return
+        if isinstance(node, (ast.Import, ast.ImportFrom)):
+            self._add_import(node, optional)
+        elif isinstance(node, ast.Constant) and isinstance(node.value, str):
+            self.strings.add(node.value)
+        elif isinstance(node, ast.AugAssign) and isinstance(node.target, ast.Name):
+            self.accumulators.add(node.target.id)
+        yield from ast.iter_child_nodes(node)
+
+    def _add_import(self, node: ast.Import | ast.ImportFrom, optional: bool) -> None:
+        for alias in node.names:
+            if isinstance(node, ast.Import):
+                module, top = alias.name, alias.name.partition(".")[0]
+                self.aliases.append((alias.asname or top, (module if alias.asname else top,)))
+            elif node.level == 0 or self._package:
+                relative = "." * node.level + (node.module or "")
+                module = importlib.util.resolve_name(relative, self._package)
+                self.aliases.append((alias.asname or alias.name, (module, alias.name)))
+            else:
+                continue
+            self.imports[module] = optional and self.imports.get(module, True)

@@ -1,0 +1,167 @@
+"""Turns a function and its items into a job's code, shared files and encoded input."""
+
+from __future__ import annotations
+
+import base64
+import decimal
+import inspect
+import random
+import sys
+from collections.abc import Sequence
+from typing import Any, Callable
+
+from lull._errors import LullError, warn
+from lull._modules import is_own_module
+from lull._shipping.items import ItemEncoder
+from lull._shipping.pickler import JobPickler, Variable
+from lull._shipping.steps import Step
+from lull._values.registry import UnsupportedValue
+
+_INLINE_BYTES_MAX = 32 * 1024
+_PICKLE_FILE = ".lull/function.pickle"
+_GENERATORS_REMEMBERED = 1024
+
+# By id: a generator, and the number of jobs that it was sent with.
+_generator_uses: dict[int, tuple[Any, int]] = {}
+
+
+class Bundle:
+    """`function` may also be the text of a module. `seeded` says that the job has a seed."""
+
+    def __init__(
+        self,
+        function: Callable[..., Any] | str,
+        items: Sequence[Any],
+        args: Any = None,
+        wheels: Sequence[str] = (),
+        seeded: bool = False,
+    ) -> None:
+        reimported: dict[int, Variable] = {}
+        while True:
+            job = JobPickler(wheels, reimported)
+            try:
+                self._pickle(job, function, items, args)
+                break
+            except (LullError, Warning, OSError):
+                raise
+            except Exception as error:
+                variable = _reimportable(job.trail)
+                if variable is None or id(variable.value) in reimported:
+                    raise LullError(_refusal(job.trail, error)) from None
+                reimported[id(variable.value)] = variable
+        for name, module, _ in reimported.values():
+            warn(
+                f"{module}.{name} cannot be sent, so donors run the source of {module} to create "
+                "it. They will not see changes made to it since the import."
+            )
+        if not isinstance(function, str):
+            job.dump([_interpreter_settings(), _random_settings(job, seeded)])
+        self.files = job.requirements.files
+        self.objects = job.objects
+        self.file_aliases = job.file_aliases
+        self.code = self._module(job, function)
+
+    def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
+        if not isinstance(function, str):
+            name = getattr(function, "__name__", type(function).__name__)
+            module = getattr(function, "__module__", None)
+            is_global = getattr(sys.modules.get(module or ""), name, None) is function
+            entry = job.namespaces.variable(name, function, module if is_global else None)
+            job.dump(Step("entry", entry, _takes_task(function)))
+        encoder = ItemEncoder(job)
+        self.args = _encode(encoder, args, "args")
+        job.generators += encoder.generators.values()
+        self.items = [_encode(encoder, item, f"items[{at}]") for at, item in enumerate(items)]
+        job.finish([items, args])
+
+    def _module(self, job: JobPickler, function: Any) -> str:
+        """Sources stay readable, since donors may look at what they run."""
+        data = job.output.getvalue()
+        if len(data) > _INLINE_BYTES_MAX:
+            self.files[_PICKLE_FILE] = data
+            state = f'file="{_PICKLE_FILE}"'
+        else:
+            state = f'data="""\n{base64.encodebytes(data).decode()}"""'
+        sources = "".join(f'"""\n{_escaped(source)}\n""",\n' for source in job.sources)
+        load = f'__import__("lull_worker").load([\n{sources}], {state})\n'
+        declaration = job.requirements.declaration()
+        if not isinstance(function, str):
+            return f"{declaration}run = {load}"
+        return "\n".join(part for part in (function, declaration, load if data else "") if part)
+
+
+def _escaped(source: str) -> str:
+    return source.replace("\\", "\\\\").replace('"""', '\\"\\"\\"')
+
+
+def _encode(encoder: ItemEncoder, value: Any, name: str) -> bytes:
+    try:
+        return encoder.encode(value)
+    except UnsupportedValue as error:
+        raise LullError(f"The input cannot be sent: {error.describe(name)}.") from None
+
+
+def _reimportable(trail: list[Variable]) -> Variable | None:
+    """The innermost global on the way, if it belongs to a module that has a file to run."""
+    for variable in reversed(trail):
+        if variable.module is not None:
+            has_file = hasattr(sys.modules.get(variable.module), "__file__")
+            is_module = has_file and variable.module != "__main__"
+            return variable if is_module and is_own_module(variable.module) else None
+    return None
+
+
+def _refusal(trail: list[Variable], error: Exception) -> str:
+    path = " -> ".join(list(dict.fromkeys(variable.name for variable in trail))[-6:]) or "an item"
+    if isinstance(error, UnsupportedValue):
+        return f"The function cannot be sent: {path} {error.reason}."
+    return (
+        f"The function cannot be sent: {path} cannot be serialized ({error}). "
+        "Create it inside the function, or pass a file with shared=."
+    )
+
+
+def _takes_task(function: Callable[..., Any]) -> bool:
+    """Whether the function needs a second argument."""
+    if not callable(function):
+        raise LullError(f"Expected a function or a module's text, not {type(function).__name__}.")
+    required = _required_parameters(function, follow_wrapped=False)
+    if len(required) > 2:
+        raise LullError(
+            f"The function has {len(required)} required parameters, but is called with an item "
+            "and optionally the task. Bind the others with functools.partial."
+        )
+    # Behind a wrapper that takes *args, a second parameter may be one that the wrapper supplies.
+    wrapped = [] if required else _required_parameters(function, follow_wrapped=True)
+    return len(required) == 2 or wrapped[1:] == ["task"]
+
+
+def _required_parameters(function: Callable[..., Any], follow_wrapped: bool) -> list[str]:
+    try:
+        parameters = inspect.signature(function, follow_wrapped=follow_wrapped).parameters.values()
+    except (ValueError, TypeError):
+        return []
+    return [p.name for p in parameters if p.default is p.empty and p.kind < p.VAR_POSITIONAL]
+
+
+def _interpreter_settings() -> Step:
+    digits = getattr(sys, "get_int_max_str_digits", int)()
+    return Step("interpreter", decimal.getcontext().copy(), sys.getrecursionlimit(), digits)
+
+
+def _random_settings(job: JobPickler, seeded: bool) -> Step:
+    """A loop would advance the generators, so the next job must not repeat this one's numbers."""
+    seeds = {}
+    if not seeded and "random" in job.namespaces.default_generators:
+        seeds["random"] = random.getrandbits(128)
+    if not seeded and "numpy.random" in job.namespaces.default_generators:
+        seeds["numpy.random"] = int.from_bytes(sys.modules["numpy.random"].bytes(16), "little")
+    # Captured generators are counted, not advanced: the function may never draw from them.
+    reuse = 0
+    for generator in job.generators:
+        _, uses = _generator_uses.pop(id(generator), (None, 0))
+        _generator_uses[id(generator)] = (generator, uses + 1)
+        reuse = max(reuse, uses)
+    for key in list(_generator_uses)[:-_GENERATORS_REMEMBERED]:
+        del _generator_uses[key]
+    return Step("randomness", seeds, None if seeded else reuse)

@@ -1,0 +1,131 @@
+"""Describes a class by value. Methods that the standard library generated are generated anew."""
+
+from __future__ import annotations
+
+import abc
+import dataclasses
+import enum
+import inspect
+import types
+import typing
+from typing import Any, Callable
+
+from lull._modules import is_standard_module
+from lull._shipping.steps import Step
+from lull._values.registry import UnsupportedValue
+
+_METACLASSES = (object, type, abc.ABCMeta, enum.EnumMeta, type(typing.Protocol))
+_SKELETON_NAMES = ("__module__", "__doc__", "__slots__", "__orig_bases__")
+_DERIVED_NAMES = {
+    *_SKELETON_NAMES,
+    *("__dict__", "__weakref__", "__parameters__", "__slotnames__", "_abc_impl"),
+    *("__annotations__", "__annotate_func__", "__annotations_cache__", "__protocol_attrs__"),
+    *("__dataclass_fields__", "__dataclass_params__"),
+}
+_ENUM_HOOKS = ("_missing_", "_generate_next_value_")
+_GENERATORS = ("dataclasses", "collections", "enum", "typing")
+
+
+def class_skeleton(cls: Any, number: int, is_own: Callable[[str], bool]) -> Step:
+    """Creates the class without its attributes, which may refer back to it."""
+    own = vars(cls)
+    header = {name: own[name] for name in _SKELETON_NAMES if name in own}
+    header["__qualname__"] = cls.__qualname__
+    if type(cls).__name__ == "_TypedDictMeta":
+        return Step("typed_dict", number, cls.__name__)
+    for meta in inspect.getmro(type(cls)):
+        if meta not in _METACLASSES and not is_own(meta.__module__):
+            raise UnsupportedValue(
+                f"is a class ({cls.__name__}) with a metaclass of {meta.__module__}. "
+                "Define it in a module of its own"
+            )
+    if _is_namedtuple(cls):
+        header.pop("__orig_bases__", None)
+        defaults = cls.__new__.__defaults__
+        return Step("namedtuple", number, cls.__name__, cls._fields, defaults, header)
+    if issubclass(cls, enum.Enum):
+        members: dict[str, Any] = {
+            name: (member._value_, getattr(member, "__getnewargs__", tuple)())
+            for name, member in cls.__members__.items()
+        }
+        return Step("enum", number, type(cls), cls.__name__, cls.__bases__, header, members)
+    return Step("plain_class", number, type(cls), cls.__name__, cls.__bases__, header)
+
+
+def _is_namedtuple(cls: type) -> bool:
+    return tuple in cls.__bases__ and "_field_defaults" in vars(cls)
+
+
+def class_attributes(cls: type) -> dict[str, Any]:
+    return {
+        name: value
+        for name, value in vars(cls).items()
+        if name not in _DERIVED_NAMES and not _is_generated(cls, name, value)
+    }
+
+
+def _is_generated(cls: Any, name: str, value: Any) -> bool:
+    if isinstance(value, (types.MemberDescriptorType, types.GetSetDescriptorType)):
+        return True
+    if type(cls).__name__ == "_TypedDictMeta":
+        return name == "__annotate__"
+    if _is_namedtuple(cls) and name in (*cls._fields, "__new__"):
+        return True
+    if issubclass(cls, enum.Enum):
+        is_reserved = name[:1] == name[-1:] == "_" and name[1:2] != "_" and name not in _ENUM_HOOKS
+        if is_reserved or name in cls.__members__ or name in ("__new__", "__new_member__"):
+            return True
+    function = value.__func__ if isinstance(value, (classmethod, staticmethod)) else value
+    if not isinstance(function, types.FunctionType):
+        return False
+    function = inspect.unwrap(function)
+    if not isinstance(function, types.FunctionType):
+        return False
+    if function.__globals__.get("__name__") in _GENERATORS:
+        return True
+    return "__dataclass_params__" in vars(cls) and function.__code__.co_filename == "<string>"
+
+
+def dataclass_step(cls: Any, is_own: Callable[[str], bool]) -> Step | None:
+    if "__dataclass_params__" not in vars(cls):
+        return None
+    options = {
+        name: getattr(cls.__dataclass_params__, name)
+        for name in ("init", "repr", "eq", "order", "unsafe_hash", "frozen")
+    }
+    names = ("default", "default_factory", "init", "repr", "hash", "compare", "metadata", "kw_only")
+    fields = []
+    for field in cls.__dataclass_fields__.values():
+        given = {name: getattr(field, name, dataclasses.MISSING) for name in names}
+        given = {name: value for name, value in given.items() if value is not dataclasses.MISSING}
+        role = field._field_type.name
+        if role != "_FIELD_CLASSVAR":
+            annotation = _portable(field.type, is_own)
+            fields.append((field.name, annotation, role == "_FIELD_INITVAR", given))
+    return Step("dataclass", cls, options, fields, hasattr(cls, "__post_init__"))
+
+
+def member_attributes(member: enum.Enum) -> dict[str, Any]:
+    return {k: v for k, v in vars(member).items() if not (k[:1] == k[-1:] == "_")}
+
+
+def annotations_of(owner: Any, is_own: Callable[[str], bool]) -> dict[str, Any]:
+    try:
+        annotations = owner.__annotations__
+    except (AttributeError, NameError):
+        return {}
+    return {name: _portable(value, is_own) for name, value in annotations.items()}
+
+
+def _portable(annotation: Any, is_own: Callable[[str], bool]) -> Any:
+    """An annotation becomes text if donors would need a library only to rebuild it."""
+
+    def is_available(part: Any) -> bool:
+        if origin := typing.get_origin(part):
+            return all(is_available(inner) for inner in (origin, *typing.get_args(part)))
+        if isinstance(part, type):
+            return is_standard_module(part.__module__) or is_own(part.__module__)
+        simple = (None, Ellipsis, typing.Union, typing.Any, typing.Literal)
+        return isinstance(part, (str, int)) or any(part is one for one in simple)
+
+    return annotation if is_available(annotation) else inspect.formatannotation(annotation)

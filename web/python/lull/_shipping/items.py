@@ -1,0 +1,102 @@
+"""Encodes items. Donors run the submitter's code anyway, so items may fall back on pickle."""
+
+from __future__ import annotations
+
+import enum
+import io
+import os
+import pathlib
+import pickle
+from typing import Any
+
+from lull._file import File
+from lull._generators import is_generator
+from lull._shipping.pickler import DEFINITION_TYPES, PICKLE_PROTOCOL, JobPickler
+from lull._shipping.steps import Lazy, Step, _lull_step
+from lull._values.encoder import Encoder, label_of, reduce_library_value
+from lull._values.instances import class_kind
+from lull._values.registry import Reduced, UnsupportedValue, with_article
+
+
+class ItemEncoder(Encoder):
+    def __init__(self, job: JobPickler) -> None:
+        super().__init__(job.numbers)
+        self.job = job
+        self.generators: dict[int, Any] = {}
+        """Those of earlier items, by id."""
+        self._generators_of_item: dict[int, Any] = {}
+
+    def encode(self, value: Any) -> bytes:
+        data = super().encode(value)
+        self.generators.update(self._generators_of_item)
+        self._generators_of_item.clear()
+        return data
+
+    def reference(self, value: Any) -> int:
+        return self.job.number(value)
+
+    def reduce(self, value: Any) -> Reduced | None:
+        cls: type = type(value)
+        if isinstance(value, os.PathLike):
+            path = pathlib.Path(value)
+            value = File(path.name, path.read_bytes())
+        self.check_generator(value)
+        if reduced := reduce_library_value(value):
+            self.job.requirements.add_value(reduced)
+            return reduced
+        if isinstance(value, (type, enum.Enum)):
+            return super().reduce(value)
+        if self.has_identity(value):
+            return "reference", self.reference(value), label_of(value)
+        is_own = self.job.namespaces.is_own(cls.__module__)
+        if is_own and class_kind(cls) and not self._customizes_pickling(cls):
+            return None
+        return "pickle", self._pickle(value), label_of(value)
+
+    def has_identity(self, value: Any) -> bool:
+        """Whether a copy would not equal the object that the function compares it with."""
+        if isinstance(value, DEFINITION_TYPES) or type(value) is object:
+            return True
+        cls: Any = type(value)
+        return id(value) in self.job.visited and cls.__eq__ is object.__eq__
+
+    def check_generator(self, value: Any) -> None:
+        if id(value) in self.generators:
+            raise UnsupportedValue(
+                "is a random generator that an earlier item has too, so both would draw the same "
+                "numbers. Give each item its own generator or seed"
+            )
+        if is_generator(value):
+            self._generators_of_item[id(value)] = value
+
+    def _customizes_pickling(self, cls: type) -> bool:
+        hooks = {"__reduce__", "__reduce_ex__", "__getstate__", "__setstate__", "__del__"}
+        own = [base for base in cls.__mro__ if self.job.namespaces.is_own(base.__module__)]
+        return any(not hooks.isdisjoint(vars(base)) for base in own)
+
+    def _pickle(self, value: Any) -> bytes:
+        output = io.BytesIO()
+        try:
+            _ItemPickler(output, self).dump(value)
+        except UnsupportedValue:
+            raise
+        except Exception as error:
+            raise UnsupportedValue(f"is {with_article(type(value).__name__)} ({error})") from None
+        return output.getvalue()
+
+
+class _ItemPickler(pickle.Pickler):
+    def __init__(self, output: io.BytesIO, encoder: ItemEncoder) -> None:
+        super().__init__(output, PICKLE_PROTOCOL)
+        self._encoder = encoder
+
+    def reducer_override(self, value: Any) -> Any:
+        if type(value) in (Step, Lazy) or value is _lull_step:
+            return NotImplemented
+        job = self._encoder.job
+        if self._encoder.has_identity(value):
+            return Step("lookup", job.number(value)).then()
+        if reduced := job.reduce_singleton(value):
+            return reduced
+        self._encoder.check_generator(value)
+        return job.reduce_data(value)

@@ -1,0 +1,218 @@
+"""Decides which global variables travel: those that the code can reach, with their current values.
+
+The user's modules are rebuilt from these rather than imported again, so assignments made since the
+import count, and unrelated variables such as credentials stay on this machine.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+import importlib.util
+import os
+import pathlib
+import random
+import re
+import sys
+import types
+from collections.abc import Iterable, Mapping
+from typing import Any, Callable
+
+from lull._errors import LullError, is_lull_module
+from lull._modules import is_own_module, is_own_path
+from lull._shipping.analysis import Usage
+from lull._shipping.requirements import Requirements
+from lull._shipping.steps import Lazy, Step
+
+_IMPORT_SYSTEM_NAMES = {
+    f"__{name}__"
+    for name in [
+        "annotate",
+        "annotations",
+        "builtins",
+        "cached",
+        "loader",
+        "name",
+        "package",
+        "path",
+        "spec",
+    ]
+} | {"__warningregistry__"}
+_ZONE_KEY = re.compile(r"UTC|[A-Z][a-z]+(/[A-Z][\w+-]{1,30}){1,2}|US/[A-Z][a-z]+")
+
+
+class Namespaces:
+    """`named(name, module, value)` wraps a value so that errors can say where it was found."""
+
+    def __init__(
+        self,
+        requirements: Requirements,
+        wheels: Iterable[str],
+        named: Callable[[str, str | None, Any], Any],
+    ) -> None:
+        self.default_generators: set[str] = set()
+        """Which of "random" and "numpy.random" the code draws from."""
+        self.dynamic: dict[int, dict[str, Any]] = {}
+        """Namespaces whose names are looked up at run time, as by `eval`."""
+        self._requirements = requirements
+        self._wheels = {name.partition("-")[0].lower() for name in wheels}
+        self._named = named
+        self._namespaces: dict[int, Step] = {}
+        self._modules: dict[int, Step] = {}
+        self._bound: set[tuple[int, str]] = set()
+
+    def is_own(self, module: str | None) -> bool:
+        """A package that is developed locally but given as a wheel counts as a library."""
+        name = module or "__main__"
+        return is_own_module(name) and name.partition(".")[0].lower() not in self._wheels
+
+    def module(self, module: types.ModuleType) -> Step:
+        """A library as an import; one of the user's modules empty, for `bind` to fill."""
+        name = module.__name__
+        if id(module) not in self._modules:
+            if is_lull_module(name):
+                step = Step("client_module", name)
+            elif self.is_own(name):
+                step = Step("module", name, hasattr(module, "__path__"))
+            else:
+                self._requirements.add_library(name)
+                step = Step("library", name)
+            self._modules[id(module)] = step
+        return self._modules[id(module)]
+
+    def namespace(self, variables: dict[str, Any]) -> Step:
+        if id(variables) not in self._namespaces:
+            name, package = variables.get("__name__"), variables.get("__package__")
+            module = sys.modules.get(name or "")
+            is_module = module is not None and vars(module) is variables and self.is_own(name)
+            owner = self.module(module) if module and is_module else None
+            self._namespaces[id(variables)] = Step("namespace", owner, name, package)
+        return self._namespaces[id(variables)]
+
+    def variable(self, name: str, value: Any, module: str | None = None) -> Any:
+        if isinstance(value, types.ModuleType):
+            return self.module(value)
+        return self._named(name, module, value)
+
+    def bind(self, variables: dict[str, Any], names: Iterable[str]) -> list[Any]:
+        module = variables.get("__name__")
+
+        def once(name: str) -> Lazy:
+            def steps() -> list[Any]:
+                if self.is_bound(variables, name):
+                    return []
+                self._bound.add((id(variables), name))
+                value = self.variable(name, variables[name], module)
+                return [Step("set_global", self.namespace(variables), name, value)]
+
+            return Lazy(steps)
+
+        # A module's files are elsewhere on a donor, so the loader sets its __file__.
+        skipped = _IMPORT_SYSTEM_NAMES | (set() if module == "__main__" else {"__file__"})
+        return [once(name) for name in names if name in variables and name not in skipped]
+
+    def is_bound(self, variables: dict[str, Any], name: str) -> bool:
+        return (id(variables), name) in self._bound
+
+    def whole(self, module: types.ModuleType) -> list[Any]:
+        if not self.is_own(module.__name__):
+            return []
+        inner = [
+            value
+            for value in vars(module).values()
+            if isinstance(value, types.ModuleType)
+            and value.__name__.startswith(f"{module.__name__}.")
+        ]
+        return [*self.bind(vars(module), list(vars(module))), *inner]
+
+    def follow(self, usage: Usage, roots: Mapping[str, Any], user: str) -> list[Any]:
+        """The steps that supply what the code reaches through modules and its own imports."""
+        steps: list[Any] = []
+        for name, optional in usage.imports.items():
+            module = self._import_own(name)
+            if module is not None:
+                steps.append(self.module(module))
+            else:
+                self._requirements.add_library(name, optional)
+        paths = [(roots[root], rest, steps) for root, *rest in usage.chains if root in roots]
+        for alias, (name, *imported) in usage.aliases:
+            module = sys.modules.get(name)
+            is_own = module is not None and self.is_own(name)
+            if module is not None and is_own and imported:
+                if hasattr(module, "__path__") and imported[0] not in vars(module):
+                    self._import_own(f"{name}.{imported[0]}")
+                steps += self.whole(module) if alias == "*" else self.bind(vars(module), imported)
+            # The code imports a library itself, and may be prepared for that to fail.
+            into = steps if is_own else []
+            paths += [(module, imported + rest, into) for at, *rest in usage.chains if at == alias]
+        for start, path, into in paths:
+            self._check(self._resolve(start, path, into), usage, user, steps)
+        for text in usage.strings:
+            if _ZONE_KEY.fullmatch(text):
+                self._requirements.add_zone(text)
+        return steps
+
+    def _resolve(self, value: Any, path: list[str], steps: list[Any]) -> Any:
+        """Follows attributes for as long as they belong to modules."""
+        for name in path:
+            if not isinstance(value, types.ModuleType) or name == "__dict__":
+                break
+            if self.is_own(value.__name__):
+                steps += self.bind(vars(value), [name if name in vars(value) else "__getattr__"])
+            elif f"{value.__name__}.{name}" in sys.modules and not is_lull_module(value.__name__):
+                steps.append(Step("library", f"{value.__name__}.{name}"))
+            value = vars(value).get(name)
+        if isinstance(value, types.ModuleType):
+            # The module itself is passed around, as in getattr(models, name).
+            steps += self.whole(value)
+        return value
+
+    def _check(self, value: Any, usage: Usage, user: str, steps: list[Any]) -> None:
+        """Handles the state of this process that code reaches through libraries."""
+        is_method = isinstance(value, (types.MethodType, types.BuiltinMethodType))
+        owner = value.__self__ if is_method else None
+        if owner is vars(random)["_inst"] or value is random:
+            self.default_generators.add("random")
+        elif owner is getattr(sys.modules.get("numpy.random.mtrand"), "_rand", False):
+            self.default_generators.add("numpy.random")
+        elif value is importlib.import_module:
+            steps += self._add_package_files()
+        elif value is sys.argv and len(sys.argv) > 1:
+            raise _local_state(user, "sys.argv")
+        elif value is os.environ or value is os.getenv:
+            for name in sorted(usage.strings & set(os.environ)):
+                raise _local_state(user, f"the environment variable {name}")
+
+    def _import_own(self, name: str) -> types.ModuleType | None:
+        """Imports one of the user's modules, as running the code here would."""
+        if is_lull_module(name):
+            return sys.modules.get(name)
+        with contextlib.suppress(ImportError):
+            top = name.partition(".")[0]
+            if top not in sys.modules:
+                spec = importlib.util.find_spec(top)
+                places = (
+                    list(spec.submodule_search_locations or [spec.origin or ""]) if spec else []
+                )
+                if not any(os.path.exists(p) and is_own_path(p) for p in places):
+                    return None
+            return importlib.import_module(name) if self.is_own(top) else None
+        return None
+
+    def _add_package_files(self) -> list[Any]:
+        """Code that imports by a computed name may need any module of the packages it uses."""
+        tops = {step.call[1].partition(".")[0] for step in self._modules.values()}
+        packages = [top for top in tops if self.is_own(top) and top in sys.modules]
+        for top in packages:
+            for folder in getattr(sys.modules[top], "__path__", ()):
+                for file in pathlib.Path(folder).rglob("*.py"):
+                    name = f"{top}/{file.relative_to(folder).as_posix()}"
+                    self._requirements.files[name] = file.read_bytes()
+        return [sys.modules[top] for top in packages if hasattr(sys.modules[top], "__path__")]
+
+
+def _local_state(user: str, what: str) -> LullError:
+    return LullError(
+        f"{user} reads {what}, which donors do not have. "
+        "Read it into a variable outside the function."
+    )

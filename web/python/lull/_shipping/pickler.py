@@ -1,0 +1,324 @@
+"""Pickles the user's functions, classes and modules by value, and libraries by name."""
+
+from __future__ import annotations
+
+import enum
+import functools
+import inspect
+import io
+import os
+import pickle
+import re
+import sys
+import types
+from collections.abc import Iterable, Mapping
+from typing import Any, NamedTuple
+
+from lull._errors import is_lull_module, warn
+from lull._generators import is_generator
+from lull._shipping.analysis import Usage, global_names, words_in
+from lull._shipping.classes import (
+    annotations_of,
+    class_attributes,
+    class_skeleton,
+    dataclass_step,
+    member_attributes,
+)
+from lull._shipping.definition import parse_definition, parse_quietly
+from lull._shipping.namespaces import Namespaces
+from lull._shipping.requirements import Requirements
+from lull._shipping.source import find_definition
+from lull._shipping.steps import Lazy, Step, _lull_step
+from lull._shipping.wrappers import CachedFunction, reduce_wrapper
+from lull._values.encoder import reduce_library_value
+
+PICKLE_PROTOCOL = 5
+DEFINITION_TYPES = (type, types.FunctionType, types.ModuleType, CachedFunction)
+
+# Their pickles depend on the version or the platform.
+_UNSTABLE_PICKLES = ("array", "numpy", "pandas", "pathlib", "zoneinfo")
+_METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
+_FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
+
+
+class Variable(NamedTuple):
+    name: str
+    module: str | None
+    """Set if the variable is a global of that module."""
+    value: Any
+
+
+class _Code(NamedTuple):
+    step: Step
+    usage: Usage
+    global_names: list[str]
+
+
+class JobPickler(pickle.Pickler):
+    """`reimported` are values, by id, that donors get by running the source of their module."""
+
+    def __init__(self, wheels: Iterable[str], reimported: Mapping[int, Variable]) -> None:
+        self.output = io.BytesIO()
+        super().__init__(self.output, PICKLE_PROTOCOL)
+        self.requirements = Requirements()
+        self.namespaces = Namespaces(self.requirements, wheels, self._named)
+        self.sources: list[str] = []
+        self.file_aliases: dict[str, str] = {}
+        self.objects: dict[int, Any] = {}
+        """What items and results can refer to, by number."""
+        self.numbers: dict[int, int] = {}
+        self.visited: set[int] = set()
+        self.generators: list[Any] = []
+        self.trail: list[Variable] = []
+        """The variables that lead to the value being pickled."""
+        self._reimported = reimported
+        self._code: dict[int, _Code] = {}
+        self._filled: set[int] = set()
+        self._postponed: list[Any] | None = None
+        self._undefined: list[Any] = []
+        self._variables: list[Any] = []
+        self._library_names = functools.cache(_names_by_id)
+
+    def number(self, value: Any) -> int:
+        if id(value) not in self.numbers:
+            self.numbers[id(value)] = len(self.objects)
+            self.objects[len(self.objects)] = value
+            self._undefined.append(value)
+        return self.numbers[id(value)]
+
+    def finish(self, items: list[Any]) -> None:
+        """Adds what the items refer to, and what the code finds only by introspection."""
+        while True:
+            steps = self._dynamic_globals(items)
+            if any("__subclasses__" in code.usage.attributes for code in self._code.values()):
+                for cls in [one for one in self.objects.values() if isinstance(one, type)]:
+                    if self.namespaces.is_own(cls.__module__):
+                        for subclass in type.__subclasses__(cls):
+                            self.number(subclass)
+            steps += [Step("define", self.number(value), value) for value in self._undefined]
+            self._undefined = []
+            if not steps:
+                return
+            self.dump(steps)
+
+    def reducer_override(self, value: Any) -> Any:
+        if type(value) in (Step, Lazy) or value is _lull_step:
+            return NotImplemented
+        self.visited.add(id(value))
+        if id(value) in self._reimported:
+            return self._reduce_reimported(value)
+        if isinstance(value, types.ModuleType):
+            return self.namespaces.module(value).then(*self.namespaces.whole(value))
+        if isinstance(value, DEFINITION_TYPES):
+            return self._reduce_definition(value)
+        if type(value) is types.CellType:
+            return Step("cell").then()
+        if type(value) is object:
+            self.number(value)
+        if reduced := self.reduce_singleton(value):
+            return reduced
+        if is_generator(value):
+            self.generators.append(value)
+        return self.reduce_data(value)
+
+    def reduce_data(self, value: Any) -> Any:
+        """For everything but functions, classes and modules."""
+        module = str(type(value).__module__)
+        if is_lull_module(module) and isinstance(value, list):
+            # The results of an earlier job, without its connection.
+            return list, (list(value),)
+        is_unstable = module.partition(".")[0] in _UNSTABLE_PICKLES
+        if (is_unstable or is_lull_module(module)) and (reduced := reduce_library_value(value)):
+            self.requirements.add_value(reduced)
+            return Step("value", *reduced).then()
+        if isinstance(value, types.BuiltinFunctionType):
+            module = value.__module__ or module
+        elif type(value).__name__ == "ufunc":
+            public = ("numpy", "scipy.special")
+            name = value.__name__
+            if found := [m for m in public if getattr(sys.modules.get(m), name, None) is value]:
+                self.requirements.add_library(found[0])
+                return Step("library_attribute", found[0], name).then()
+        if not self.namespaces.is_own(module):
+            self.requirements.add_library(module)
+        return reduce_wrapper(value) or NotImplemented
+
+    def reduce_singleton(self, value: Any) -> tuple[Any, ...] | None:
+        """Objects such as `scipy.stats.norm` and the generator behind `random.random`."""
+        module = str(type(value).__module__)
+        if module == "builtins" or is_lull_module(module) or self.namespaces.is_own(module):
+            return None
+        name = self._library_names(module).get(id(value))
+        if name is None or module.startswith("pandas"):
+            return None
+        self.requirements.add_library(module)
+        return Step("library_attribute", module, name).then()
+
+    def _reduce_definition(self, value: Any) -> Any:
+        module = value.__module__
+        if self.namespaces.is_own(module) or not _is_importable(value):
+            if reduced := reduce_wrapper(value):
+                return reduced
+            if not isinstance(value, type):
+                return self._reduce_function(value)
+            return NotImplemented if module == "builtins" else self._reduce_class(value)
+        if is_lull_module(module):
+            return getattr, (Step("client_module", module), value.__name__)
+        self.requirements.add_library(module)
+        if (public := _public_module(value)) != module:
+            return Step("library_attribute", public, value.__name__).then()
+        return NotImplemented
+
+    def _reduce_function(self, function: types.FunctionType) -> tuple[Any, ...]:
+        code = self._code_of(function)
+        cells = dict(zip(function.__code__.co_freevars, function.__closure__ or ()))
+        names = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
+        self.number(function)
+        variables = self.namespaces.namespace(function.__globals__)
+        skeleton = Step("function", code.step, variables, cells, names)
+        state = Lazy(lambda: self._function_state(function, code, cells))
+        if self._postponed is None:
+            return skeleton.then(state)
+        self._postponed.append(state)
+        return skeleton.then()
+
+    def _code_of(self, function: types.FunctionType) -> _Code:
+        code = function.__code__
+        if id(code) not in self._code:
+            definition = find_definition(function)
+            usage = Usage(parse_definition(definition), function.__globals__.get("__package__"))
+            self.sources.append(definition.text)
+            step = Step(
+                "code", len(self.sources) - 1, self._alias(definition.file), *definition[2:]
+            )
+            names = global_names(code)
+            self._code[id(code)] = _Code(step, usage, names)
+            for name in sorted(usage.accumulators & {*names, *code.co_freevars}):
+                warn(f"{code.co_name} updates {name}, but every donor has its own copy of it.")
+        return self._code[id(code)]
+
+    def _alias(self, path: str) -> str:
+        """Donors can read the job, and need not learn the user's folders."""
+        if path not in self.file_aliases:
+            name = os.path.basename(path)
+            is_taken = name == "job.py" or name in self.file_aliases.values()
+            self.file_aliases[path] = f"{len(self.file_aliases)}/{name}" if is_taken else name
+        return self.file_aliases[path]
+
+    def _function_state(self, function: Any, code: _Code, cells: dict[str, Any]) -> list[Any]:
+        variables = function.__globals__
+        roots = {name: variables[name] for name in code.global_names if name in variables}
+        attributes = {
+            "__defaults__": self._named("a default argument", None, function.__defaults__),
+            "__kwdefaults__": self._named("a default argument", None, function.__kwdefaults__),
+            "__annotations__": annotations_of(function, lambda _: False),
+            **vars(function),
+        }
+        steps: list[Any] = [Step("set_attributes", function, attributes)]
+        for name, cell in cells.items():
+            try:
+                roots[name] = cell.cell_contents
+            except ValueError:
+                continue
+            contents = {"cell_contents": self.namespaces.variable(name, roots[name])}
+            steps.append(Step("set_attributes", cell, contents))
+        if {"eval", "exec", "globals"} & set(code.global_names):
+            self.namespaces.dynamic[id(variables)] = variables
+        names = code.global_names
+        if {"query", "eval"} & code.usage.attributes:
+            # pandas reads the caller's variables in expressions such as "x > @threshold".
+            names = names + re.findall(r"@(\w+)", " ".join(sorted(code.usage.strings)))
+        steps += self.namespaces.bind(variables, names)
+        return steps + self.namespaces.follow(code.usage, roots, function.__name__)
+
+    def _dynamic_globals(self, items: list[Any]) -> list[Any]:
+        """For `eval` and `globals()`: the variables that a string in the job could name."""
+        if not self.namespaces.dynamic:
+            return []
+        literals = [code.usage.strings for code in self._code.values()]
+        words = words_in([items, self._variables, literals])
+        prefixes = tuple(word for word in words if word.endswith("_") and word.strip("_"))
+        steps: list[Any] = []
+        for variables in self.namespaces.dynamic.values():
+            names = [name for name in variables if name in words or name.startswith(prefixes)]
+            names = [name for name in names if not self.namespaces.is_bound(variables, name)]
+            steps += self.namespaces.bind(variables, names)
+        return steps
+
+    def _reduce_class(self, cls: type) -> tuple[Any, ...]:
+        is_global = getattr(sys.modules.get(cls.__module__), cls.__name__, None) is cls
+        self.trail.append(Variable(cls.__name__, cls.__module__ if is_global else None, cls))
+        skeleton = class_skeleton(cls, self.number(cls), self.namespaces.is_own)
+        return skeleton.then(Lazy(lambda: self._class_state(cls)), Lazy(self._leave))
+
+    def _class_state(self, cls: type) -> list[Any]:
+        """Methods are attached before their globals load, which may hash instances of the class."""
+        if id(cls) in self._filled:
+            return []
+        self._filled.add(id(cls))
+        attributes = class_attributes(cls)
+        methods = {k: v for k, v in attributes.items() if isinstance(v, _METHOD_TYPES)}
+        data = {k: self._named(k, None, v) for k, v in attributes.items() if k not in methods}
+        data["__annotations__"] = annotations_of(cls, self.namespaces.is_own)
+        outer = self._postponed
+        postponed: list[Any] = []
+        members = list(cls.__members__.values()) if issubclass(cls, enum.Enum) else []
+        return [
+            dataclass_step(cls, self.namespaces.is_own),
+            Lazy(lambda: self._postpone(postponed)),
+            Step("set_attributes", cls, methods),
+            Lazy(lambda: self._postpone(outer)),
+            *(Step("set_attributes", member, member_attributes(member)) for member in members),
+            Lazy(lambda: postponed),
+            *(Step("set_attributes", cls, {name: value}) for name, value in data.items()),
+        ]
+
+    def _postpone(self, into: list[Any] | None) -> None:
+        self._postponed = into
+
+    def _reduce_reimported(self, value: Any) -> tuple[Any, ...]:
+        name, module, _ = self._reimported[id(value)]
+        owner = sys.modules[module or ""]
+        source = inspect.getsource(owner)
+        if source not in self.sources:
+            self.sources.append(source)
+        imports = self.namespaces.follow(Usage(parse_quietly(source), owner.__package__), {}, name)
+        place = self.namespaces.module(owner), self.sources.index(source)
+        if isinstance(value, type):
+            self.number(value)
+        return Step("reimport", imports, *place, name).then()
+
+    def _named(self, name: str, module: str | None, value: Any) -> Any:
+        """Keeps the variable on `trail` while its value is pickled."""
+        if value is None:
+            return None
+        self._variables.append(value)
+        enter = Lazy(lambda: self.trail.append(Variable(name, module, value)))
+        if id(value) in self._reimported and type(value) in (list, tuple, dict, set):
+            # Pickle does not consult reducer_override for these.
+            return Step(*self._reduce_reimported(value)[1])
+        return Step("second", enter, value, Lazy(self._leave))
+
+    def _leave(self) -> None:
+        self.trail.pop()
+
+
+def _names_by_id(module: str) -> dict[int, str]:
+    return {id(value): name for name, value in vars(sys.modules[module]).items()}
+
+
+def _is_importable(value: Any) -> bool:
+    found: Any = sys.modules.get(value.__module__)
+    for name in value.__qualname__.split("."):
+        found = getattr(found, name, None)
+    return found is value
+
+
+def _public_module(value: Any) -> str:
+    """The shortest import path, since private modules move between versions."""
+    parts = value.__module__.split(".")
+    for length in range(1, len(parts)):
+        name = ".".join(parts[:length])
+        if name in sys.modules and vars(sys.modules[name]).get(value.__name__) is value:
+            return name
+    return str(value.__module__)

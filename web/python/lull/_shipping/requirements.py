@@ -1,0 +1,53 @@
+"""What donors must have besides the pickle: libraries and files."""
+
+from __future__ import annotations
+
+import importlib.resources
+import pathlib
+import zoneinfo
+
+from lull._errors import is_lull_module
+from lull._modules import is_installed, is_standard_module
+from lull._values.numpy_values import has_builtin_equivalent
+from lull._values.registry import Reduced
+
+
+class Requirements:
+    def __init__(self) -> None:
+        self.files: dict[str, bytes] = {}
+        self._libraries: dict[str, bool] = {}
+
+    def add_library(self, module: str, optional: bool = False) -> None:
+        top = module.partition(".")[0]
+        if not is_standard_module(top) and not is_lull_module(module) and top != "__main__":
+            self._libraries[top] = optional and self._libraries.get(top, True)
+
+    def add_value(self, reduced: Reduced) -> None:
+        tag = reduced[0]
+        if tag == "zone":
+            self.add_zone(reduced[1])
+        elif tag == "numpy.scalar":
+            self.add_library("numpy", optional=has_builtin_equivalent(reduced[1]))
+        elif tag.startswith(("numpy.", "pandas.")):
+            self.add_library(tag, optional=tag in ("pandas.Timestamp", "pandas.missing"))
+
+    def add_zone(self, key: str) -> None:
+        """Donors have no time zone database, so they get this machine's rules."""
+        name = f".lull/zoneinfo/{key}"
+        if name in self.files:
+            return
+        folders = [pathlib.Path(folder) for folder in zoneinfo.TZPATH]
+        if is_installed("tzdata"):
+            folders.append(pathlib.Path(str(importlib.resources.files("tzdata")), "zoneinfo"))
+        if found := next((folder / key for folder in folders if (folder / key).is_file()), None):
+            self.files[name] = found.read_bytes()
+
+    def declaration(self) -> str:
+        """The site reads a job's imports to choose its packages. This function is never called."""
+        lines = [
+            f"    try:\n        import {name}\n    except ImportError:\n        pass\n"
+            if optional
+            else f"    import {name}\n"
+            for name, optional in sorted(self._libraries.items())
+        ]
+        return f"def _requirements():\n{''.join(lines)}\n\n" if lines else ""

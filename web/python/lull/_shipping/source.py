@@ -1,0 +1,121 @@
+"""Finds the source of a code object, and proves that it compiles to that code."""
+
+from __future__ import annotations
+import __future__
+
+import ast
+import collections
+import contextlib
+import functools
+import inspect
+import linecache
+import types
+from collections.abc import Iterator
+from typing import Any
+
+from lull._errors import LullError
+from lull._shipping.definition import Definition, compile_definition, parse_quietly
+from lull._values.registry import UnsupportedValue
+
+_FUNCTION_NODES = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)
+
+
+class _SourceFile:
+    def __init__(self, text: str) -> None:
+        self.lines = text.split("\n")
+        self.imported: set[str] = set()
+        # By first line: the node, its qualified name, and the class around it.
+        self.functions: dict[int, list[tuple[Any, str, str | None]]] = collections.defaultdict(list)
+        with contextlib.suppress(SyntaxError):
+            self._index(parse_quietly(text))
+
+    def _index(self, tree: ast.AST) -> None:
+        pending: list[tuple[Any, str, str | None]] = [(tree, "", None)]
+        while pending:
+            node, prefix, enclosing = pending.pop()
+            if isinstance(node, ast.alias) and not prefix and node.name != "*":
+                self.imported.add(node.asname or node.name.partition(".")[0])
+            elif isinstance(node, ast.ClassDef):
+                prefix, enclosing = f"{prefix}{node.name}.", node.name
+            elif isinstance(node, _FUNCTION_NODES):
+                qualname = prefix + getattr(node, "name", "<lambda>")
+                first = min(part.lineno for part in [node, *getattr(node, "decorator_list", ())])
+                self.functions[first].append((node, qualname, enclosing))
+                prefix = f"{qualname}.<locals>."
+            pending += [(child, prefix, enclosing) for child in ast.iter_child_nodes(node)]
+
+    def candidates(self, code: types.CodeType) -> Iterator[Definition]:
+        postponed = bool(code.co_flags & __future__.annotations.compiler_flag)
+        for node, qualname, enclosing in self.functions[code.co_firstlineno]:
+            if qualname.rpartition(".")[2] == code.co_name:
+                place = code.co_filename, node.lineno, code.co_name, qualname
+                yield Definition(self._text(node), *place, code.co_freevars, enclosing, postponed)
+
+    def _text(self, node: Any) -> str:
+        lines = self.lines[node.lineno - 1 : node.end_lineno]
+        if not isinstance(node, ast.Lambda):
+            return "\n".join(lines)
+        lines[-1] = lines[-1].encode()[: node.end_col_offset].decode()
+        lines[0] = lines[0].encode()[node.col_offset :].decode()
+        return "(" + "\n".join(lines) + ")"
+
+
+_source_file = functools.lru_cache(32)(_SourceFile)
+
+
+def find_definition(function: types.FunctionType) -> Definition:
+    code = function.__code__
+    has_source = False
+    for lines in _source_versions(function):
+        has_source = has_source or bool(lines)
+        file = _source_file("".join(lines))
+        for definition in file.candidates(code):
+            # Notebooks compile each statement alone, without the imports of its cell.
+            if _compiles_to(definition, file.imported, code) or _compiles_to(definition, (), code):
+                return definition
+    if not has_source:
+        raise UnsupportedValue(
+            f"is a function ({code.co_name}) whose source is not available. "
+            "Define it in a file or a notebook"
+        )
+    raise LullError(
+        f"The source of {code.co_name} in {code.co_filename} has changed since Python loaded it. "
+        "Reload the module, or restart Python."
+    )
+
+
+def _source_versions(function: types.FunctionType) -> Iterator[list[str]]:
+    """The cached text may match a file that was edited since, and the current one a reload."""
+    yield linecache.getlines(function.__code__.co_filename, function.__globals__)
+    with contextlib.suppress(OSError, IndexError):
+        yield inspect.findsource(function.__code__)[0]
+
+
+def _compiles_to(definition: Definition, imported: Any, code: types.CodeType) -> bool:
+    if any("@pytest_ar" in inner.co_names for inner in nested_code(code)):
+        # pytest rewrites assertions, so there is nothing to compare with.
+        return True
+    try:
+        return bool(_fingerprint(compile_definition(definition, imported)) == _fingerprint(code))
+    except SyntaxError:
+        return False
+
+
+def nested_code(code: types.CodeType) -> Iterator[types.CodeType]:
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, types.CodeType):
+            yield from nested_code(constant)
+
+
+def _fingerprint(value: Any) -> Any:
+    if isinstance(value, types.CodeType):
+        names = value.co_names, value.co_varnames, value.co_freevars
+        counts = value.co_argcount, value.co_kwonlyargcount
+        return value.co_code, names, counts, _fingerprint(value.co_consts)
+    if isinstance(value, (tuple, frozenset)):
+        return type(value)(_fingerprint(element) for element in value)
+    if isinstance(value, str):
+        # The qualified names of inner functions and classes depend on the scope.
+        return value.rpartition("<locals>.")[2]
+    return type(value), value if isinstance(value, int) else repr(value)

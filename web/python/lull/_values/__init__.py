@@ -1,0 +1,1 @@
+"""The exact encoding of Python values (docs/protocol.md)."""

@@ -1,0 +1,176 @@
+"""NumPy values, in terms of its public API, because its pickles do not load across versions."""
+
+from __future__ import annotations
+
+import sys
+from typing import Any
+
+from lull._errors import warn
+from lull._modules import is_installed
+from lull._values.msgpack import FloatBuffer
+from lull._values.registry import NoneType, Reduced, UnsupportedValue, register, require_type
+
+_BIT_GENERATORS = ("MT19937", "PCG64", "PCG64DXSM", "Philox", "SFC64")
+# A string dtype can claim far more memory than its encoding takes.
+_ARRAY_BYTES_MAX = 2**30
+
+
+def has_builtin_equivalent(dtype: str) -> bool:
+    """Whether a Python scalar can stand in for this one where NumPy is not installed."""
+    return dtype in ("<f8", "<i8", "<i4", "|b1") or dtype.startswith("<U")
+
+
+def reduce_numpy(value: Any) -> Reduced | None:
+    numpy = sys.modules.get("numpy")
+    kind = type(value)
+    if numpy is None or not str(kind.__module__).startswith("numpy"):
+        return None
+    if kind is numpy.ndarray:
+        order = "F" if value.flags.f_contiguous and not value.flags.c_contiguous else "C"
+        return "numpy.array", _dtype_name(value.dtype), value.shape, _elements(value), order
+    if isinstance(value, numpy.void):
+        return "numpy.view", numpy.asarray(value), "void"
+    if isinstance(value, numpy.generic):
+        item = value.astype("i8") if value.dtype.kind in "Mm" else value
+        return "numpy.scalar", _dtype_name(value.dtype), item.item()
+    if kind.__name__ in ("matrix", "recarray"):
+        return "numpy.view", numpy.asarray(value), kind.__name__
+    if kind.__name__ == "MaskedConstant":
+        return ("numpy.masked-constant",)
+    if kind.__name__ == "MaskedArray":
+        return "numpy.masked", numpy.asarray(value.data), value.mask, value.fill_value
+    if isinstance(value, numpy.dtype) and value.names is None:
+        return "numpy.dtype", _dtype_name(value)
+    return _reduce_numpy_random(value)
+
+
+def _dtype_name(dtype: Any) -> str:
+    if dtype.char in "gG":
+        raise UnsupportedValue("is a longdouble, whose format is not portable (use float64)")
+    return "T" if dtype.kind == "T" else str(dtype.str)
+
+
+def _elements(value: Any) -> Any:
+    dtype = value.dtype
+    if dtype.names is not None:
+        return {name: value[name] for name in dtype.names}
+    if dtype.kind in "OSTU":
+        return value.ravel().tolist()
+    data = value.astype(dtype.newbyteorder("<"), copy=False).tobytes()
+    return FloatBuffer(data, 4 if dtype.char in "fF" else 8) if dtype.char in "fFdD" else data
+
+
+def _reduce_numpy_random(value: Any) -> Reduced | None:
+    name = type(value).__name__
+    if name == "Generator":
+        return "numpy.Generator", value.bit_generator
+    if name == "RandomState":
+        return "numpy.RandomState", value.get_state(legacy=False)
+    if name in _BIT_GENERATORS:
+        return "numpy.BitGenerator", value.state, getattr(value, "seed_seq", None)
+    if name == "SeedSequence":
+        parts = value.entropy, value.spawn_key, value.pool_size, value.n_children_spawned
+        return "numpy.SeedSequence", *parts
+    return None
+
+
+def _numpy() -> Any:
+    import numpy
+
+    return numpy
+
+
+def _checked_dtype(name: str, count: int = 1) -> Any:
+    dtype = _numpy().dtype(name)
+    if dtype.names or dtype.shape or dtype.itemsize * count > _ARRAY_BYTES_MAX:
+        raise ValueError("unexpected dtype")
+    return dtype
+
+
+def _build_array(name: str, shape: tuple[int, ...], elements: Any, order: str) -> Any:
+    numpy = _numpy()
+    if isinstance(elements, dict):
+        result = _build_records(shape, elements)
+    elif isinstance(elements, list):
+        result = numpy.empty(len(elements), _checked_dtype(name, len(elements)))
+        for index, element in enumerate(elements):
+            result[index] = element
+    else:
+        # frombuffer refuses dtypes that hold pointers.
+        dtype = _checked_dtype(name)
+        result = numpy.frombuffer(elements, dtype.newbyteorder("<")).astype(dtype)
+    return numpy.asarray(result.reshape(shape), order=order)
+
+
+def _build_records(shape: tuple[int, ...], fields: dict[str, Any]) -> Any:
+    numpy = _numpy()
+    if any(require_type(f, numpy.ndarray).shape[: len(shape)] != shape for f in fields.values()):
+        raise ValueError("the fields differ in shape")
+    dtype = [(name, field.dtype, field.shape[len(shape) :]) for name, field in fields.items()]
+    records = numpy.empty(shape, dtype)
+    for name, field in fields.items():
+        records[name] = field
+    return records
+
+
+def _build_scalar(name: str, item: Any) -> Any:
+    if has_builtin_equivalent(name) and not is_installed("numpy"):
+        warn("NumPy is not available here, so its scalars arrive as Python's own types.")
+        return item
+    return _numpy().array(item, _checked_dtype(name))[()]
+
+
+def _build_view(base: Any, kind: str) -> Any:
+    numpy = _numpy()
+    require_type(base, numpy.ndarray)
+    if kind == "void":
+        return base[()]
+    return base.view({"matrix": numpy.matrix, "recarray": numpy.recarray}[kind])
+
+
+def _build_masked(*parts: Any) -> Any:
+    numpy = _numpy()
+    data, mask, fill = (require_type(p, (numpy.ndarray, numpy.generic, str)) for p in parts)
+    return numpy.ma.MaskedArray(data, mask, fill_value=fill)
+
+
+def _build_bit_generator(state: dict[str, Any], seeds: Any = None) -> Any:
+    name = state["bit_generator"]
+    # NumPy uses these positions as C array indexes without checking them.
+    position, buffered = state["state"].get("pos", 0), state.get("buffer_pos", 0)
+    if name not in _BIT_GENERATORS or position not in range(625) or buffered not in range(5):
+        raise ValueError("malformed generator")
+    require_type(seeds, (_numpy().random.SeedSequence, NoneType))
+    generator = getattr(_numpy().random, name)(seeds or 0)
+    generator.state = state
+    return generator
+
+
+def _build_generator(bits: Any) -> Any:
+    return _numpy().random.Generator(require_type(bits, _numpy().random.BitGenerator))
+
+
+def _build_random_state(state: dict[str, Any]) -> Any:
+    generator = _numpy().random.RandomState(_build_bit_generator(state))
+    generator.set_state(state)
+    return generator
+
+
+def _build_seed_sequence(entropy: Any, key: Any, pool_size: int, spawned: int) -> Any:
+    if pool_size > 256:
+        raise ValueError("malformed seed sequence")
+    return _numpy().random.SeedSequence(
+        entropy, spawn_key=key, pool_size=pool_size, n_children_spawned=spawned
+    )
+
+
+register("numpy.array", _build_array, str, tuple, (bytes, list, dict), str)
+register("numpy.scalar", _build_scalar, str, (int, float, complex, str, bytes))
+register("numpy.view", _build_view, object, str)
+register("numpy.masked", _build_masked, object, object, object)
+register("numpy.masked-constant", lambda: _numpy().ma.masked)
+register("numpy.dtype", _checked_dtype, str)
+register("numpy.Generator", _build_generator, object)
+register("numpy.RandomState", _build_random_state, dict)
+register("numpy.BitGenerator", _build_bit_generator, dict, object)
+register("numpy.SeedSequence", _build_seed_sequence, object, tuple, int, int)

@@ -1,0 +1,160 @@
+"""Types of the standard library."""
+
+from __future__ import annotations
+
+import array
+import collections
+import datetime
+import decimal
+import fractions
+import pathlib
+import random
+import types
+import uuid
+from typing import Any, Callable
+
+from lull._file import File
+from lull._values.msgpack import FloatBuffer
+from lull._values.registry import NoneType, Reduced, register
+
+_FACTORIES: dict[str, Any] = {
+    kind.__name__: kind
+    for kind in (bool, int, float, complex, str, bytes, list, tuple, dict, set, frozenset)
+    + (collections.Counter, collections.OrderedDict, collections.deque)
+    + (decimal.Decimal, fractions.Fraction)
+}
+
+
+def _clock(value: datetime.time | datetime.datetime) -> tuple[int, ...]:
+    return value.hour, value.minute, value.second, value.microsecond
+
+
+def _reduce_datetime(value: datetime.datetime) -> Reduced:
+    zone, offset = value.tzinfo, value.utcoffset()
+    if offset is not None and hasattr(zone, "localize"):
+        # A localized pytz zone acts as a fixed offset.
+        zone = datetime.timezone(offset, value.tzname() or "")
+    fields = (value.year, value.month, value.day, *_clock(value), value.fold)
+    # The offset lets pages show the instant without a time zone database.
+    return "datetime", *fields, zone, None if offset is None else offset.total_seconds()
+
+
+def _reduce_array(value: array.array[Any]) -> Reduced:
+    if value.typecode in "fd":
+        return "array", value.typecode, FloatBuffer(value.tobytes(), value.itemsize)
+    if value.typecode in "uw":
+        return "array", value.typecode, value.tounicode()
+    # The size of a C long depends on the platform.
+    return "array", value.typecode, value.tolist() if value.typecode in "lL" else value.tobytes()
+
+
+def _reduce_zone(zone: datetime.tzinfo) -> Reduced | None:
+    """Zones of pytz and dateutil become their standard equivalents."""
+    key = getattr(zone, "key", None) or getattr(zone, "zone", None)
+    key = key or str(getattr(zone, "_filename", "")).partition("zoneinfo/")[2]
+    if key:
+        return "zone", key
+    if type(zone).__module__.startswith(("pytz", "dateutil")) and zone.utcoffset(None) is not None:
+        return "timezone", (zone.utcoffset(None),)
+    return None
+
+
+_REDUCERS: dict[type, Callable[[Any], Reduced]] = {
+    int: lambda value: ("int", hex(value)),
+    str: lambda value: ("str", value.encode("utf-16-le", "surrogatepass")),
+    complex: lambda value: ("complex", value.real, value.imag),
+    bytearray: lambda value: ("bytearray", bytes(value)),
+    memoryview: lambda value: ("memoryview", value.format, value.tobytes()),
+    range: lambda value: ("range", value.start, value.stop, value.step),
+    slice: lambda value: ("slice", value.start, value.stop, value.step),
+    array.array: _reduce_array,
+    collections.Counter: lambda value: ("Counter", dict(value)),
+    collections.OrderedDict: lambda value: ("OrderedDict", dict(value)),
+    collections.defaultdict: lambda value: ("defaultdict", dict(value), value.default_factory),
+    collections.deque: lambda value: ("deque", list(value), value.maxlen),
+    types.SimpleNamespace: lambda value: ("namespace", dict(vars(value))),
+    datetime.date: lambda value: ("date", value.year, value.month, value.day),
+    datetime.time: lambda value: ("time", *_clock(value), value.fold, value.tzinfo),
+    datetime.datetime: _reduce_datetime,
+    datetime.timedelta: lambda value: ("timedelta", value.days, value.seconds, value.microseconds),
+    datetime.timezone: lambda value: ("timezone", value.__getinitargs__()),
+    decimal.Decimal: lambda value: ("Decimal", str(value)),
+    fractions.Fraction: lambda value: ("Fraction", value.numerator, value.denominator),
+    uuid.UUID: lambda value: ("UUID", str(value)),
+    random.Random: lambda value: ("Random", value.getstate()),
+    File: lambda value: ("File", value.name, value.bytes(), value.type),
+}
+
+
+def reduce_standard(value: Any) -> Reduced | None:
+    if reducer := _REDUCERS.get(type(value)):
+        return reducer(value)
+    if isinstance(value, pathlib.PurePath):
+        if isinstance(value, pathlib.Path):
+            return "path", value.as_posix(), "Path"
+        return "path", value.as_posix(), type(value).__name__
+    if isinstance(value, datetime.tzinfo):
+        return _reduce_zone(value)
+    if isinstance(value, type) and value in _FACTORIES.values():
+        return "type", value.__name__
+    return None
+
+
+def _build_datetime(*parts: Any) -> datetime.datetime:
+    *fields, fold, zone, _offset = parts
+    return datetime.datetime(*fields).replace(fold=fold, tzinfo=zone)
+
+
+def _build_time(*parts: Any) -> datetime.time:
+    *fields, fold, zone = parts
+    return datetime.time(*fields).replace(fold=fold, tzinfo=zone)
+
+
+def _build_zone(key: str) -> datetime.tzinfo:
+    # Imported late, because it reads its search path from the environment when it is imported.
+    import zoneinfo
+
+    return zoneinfo.ZoneInfo(key)
+
+
+def _build_random(state: tuple[Any, ...]) -> random.Random:
+    generator = random.Random(0)
+    generator.setstate(state)
+    return generator
+
+
+_PATHS = {
+    "Path": pathlib.Path,
+    "PurePosixPath": pathlib.PurePosixPath,
+    "PureWindowsPath": pathlib.PureWindowsPath,
+}
+_ZONE = (datetime.tzinfo, NoneType)
+
+register("int", lambda digits: int(digits, 16), str)
+register("str", lambda data: data.decode("utf-16-le", "surrogatepass"), bytes)
+register("floats", lambda data: array.array("d", data).tolist(), bytes)
+register("complex", complex, float, float)
+register("bytearray", bytearray, bytes)
+register("memoryview", lambda code, data: memoryview(data).cast(code), str, bytes)
+register("range", range, int, int, int)
+register("slice", slice, object, object, object)
+register("array", array.array, str, (bytes, list, str))
+register("Counter", collections.Counter, dict)
+register("OrderedDict", collections.OrderedDict, dict)
+register("defaultdict", lambda items, make: collections.defaultdict(make, items), dict, object)
+register("deque", collections.deque, list, (int, NoneType))
+register("namespace", lambda items: types.SimpleNamespace(**items), dict)
+register("date", datetime.date, int, int, int)
+register("time", _build_time, *[int] * 5, _ZONE)
+register("datetime", _build_datetime, *[int] * 8, _ZONE, object)
+register("timedelta", datetime.timedelta, int, int, int)
+register("timezone", lambda arguments: datetime.timezone(*arguments), tuple)
+register("zone", _build_zone, str)
+register("Decimal", decimal.Decimal, str)
+register("Fraction", fractions.Fraction, int, int)
+register("UUID", uuid.UUID, str)
+register("Random", _build_random, tuple)
+register("File", File, str, bytes, str)
+register("path", lambda text, kind: _PATHS[kind](text), str, str)
+register("javascript", lambda _: "<JavaScript value>", bytes)
+register("type", _FACTORIES.__getitem__, str)

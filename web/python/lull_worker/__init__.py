@@ -1,0 +1,64 @@
+"""The donor's side of Python jobs of manifest version 3. It runs in the sandbox."""
+
+from __future__ import annotations
+
+import base64
+import importlib
+import os
+import pathlib
+import random
+import sys
+from typing import Any, Callable
+
+from lull._modules import is_installed
+from lull._values.registry import Reduced
+from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
+from lull_worker.loader import Loader
+from lull_worker.streams import Streams
+
+_NUMPY_NOTICE = (
+    "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64."
+)
+
+_loader = Loader()
+
+
+def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
+    """Called by the module that lull.py generates. Returns its `run`."""
+    _loader.sources = [source[1:-1] for source in sources]
+    _loader.unpickle(base64.b64decode(data) if file is None else pathlib.Path(file).read_bytes())
+    return _loader.entry_point
+
+
+class Worker:
+    """Created before the job's module runs."""
+
+    def __init__(self, reduce_foreign: Callable[[Any], Reduced | None]) -> None:
+        self.decode_input = InputDecoder(_loader).decode
+        self.decode_untrusted = PeerDecoder(_loader.objects).decode
+        self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
+        self._encode_checkpoint = CheckpointEncoder(_loader, reduce_foreign).encode
+        os.environ["PYTHONTZPATH"] = os.path.abspath(".lull/zoneinfo")
+        # Imported in the middle of an item, these would seed themselves differently in each worker.
+        sys.modules["random"] = random
+        random.seed()
+        if is_installed("numpy"):
+            importlib.import_module("numpy.random")
+
+    def prepare(self, module: Any, args: Any) -> None:
+        roots = [module, args, *_loader.objects.values()]
+        self.streams = Streams(roots, _loader.default_seeds, _loader.salt)
+
+    def checkpoint(self, state: Any) -> list[bytes]:
+        return [self._encode_checkpoint(part) for part in (state, self.streams.snapshot())]
+
+    def begin_item(self, index: int, checkpoint: list[bytes] | None) -> Any:
+        """Returns the state that the item resumes from."""
+        self.streams.begin_item(index)
+        if index == 0 and "numpy" in sys.modules and sys.maxsize < 2**32:
+            print(_NUMPY_NOTICE, file=sys.stderr)
+        if checkpoint is None:
+            return None
+        state, generators = (self.decode_untrusted(part) for part in checkpoint)
+        self.streams.restore(generators)
+        return state

@@ -1,0 +1,72 @@
+"""How far a worker trusts, and how exactly it must keep, each kind of value."""
+
+from __future__ import annotations
+
+import collections
+from typing import Any, Callable
+
+from lull._modules import is_own_module
+from lull._values.decoder import Decoder
+from lull._values.encoder import Encoder
+from lull._values.instances import find_class, is_record_class
+from lull._values.registry import Reduced, UnsupportedValue
+from lull._values.standard import reduce_standard
+from lull_worker.loader import Loader
+
+
+def _is_restorable(cls: type) -> bool:
+    return is_own_module(cls.__module__) or is_record_class(cls)
+
+
+class PeerDecoder(Decoder):
+    """For checkpoints and results, which other donors wrote."""
+
+    def permits(self, cls: type) -> bool:
+        return _is_restorable(cls)
+
+
+class InputDecoder(PeerDecoder):
+    """For items and args, which the author of the code wrote."""
+
+    def __init__(self, loader: Loader) -> None:
+        super().__init__(loader.objects)
+        self._loader = loader
+
+    def build(self, tag: str, parts: list[Any]) -> Any:
+        return self._loader.unpickle(parts[0]) if tag == "pickle" else super().build(tag, parts)
+
+
+class WorkerEncoder(Encoder):
+    """`reduce_foreign` handles the JavaScript objects that Pyodide exposes."""
+
+    def __init__(self, loader: Loader, reduce_foreign: Callable[[Any], Reduced | None]) -> None:
+        super().__init__(loader.numbers)
+        self._reduce_foreign = reduce_foreign
+
+    def reduce(self, value: Any) -> Reduced | None:
+        return self._reduce_foreign(value) or super().reduce(value)
+
+
+class ResultEncoder(WorkerEncoder):
+    def reduce(self, value: Any) -> Reduced | None:
+        if type(value) is collections.defaultdict:
+            factory = value.default_factory
+            if self.reference(factory) is None and reduce_standard(factory) is None:
+                # Code never travels back to the submitter, so a missing key raises there.
+                return "defaultdict", dict(value), None
+        return super().reduce(value)
+
+
+class CheckpointEncoder(WorkerEncoder):
+    """Refuses what would be restored as a substitute."""
+
+    def reduce(self, value: Any) -> Reduced | None:
+        reduced = super().reduce(value)
+        if reduced is not None and reduced[0] == "class" and reduced[1] is None:
+            is_global = find_class(value.__module__, value.__qualname__) is value
+            if not is_global or not _is_restorable(value):
+                raise UnsupportedValue(
+                    f"is an instance of {value.__name__}, which another donor cannot restore "
+                    "(use a class defined at the top level of your code)"
+                )
+        return reduced

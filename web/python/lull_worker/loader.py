@@ -1,0 +1,180 @@
+"""Rebuilds what the client has pickled. Each public method is a `Step` of lull/_shipping.
+
+Copies of lull.py and stored jobs name these methods, so their names and arguments must stay.
+"""
+
+from __future__ import annotations
+
+import builtins
+import decimal
+import functools
+import importlib
+import importlib.machinery
+import io
+import linecache
+import os
+import pickle
+import sys
+import types
+from typing import Any
+
+from lull._errors import ItemError, LullError, LullWarning
+from lull._file import File
+from lull._shipping.definition import Definition, compile_definition
+from lull._values.instances import set_attribute
+from lull._values.registry import build
+from lull_worker.classes import ClassLoader
+
+
+class _Unpickler(pickle.Unpickler):
+    def __init__(self, stream: io.BytesIO, loader: Loader) -> None:
+        super().__init__(stream)
+        self._loader = loader
+
+    def find_class(self, module: str, name: str) -> Any:
+        if name == "_lull_step":
+            return lambda step, *arguments: getattr(self._loader, step)(*arguments)
+        return super().find_class(module, name)
+
+
+class Loader(ClassLoader):
+    def __init__(self) -> None:
+        super().__init__()
+        self.sources: list[str] = []
+        self.entry_point: Any = None
+        self.default_seeds: dict[str, int] = {}
+        self.salt: int | None = 0
+        self._modules: dict[str, types.ModuleType] = {}
+        self._reimports: dict[str, dict[str, Any]] = {}
+
+    def unpickle(self, data: bytes) -> Any:
+        """Loads consecutive pickles that share one memo, and returns the last value."""
+        stream = io.BytesIO(data)
+        unpickler = _Unpickler(stream, self)
+        while True:
+            value = unpickler.load()
+            if stream.tell() == len(data):
+                return value
+
+    # The job
+
+    def entry(self, function: Any, takes_task: bool) -> None:
+        def run(item: Any, task: Any) -> Any:
+            return function(item, task) if takes_task else function(item)
+
+        self.entry_point = run
+
+    def interpreter(self, context: decimal.Context, recursion_limit: int, digits: int) -> None:
+        decimal.setcontext(context)
+        sys.setrecursionlimit(max(recursion_limit, sys.getrecursionlimit()))
+        sys.set_int_max_str_digits(digits)
+
+    def randomness(self, default_seeds: dict[str, int], salt: int | None) -> None:
+        self.default_seeds, self.salt = default_seeds, salt
+
+    # Values
+
+    def lookup(self, number: int) -> Any:
+        return self.objects[number]
+
+    def value(self, tag: str, *parts: Any) -> Any:
+        return build(tag, *parts)
+
+    def second(self, _before: Any, value: Any, _after: Any) -> Any:
+        return value
+
+    def blank_instance(self, cls: type) -> Any:
+        return object.__new__(cls)
+
+    def set_slot(self, instance: Any, name: str, value: Any) -> None:
+        set_attribute(instance, name, value)
+
+    def set_attributes(self, target: Any, attributes: dict[str, Any]) -> None:
+        setter = type.__setattr__ if isinstance(target, type) else object.__setattr__
+        for name, value in attributes.items():
+            setter(target, name, value)
+
+    # Modules
+
+    def library(self, name: str) -> types.ModuleType:
+        return importlib.import_module(name)
+
+    def library_attribute(self, module: str, name: str) -> Any:
+        return getattr(self.library(module), name)
+
+    def client_module(self, name: str) -> types.ModuleType:
+        """The part of `lull` that makes sense inside a job."""
+        module = sys.modules.setdefault(name, types.ModuleType(name))
+        for cls in (File, ItemError, LullError, LullWarning):
+            setattr(module, cls.__name__, cls)
+        return module
+
+    def module(self, name: str, is_package: bool) -> types.ModuleType:
+        if name not in self._modules:
+            module = self._modules[name] = sys.modules[name] = types.ModuleType(name)
+            parent, _, child = name.rpartition(".")
+            path = os.path.abspath(name.replace(".", "/"))
+            module.__spec__ = importlib.machinery.ModuleSpec(name, None, is_package=is_package)
+            module.__package__ = module.__spec__.parent
+            module.__file__ = f"{path}/__init__.py" if is_package else f"{path}.py"
+            if is_package:
+                module.__path__ = [path]
+            if parent:
+                vars(self.module(parent, True)).setdefault(child, module)
+        return self._modules[name]
+
+    def namespace(self, module: Any, name: str | None, package: str | None) -> dict[str, Any]:
+        variables = {} if module is None else vars(module)
+        variables.update(__builtins__=builtins, __name__=name)
+        if package and package != variables.get("__package__"):
+            variables.update(__package__=package, __spec__=None)
+        return variables
+
+    def set_global(self, variables: dict[str, Any], name: str, value: Any) -> None:
+        variables[name] = value
+
+    def reimport(self, _imports: Any, module: Any, source: int, name: str) -> Any:
+        if module.__name__ not in self._reimports:
+            variables = {key: vars(module)[key] for key in ("__name__", "__package__", "__file__")}
+            self._reimports[module.__name__] = variables
+            _show_in_tracebacks(self.sources[source], module.__file__, 1)
+            exec(compile(self.sources[source], module.__file__, "exec", 0, True), variables)
+        return self._reimports[module.__name__][name]
+
+    # Functions
+
+    def code(self, source: int, *details: Any) -> types.CodeType:
+        definition = Definition(self.sources[source], *details)
+        _show_in_tracebacks(definition.text, definition.file, definition.line)
+        return compile_definition(definition)
+
+    def cell(self) -> types.CellType:
+        return types.CellType()
+
+    def function(
+        self,
+        code: types.CodeType,
+        variables: dict[str, Any],
+        cells: dict[str, types.CellType],
+        names: dict[str, Any],
+    ) -> types.FunctionType:
+        closure = tuple(cells[name] for name in code.co_freevars)
+        function = types.FunctionType(code, variables, closure=closure)
+        self.set_attributes(function, names)
+        return function
+
+    def cached_function(self, function: Any, parameters: dict[str, Any]) -> Any:
+        return functools.lru_cache(**parameters)(function)
+
+    def single_dispatch(self, function: Any) -> Any:
+        return functools.singledispatch(function)
+
+    def dispatch_case(self, dispatcher: Any, cls: type, function: Any) -> None:
+        dispatcher.register(cls, function)
+
+
+def _show_in_tracebacks(text: str, file: str, first_line: int) -> None:
+    entry: Any = linecache.cache.setdefault(file, (0, None, [], file))
+    lines, added = entry[2], [f"{line}\n" for line in text.split("\n")]
+    lines += ["\n"] * (first_line - 1 - len(lines))
+    lines[first_line - 1 : first_line - 1 + len(added)] = added

@@ -1,0 +1,104 @@
+"""Runs scripts as a user would, with `lull.map` connected straight to a donor's engine."""
+
+import io
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import textwrap
+import types
+
+import pytest
+
+import lull
+from lull._typed_json import dump_fields, load_typed
+
+HERE = pathlib.Path(__file__).parent
+
+
+@pytest.fixture(scope="session")
+def pyodide():
+    """The engine that browsers run, in Node."""
+    command = ["node", "--import", "tsx", "worker/engines/testing/stdio-donor.ts"]
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen(command, cwd=HERE.parents[2], **pipes) as process:
+
+        def request(**fields):
+            process.stdin.write(dump_fields(fields) + b"\n")
+            process.stdin.flush()
+            return json.loads(process.stdout.readline())
+
+        yield request
+
+
+def desktop(**job):
+    """The same worker package in CPython, since Pyodide's NumPy and pandas need a download."""
+    command = [os.environ.get("DONOR_PYTHON", sys.executable), "-B", HERE / "desktop_donor.py"]
+    env = {**os.environ, "PYTHONPATH": str(HERE.parent)}
+    return json.loads(subprocess.check_output(command, input=dump_fields(job), env=env))
+
+
+class Network:
+    """Stands in for the gateway, and deals the items out to `workers` fresh interpreters."""
+
+    reads_encoded_values = True
+
+    def __init__(self, donor):
+        self.donor, self.workers, self.jobs = donor, 1, []
+
+    def put(self, data, name):
+        return data
+
+    def request(self, method, path, body=None):
+        if method == "GET":
+            return {"state": "running", "others": 1, "reason": ""}
+        self.jobs.append(load_typed(body))
+        return {"id": len(self.jobs) - 1}
+
+    def open(self, method, path):
+        number = int(path.split("/")[2])
+        spec = self.jobs[number]
+        inputs = spec["inputs"]
+        items = list(enumerate(range(*inputs["range"]) if "range" in inputs else inputs))
+        semantics = {"version": 3, "seed": f"{int(spec.get('seed', 1000 + number)):08x}" * 8}
+        shared = [{"role": "data", "path": k, "content": v} for k, v in spec["shared"].items()]
+        job = dict(code=spec["code"], args=spec.get("args"), shared=shared, semantics=semantics)
+        parts = [self.donor(**job, items=items[i :: self.workers]) for i in range(self.workers)]
+        results = sorted(sum(parts, []), key=lambda result: result["index"])
+        return io.BytesIO("".join(json.dumps(result) + "\n" for result in results).encode())
+
+
+@pytest.fixture
+def network(pyodide, monkeypatch):
+    network = Network(pyodide)
+    monkeypatch.setattr(lull._submit, "current_gateway", lambda: network)
+    return network
+
+
+@pytest.fixture
+def scientific(network):
+    network.donor = desktop
+    return network
+
+
+@pytest.fixture
+def script(tmp_path, monkeypatch):
+    """Runs source as __main__, beside other files, and returns the module."""
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.chdir(tmp_path)
+
+    def run(source, files=()):
+        for name, text in {**dict(files), "main.py": source}.items():
+            (tmp_path / name).parent.mkdir(exist_ok=True)
+            (tmp_path / name).write_text(textwrap.dedent(text), encoding="utf-8")
+        main = types.ModuleType("__main__")
+        monkeypatch.setitem(sys.modules, "__main__", main)
+        exec(compile(textwrap.dedent(source), str(tmp_path / "main.py"), "exec"), vars(main))
+        return main
+
+    before = set(sys.modules)
+    yield run
+    for name in set(sys.modules) - before:
+        if list(tmp_path.glob(f"{name.partition('.')[0]}*")):
+            del sys.modules[name]

@@ -1,0 +1,357 @@
+"""`lull.map(fn, items)` runs the function object that it was given, or says why it cannot."""
+
+import argparse
+import ast
+import asyncio
+import base64
+import functools
+import gc
+import linecache
+import pathlib
+import re
+import sys
+import types
+
+import pytest
+from compare import assert_like_loop
+
+import lull
+from lull._shipping.source import find_definition
+
+CASES = {
+    "a helper called run": """
+        def run(x): return 1 / x
+        def fn(x):
+            try: return run(x)
+            except Exception: return None
+        items = [2, 0]
+    """,
+    "mutual recursion, submodules and multi-line strings": r'''
+        import os.path, statistics as st, xml.dom.minidom
+        from math import sqrt
+        def outer():
+            def even(n): return n == 0 or odd(n - 1)
+            def odd(n): return n != 0 and even(n - 1)
+            def fn(x, more=1):
+                text = """é\\
+          b"""
+                tag = xml.dom.minidom.parseString("<a/>").firstChild.tagName
+                return even(x), text, st.mean([1, x]), sqrt(x), os.path.basename("a/b"), tag, more
+            return fn
+        fn = outer()
+    ''',
+    "a partial of a built-in": "import functools\nfn = functools.partial(pow, exp=70)",
+    "a decorator that supplies an argument": """
+        import functools
+        def scaled(f): return functools.wraps(f)(lambda *a: f(*a, 10))
+        @scaled
+        def fn(x, scale): return x * scale
+    """,
+    "dataclasses": """
+        import sys
+        from dataclasses import *
+        from typing import ClassVar, Optional
+        @dataclass(order=True)
+        class A:
+            x: float
+            scale: InitVar[int] = 2
+            tags: list[str] = field(default_factory=lambda: ["t"], repr=False)
+            count: ClassVar[int] = 4
+            def __post_init__(self, scale): self.x *= scale
+        @dataclass
+        class B(A):
+            parent: Optional["A"] = None
+        @dataclass(frozen=True, **({"slots": True} if sys.version_info >= (3, 10) else {}))
+        class Key:
+            n: int = 0
+            def weight(self): return WEIGHTS[self]
+        WEIGHTS = {Key(1): 5, Key(): 6}
+        def fn(b):
+            return b, B(1.0, 3), asdict(b), repr(b), A(1) < A(2), b.count, Key(), Key(1).weight(), [
+                f.type is float for f in fields(b)]
+        items = [B(1.5, parent=A(2))]
+    """,
+    "named tuples and typed dicts": """
+        from typing import NamedTuple, TypedDict
+        from urllib.parse import urlsplit
+        class P(NamedTuple):
+            x: int
+            y: float = 2.0
+            def norm(self): return self.x + self.y
+        class Q(P):
+            def norm(self): return -super().norm()
+        class Row(TypedDict):
+            a: int
+        def fn(p): return p._replace(x=9), p.norm(), P(1), repr(p), Row(a=1), urlsplit("//a/b")
+        items = [P(1), Q(2, 3.0)]
+    """,
+    "enums": """
+        from enum import *
+        class Planet(Enum):
+            EARTH = (6, 2)
+            HOME = (6, 2)
+            MARS = (1, 4)
+            def __init__(self, mass, radius): self.mass, self.radius = mass, radius
+            @property
+            def ratio(self): return self.mass / self.radius
+            @classmethod
+            def _missing_(cls, value): return cls.MARS
+        class Mode(str, Enum): FAST = "f"
+        class Bits(Flag): A = auto(); B = auto()
+        BOTH = Bits.A | Bits.B
+        def fn(p): return p, p is Planet.HOME, p.ratio, Planet(0), Mode("f") + "x", BOTH, ~Bits.A
+        items = list(Planet)
+    """,
+    "descriptors, slots, generics and abstract classes": """
+        import abc, functools, typing
+        T = typing.TypeVar("T")
+        class Sized(typing.Protocol):
+            def size(self): ...
+        class Shape(abc.ABC, typing.Generic[T]):
+            @abc.abstractmethod
+            def size(self): ...
+            @functools.cached_property
+            def double(self): return 2 * self.size()
+        @functools.total_ordering
+        class Square(Shape[int], Sized):
+            __slots__ = ("__side",)
+            class Unit: name = "m"
+            def __init__(self, side): self.__side = side
+            def size(self): return self.__side**2
+            def __lt__(self, other): return self.size() < other.size()
+            def __repr__(self): return f"{self.__side} {self.Unit.name}"
+            unit = staticmethod(lambda: Square(1))
+        def fn(s): return s, s.double, s > s.unit(), Shape.__abstractmethods__, isinstance(s, Shape)
+        items = [Square(3)]
+    """,
+    "registries filled by class creation": """
+        NAMES = []
+        class Meta(type):
+            def __init__(cls, name, *rest, **options): NAMES.append(name)
+        class Base(metaclass=Meta):
+            registry = []
+            def __init_subclass__(cls, key): cls.registry.append((key, cls))
+        class A(Base, key="a"): pass
+        class B(Base, key="b"): pass
+        class Other: pass
+        class Hidden(Other): pass
+        def fn(x): return B.registry, NAMES, len(Base.__subclasses__()), Other.__subclasses__()
+    """,
+    "instances as keys of a global that their methods use": """
+        class Node:
+            def __init__(self, n): self.n = n
+            def cost(self): return COSTS[self]
+            def __hash__(self): return hash(self.key())
+            def __eq__(self, other): return self.key() == other.key()
+            def key(self): return self.n
+        COSTS = {Node(2): "two", Node(3): "three"}
+        def fn(x): return Node(x).cost()
+    """,
+    "identity shared by the items and the function": """
+        class City: pass
+        MISSING, bern, basel = object(), City(), City()
+        SIZES = {bern: 1, basel: 2}
+        def fn(x): return SIZES.get(x, MISSING), x is MISSING
+        items = [basel, MISSING, City()]
+    """,
+    "functions, classes and library objects as items": """
+        import argparse, functools, math, operator, re
+        class Twice(int): pass
+        def fn(pair): return pair[0](pair[1])
+        items = [(math.sqrt, 4), (lambda x: -x, 1), (Twice, 2), (re.compile("a+").findall, "baa"),
+                 (functools.partial(fn), (str, 2.0)), (vars, argparse.Namespace(a=Twice(1))),
+                 (operator.itemgetter(1), "ab"), (list, {1: 2}.items())]
+    """,
+    "standard decorators": """
+        import contextlib, functools, logging
+        log = logging.getLogger("mine")
+        @functools.singledispatch
+        def size(x): return 1
+        @size.register
+        def _(x: list): return sum(size(y) for y in x)
+        @contextlib.contextmanager
+        def scope(): yield 5
+        def fn(x):
+            with scope() as n: return size([x, [x, x]]) * n, log.name
+    """,
+    "exceptions and subclasses of containers": """
+        import collections
+        class Failed(ValueError):
+            def __init__(self, a, b): super().__init__(f"{a}/{b}"); self.a = a
+        class Config(dict): __getattr__ = dict.__getitem__
+        class Tally(collections.Counter): pass
+        def fn(x): return Failed(x, 2), KeyError(x), OSError("gone"), Config(a=x), Tally("aab")
+    """,
+    "eval and globals": """
+        from math import sin
+        k = 4
+        def model_a(x): return x + k
+        def fn(text): return eval(text), globals()["model_" + "abc"[len(text) * 0]](1)
+        items = ["sin(0) + k"]
+    """,
+    "time zone rules": """
+        from datetime import *
+        from zoneinfo import ZoneInfo
+        def fn(t): return str(t + timedelta(200)), t.astimezone(ZoneInfo("Asia/Tokyo"))
+        items = [datetime(2024, 1, 1, 0, 30, tzinfo=ZoneInfo("Europe/Berlin"))]
+    """,
+    "annotations that name a library which donors lack": """
+        import pandas
+        def fn(x: pandas.Series) -> pandas.DataFrame: return x
+    """,
+    "a large global": "TABLE = list(range(200_000))\ndef fn(x): return TABLE[-x]",
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_same_answer_as_a_loop(network, script, case):
+    main = script(CASES[case])
+    assert_like_loop(main.fn, getattr(main, "items", [2, 3]))
+
+
+def test_scientific_functions(scientific, script):
+    main = script("""
+        import numpy as np, pandas as pd, scipy.optimize
+        from numpy import sqrt, float32
+        from scipy.special import gamma
+        from scipy.stats import norm, ttest_1samp
+        table = pd.DataFrame({"kind": ["cat", "dog", "cat"], "x": [1.5, 2.0, 4.0]})
+        limit, shifted, half = 1.7, norm(1), np.vectorize(lambda x: x / 2)
+        def fn(v):
+            return (table.groupby("kind").mean(), table.query("x > @limit").describe(), sqrt(v * 2),
+                    float32(1), gamma(v), norm.cdf(v), shifted.cdf(v), half(v), np.fft.fft(v),
+                    scipy.optimize.minimize(lambda x: x @ x, v), ttest_1samp(v, 0))
+    """)
+    assert_like_loop(main.fn, main.np.array([[1.5, 2.5]]))
+
+
+MODULES = {
+    "config.py": "BETA = 1\nTOKEN = 'hun' + 'ter2'",
+    "model/__init__.py": "from .a import first",
+    "model/a.py": """
+        import config, pandas
+        from . import b
+        def first(x): return b.second(x - 1) if x else config.BETA
+        def plot(): return pandas.DataFrame()
+    """,
+    "model/b.py": """
+        def second(x):
+            from .a import first
+            import late.value
+            return first(x) + late.value.N
+    """,
+    "late/value.py": "N = 10",
+    "kernels.py": "def k2(x): return x\ndef k3(x): return -x",
+}
+
+
+def test_local_modules_travel_in_their_current_state(network, script):
+    source = """
+        import config, kernels, model
+        config.BETA = 3
+        def fn(x): return model.first(x), getattr(kernels, f"k{x}")(x)
+    """
+    assert_like_loop(script(source, MODULES).fn, [2, 3])
+    code = network.jobs[0]["code"]
+    sent = code.encode() + base64.b64decode(code.rpartition('data="""')[2])
+    assert b"BETA" in sent
+    for private in ("hunter2", "pandas", str(pathlib.Path.cwd())):
+        assert private.encode() not in sent
+
+
+def test_a_package_that_imports_by_computed_name(network, script):
+    loader = "import importlib\ndef fn(x): return importlib.import_module(f'plugins.p{x}').N"
+    files = {"plugins/__init__.py": loader, "plugins/p2.py": "N = 'two'"}
+    assert_like_loop(script("from plugins import fn", files).fn, [2])
+
+
+def test_a_module_recreates_what_cannot_be_pickled(network, script):
+    module = """
+        import sqlite3
+        db, K = sqlite3.connect(":memory:"), 1
+        def fn(x): return db.execute("select ? * ?", (x, K)).fetchone()
+    """
+    main = script("import store\nstore.K = 5", {"store.py": module})
+    with pytest.warns(lull.LullWarning, match="store.db cannot be sent"):
+        assert_like_loop(main.store.fn, [2])
+    main.store.db.close()
+
+
+def test_notebook_cells(network, script, monkeypatch):
+    main = script("")
+    cells = [
+        "import math\nclass P: k = 1\ndef f(x): return math.floor(x) + P.k\nold = f",
+        "def f(x): return -old(x)\nP.k = 7",
+    ]
+    for number, cell in enumerate(cells):
+        name = f"<cell {number}>"
+        monkeypatch.setitem(linecache.cache, name, (0, None, cell.splitlines(True), name))
+        for statement in ast.parse(cell).body:
+            exec(compile(ast.Module([statement], []), name, "exec"), vars(main))
+    assert_like_loop(main.f, [2.5])
+
+
+def test_the_task_args_and_files(network, script):
+    main = script(
+        """
+        import lull
+        async def fn(file, task): return task.index, task.args, lull.File("b", file.text() * 2)
+    """,
+        {"a.txt": "a"},
+    )
+    [(index, args, file)] = lull.map(main.fn, [pathlib.Path("a.txt")], args=(2.0, {1: 10**18}))
+    assert repr((index, args, file.text())) == repr((0, (2.0, {1: 10**18}), "aa"))
+
+
+def test_decimal_precision(network):
+    import decimal
+
+    with decimal.localcontext(decimal.Context(prec=50)):
+        assert_like_loop(lambda x: 1 / decimal.Decimal(x), [7])
+
+
+def test_a_traceback_names_the_users_file_and_line(network, script):
+    with pytest.raises(lull.ItemError, match="Item 1: ZeroDivisionError") as raised:
+        lull.map(script("\n\ndef fn(x):\n    return 1 / x[0]").fn, [(1,), (0,)])
+    expected = f'last):\n  File "{pathlib.Path.cwd()}/main.py", line 4, in fn\n    return 1 / x[0]'
+    assert expected in str(raised.value.__cause__)
+    assert (raised.value.input, raised.value.results[0]) == ((0,), 1.0)
+
+
+@pytest.mark.parametrize(
+    "source, message",
+    [
+        ("import threading\nlock = threading.Lock()\nfn = lambda x: lock", "<lambda> -> lock can"),
+        ("ids = iter([1])\ndef g(): return next(ids)\ndef fn(x): return g()", "fn -> g -> ids is"),
+        ("def fn(a, b, c): pass", "has 3 required parameters"),
+        ("exec('def fn(x): return x')", "whose source is not available"),
+        ("import os\ndef fn(x): return os.environ.get('PATH')", "environment variable PATH"),
+        ("def fn(x): return 1\nopen('main.py', 'w').write('def fn(x): return 1.0')", "has changed"),
+        ("fn, items = id, [0, {'a': (x for x in ())}]", "items[1]['a'] is a generator"),
+    ],
+)
+def test_refusals_name_the_cause(network, script, source, message):
+    main = script(source)
+    with pytest.raises(lull.LullError, match=re.escape(message)):
+        lull.map(main.fn, getattr(main, "items", [1]))
+    assert network.jobs == []
+
+
+def test_a_running_total_gets_a_warning(network, script):
+    main = script("total = 0\ndef fn(x):\n global total\n total += x")
+    with pytest.warns(lull.LullWarning, match="fn updates total"):
+        lull.submit(main.fn, [1])
+
+
+def test_finds_the_source_of_real_code():
+    modules = [argparse, ast, asyncio.base_events, functools, sys.modules["pandas.core.frame"]]
+    files = {module.__file__ for module in modules}
+    functions = [
+        one
+        for one in gc.get_objects()
+        if type(one) is types.FunctionType and one.__code__.co_filename in files
+    ]
+    assert len(functions) > 400
+    for function in functions:
+        if function.__code__.co_name != "__annotate__":
+            assert find_definition(function).name == function.__code__.co_name

@@ -1,0 +1,143 @@
+"""Which gateway gets a job, and how results are read from it. Uses the single-file client."""
+
+import hashlib
+import http.server
+import importlib.util
+import json
+import pathlib
+import subprocess
+import sys
+import threading
+
+import pytest
+
+SITE, OTHER, KEY = "https://lab.example", "https://public.example", "ab" * 32
+NETWORK = hashlib.sha256(f"gateway {KEY}".encode()).hexdigest()
+
+
+@pytest.fixture(scope="module")
+def single_file(tmp_path_factory):
+    code = "console.log((await import('./amalgamate.ts')).amalgamate('lull'))"
+    command = ["node", "--import", "tsx", "--input-type=module", "-e", code]
+    path = tmp_path_factory.mktemp("client") / "lull.py"
+    path.write_bytes(subprocess.check_output(command, cwd=pathlib.Path(__file__).parents[1]))
+    return path
+
+
+@pytest.fixture
+def lull(single_file, tmp_path, monkeypatch):
+    """With an empty PATH, so that it cannot start a gateway."""
+    for name in ("LULL_URL", "LULL_GATEWAY"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    monkeypatch.setenv("PATH", str(tmp_path))
+    spec = importlib.util.spec_from_file_location("client", single_file)
+    module = importlib.util.module_from_spec(spec)
+    monkeypatch.setitem(sys.modules, "client", module)
+    spec.loader.exec_module(module)
+    return module
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def do_POST(self):
+        self.server.jobs.append(self.rfile.read(int(self.headers["Content-Length"])))
+        self.respond([{"id": "j", "notes": self.server.notes}])
+
+    def do_GET(self):
+        if self.path == "/":
+            self.respond([self.server.info])
+        elif "results" in self.path:
+            self.respond(self.server.readings.pop(0), cut=bool(self.server.readings))
+        else:
+            self.respond([{"progress": {"items": 4}, "state": "failed", "others": 1, "reason": ""}])
+
+    def respond(self, lines, cut=False):
+        self.send_response_only(200)
+        self.send_header("Transfer-Encoding", "chunked")
+        self.send_header("Connection", "close")
+        self.end_headers()
+        for text in [json.dumps(line) + "\n" for line in lines] + ([] if cut else [""]):
+            self.wfile.write(f"{len(text):x}\r\n{text}\r\n".encode())
+
+
+@pytest.fixture
+def gateway(tmp_path):
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.info = {"site": SITE, "network": None, "encodedValues": True}
+        server.jobs, server.notes, server.url = [], [], f"http://127.0.0.1:{server.server_port}"
+        (tmp_path / "lull").mkdir()
+        (tmp_path / "lull/gateway").write_text(f"LULL_GATEWAY={server.url}\n")
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        yield server
+        server.shutdown()
+
+
+@pytest.mark.parametrize(
+    "site, network",
+    [(None, None), (f"{SITE}:443/", None), (SITE, NETWORK), (f"{SITE}/#join={KEY}", NETWORK)],
+)
+def test_uses_a_running_gateway_that_fits(lull, gateway, site, network):
+    lull.site, gateway.info["network"] = site or lull.site, network
+    lull.submit(abs, [1])
+    assert len(gateway.jobs) == 1
+
+
+@pytest.mark.parametrize("pinned", [False, True])
+@pytest.mark.parametrize("site", [OTHER, "http://localhost:8787", f"{SITE}/#join={KEY}"])
+def test_sends_nothing_to_another_site_or_network(lull, gateway, monkeypatch, site, pinned):
+    if pinned:
+        monkeypatch.setenv("LULL_GATEWAY", gateway.url)
+    lull.submit(abs, [1])
+    lull.site = site
+    with pytest.raises(lull.LullError, match="does not serve" if pinned else "Could not start"):
+        lull.submit(abs, [1], shared={"secret": b"x"})
+    assert len(gateway.jobs) == 1
+
+
+def test_avoids_the_gateway_of_another_script(lull, gateway):
+    gateway.info["attached"] = True
+    with pytest.raises(lull.LullError, match="Could not start"):
+        lull.submit(abs, [1])
+
+
+def test_a_stopped_private_gateway_is_not_replaced_by_a_public_one(lull, gateway):
+    lull.site, gateway.info["network"] = SITE, NETWORK
+    lull.submit(abs, [1])
+    gateway.shutdown()
+    gateway.server_close()
+    with pytest.raises(lull.LullError, match="has stopped"):
+        lull.submit(abs, [1])
+
+
+def results(*indexes):
+    return [{"index": index, "value": index * 10} for index in indexes]
+
+
+def test_a_cut_connection_neither_shortens_nor_repeats_results(lull, gateway):
+    gateway.readings = [results(0, 1), results(0, 1, 2, 3)]
+    assert lull.map(abs, range(4)) == [0, 10, 20, 30]
+
+
+def test_results_of_a_job_that_ended_early_stay_beside_their_items(lull, gateway):
+    gateway.readings = [[*results(0, 2), {"code": "job-ended", "message": "Out of time."}]] * 2
+    with pytest.raises(lull.LullError, match="Out of time") as raised:
+        lull.map(abs, range(4))
+    frame = raised.value.results.to_pandas()
+    assert list(frame.result.fillna(-1)) == [0, -1, 20, -1]
+    seen = []
+    with pytest.raises(lull.LullError, match="Out of time"):
+        seen.extend(lull.job("j"))
+    assert seen == [0]
+
+
+def test_shows_table_notes_and_the_output_of_items(lull, gateway, capsys):
+    gateway.notes = ["Row 9 was left out."]
+    logs = ["no \x1b[2Jfit", "no \x1b[2Jfit", *map(str, range(50))]
+    gateway.readings = [[{"index": 0, "logs": logs}]]
+    with pytest.warns(lull.LullWarning, match="Row 9 was left out"):
+        lull.map(abs, [1])
+    shown = capsys.readouterr().err.splitlines()
+    assert shown[:2] == ["lull: item 0: no \ufffd[2Jfit", "lull: item 0: 0"]
+    assert shown[20:] == ['lull: for the rest of the output, call lull.job("j").logs()']

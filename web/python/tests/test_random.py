@@ -1,0 +1,89 @@
+"""Items draw independent numbers, and seeds make them repeatable on any number of workers."""
+
+import random
+
+import pytest
+from compare import assert_like_loop
+
+import lull
+
+STANDARD = """
+import random
+from random import random as imported
+random.seed(SEED)
+class Model:
+    def __init__(self): self.rng = random.Random(SEED and 1 + SEED)
+rng, model = random.Random(SEED and 2 + SEED), Model()
+def run(item, task, draw=random.Random(SEED and 3 + SEED).random):
+    return [random.random(), imported(), rng.gauss(0, 1), model.rng.random(), draw()]
+"""
+NUMPY = """
+import numpy as np
+np.random.seed(SEED)
+rng, legacy = np.random.default_rng(SEED), np.random.RandomState(SEED and 1 + SEED)
+def run(item, task):
+    return [np.random.rand(), rng.random(), rng.spawn(1)[0].random(), legacy.randn()]
+"""
+
+
+@pytest.fixture(params=["standard function", "standard text", "numpy function", "numpy text"])
+def draw(request, network, script):
+    if "numpy" in request.param:
+        request.getfixturevalue("scientific")
+
+    def draw(in_code, workers=1, **options):
+        source = f"SEED = {in_code}" + (NUMPY if "numpy" in request.param else STANDARD)
+        network.workers = workers
+        function = source if "text" in request.param else script(source).run
+        numbers = sum(lull.map(function, range(6), **options), [])
+        assert len(set(numbers)) == len(numbers)
+        return numbers
+
+    return draw
+
+
+def test_unseeded_items_and_jobs_are_independent(draw):
+    assert set(draw(None, workers=2)).isdisjoint(draw(None))
+
+
+def test_a_seed_in_the_code(draw):
+    first = draw(42)
+    assert draw(42, workers=2) == first
+    assert set(draw(7)).isdisjoint(first)
+
+
+def test_the_seed_option(draw):
+    first = draw(None, seed=1)
+    assert draw(None, workers=2, seed=1) == first
+    assert set(draw(None, seed=2)).isdisjoint(first)
+
+
+def test_consecutive_jobs_do_not_repeat_a_seeded_generator(network, script):
+    run = script("SEED = 42" + STANDARD).run
+    assert set(lull.map(run, [0])[0]).isdisjoint(lull.map(run, [0])[0])
+
+
+def test_generators_of_single_items_draw_what_a_loop_draws(network):
+    network.workers = 2
+    generators = [random.Random(seed) for seed in range(100)]
+
+    def draw(item):
+        at, own = item
+        random.seed(at)
+        return generators[at].random(), own.random(), random.random()
+
+    assert_like_loop(draw, [(at, random.Random(-at)) for at in range(100)])
+
+
+def test_submitting_leaves_unused_generators_alone(network):
+    state = random.getstate()
+    lull.submit(lambda seed: random.Random(seed).random(), [1])
+    assert random.getstate() == state
+
+
+def test_generators_that_would_repeat_are_refused(network):
+    pair = [random.Random(), random.Random()]
+    with pytest.raises(lull.ItemError, match="Several items draw from one random generator"):
+        lull.map(lambda _: pair[0].random(), range(2))
+    with pytest.raises(lull.LullError, match=r"items\[1\]\[1\] is a random generator"):
+        lull.map(len, [(0, pair[0]), (1, pair[0])])

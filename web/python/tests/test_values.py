@@ -1,0 +1,164 @@
+"""What results may contain, what strangers cannot do with them, and how pages show them."""
+
+import enum
+import os
+import pickle
+import random
+import subprocess
+import sys
+
+import generate
+import numpy as np
+import pandas as pd
+import pytest
+
+import lull
+from lull._values.decoder import Decoder
+from lull._values.encoder import DICT, LIST, TUPLE, Encoder
+from lull._values.msgpack import pack
+
+
+def test_aliases_and_cycles_survive(network):
+    row = [0]
+    graph = {"rows": [row, row]}
+    graph["self"] = graph
+    [result] = lull.map(lambda item: item, [graph])
+    assert result["self"] is result
+    assert result["rows"][0] is result["rows"][1]
+
+
+def test_to_pandas_keeps_the_index_of_a_series(network):
+    frame = pd.DataFrame({"x": [3, 1, 2]}).sort_values("x")
+    frame["square"] = lull.map(lambda x: x * x, frame["x"]).to_pandas()["result"]
+    assert list(frame["square"]) == [1, 4, 9]
+
+
+def test_scalars_work_on_a_site_without_numpy_and_pandas(network, capsys):
+    items = [np.float64(2), np.int64(3), pd.Timestamp("2024-03-01 00:30+01:00")]
+    assert lull.map(str, items) == [str(item) for item in items]
+    assert "NumPy is not available here" in capsys.readouterr().err
+
+
+def test_a_class_defined_inside_the_function(network):
+    def fn(item, task):
+        import dataclasses
+
+        fit = dataclasses.make_dataclass("Fit", ["slope"])(2.0)
+        return task.checkpoint(fit) if item else fit
+
+    with pytest.warns(lull.LullWarning, match="Fit is not available here"):
+        fit, error = lull.map(fn, range(2), return_exceptions=True)
+    assert repr(fit) == "Fit(slope=2.0)"
+    assert "state is an instance of Fit, which another donor cannot restore" in str(error)
+
+
+def test_an_unsupported_result_is_named(network):
+    with pytest.raises(lull.ItemError, match=r"result\['f'\]\[1\] is a function"):
+        lull.map(lambda x: {"f": [x, lambda: x]}, [1])
+
+
+class Exploit:
+    def __reduce__(self):
+        return os.mkdir, ("exploited",)
+
+
+def instance(module, name, kind, content=None, *attributes):
+    return ["instance", ["class", None, module, name, kind, [TUPLE]], content, *attributes]
+
+
+MT19937 = [
+    DICT,
+    "bit_generator",
+    "MT19937",
+    "state",
+    [DICT, "key", [LIST] + [1] * 624, "pos", 9999],
+]
+
+
+@pytest.mark.parametrize(
+    "tree",
+    [
+        ["pickle", pickle.dumps(Exploit()), ""],
+        ["type", "eval"],
+        ["bytearray", 10**12],
+        ["deque", ["range", 0, 10**12, 1], None],
+        ["Fraction", "1e999999999", 1],
+        ["zone", "../../../etc/passwd"],
+        ["instance", ["class", None, "m", "C", "dataclass", [TUPLE, "a=exit()"]], None],
+        ["instance", ["reference", 0, ""], "exploited"],
+        ["numpy.array", "|O", [TUPLE, 1], b"AAAAAAAA", "C"],
+        ["numpy.array", "<U400000000", [TUPLE, 1], [LIST, ""], "C"],
+        ["numpy.BitGenerator", MT19937, None],
+        ["pandas.Index", ["range", 0, 10**12, 1], None, None],
+    ],
+    ids=lambda tree: tree[0],
+)
+def test_hostile_results_are_refused(tree, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with pytest.raises(ValueError, match="cannot be decoded"):
+        Decoder({0: os.mkdir}).decode(pack(tree))
+    assert os.listdir() == []
+
+
+@pytest.mark.filterwarnings("ignore")
+def test_results_cannot_import_or_instantiate_other_classes():
+    decode = Decoder({}).decode
+    assert type(decode(pack(instance("subprocess", "Popen", "plain")))) is not subprocess.Popen
+    assert type(decode(pack(instance(__name__, "Exploit", "plain")))) is not Exploit
+    decode(pack(instance("this", "s", "plain")))
+    assert "this" not in sys.modules
+
+
+class Color(enum.Enum):
+    RED = 1
+
+
+def test_results_cannot_modify_enum_members():
+    assert Decoder({}).decode(pack(instance(__name__, "Color", "enum", 1, "_value_", 2))).value == 1
+
+
+@pytest.mark.filterwarnings("ignore")
+def test_corrupt_results_raise_only_value_errors():
+    r, refused = random.Random(1), 0
+    for _ in range(1000):
+        value = r.choice([generate.value, generate.ndarray, generate.labelled])(r)
+        data = bytearray(Encoder({}).encode(value))
+        data[r.randrange(len(data))] = r.randrange(256)
+        try:
+            Decoder({}).decode(bytes(data))
+        except ValueError:
+            refused += 1
+    assert refused > 500
+
+
+TABLE = pd.DataFrame({"kind": ["cat", "dog", "cat"], "x": [1, 2, 4]})
+TOO_LARGE = "(too large to convert; read this value from Python)"
+
+
+def doubling(levels):
+    return [doubling(levels - 1)] * 2 if levels else []
+
+
+@pytest.mark.parametrize(
+    "value, shown",
+    [
+        (TABLE.groupby("kind").mean(), [{"kind": "cat", "x": 2.5}, {"kind": "dog", "x": 2}]),
+        (TABLE.describe()[:1], [{"index": "count", "x": 3}]),
+        (TABLE[TABLE.x > 2], [{"kind": "cat", "x": 4}]),
+        (TABLE[["x", "x"]][:1], [{"x": 1, "x.1": 1}]),
+        (TABLE.set_index("kind").x, [["cat", 1], ["dog", 2], ["cat", 4]]),
+        (TABLE.kind.value_counts(), {"cat": 2, "dog": 1}),
+        (TABLE.x, [1, 2, 4]),
+        (np.arange(4.0).reshape(2, 2).T, [[0, 2], [1, 3]]),
+        (np.array([0.5, -3], "f2"), [0.5, -3]),
+        (np.array([1 + 2j]), [{"real": 1, "imag": 2}]),
+        (np.ma.array([1, 2], mask=[False, True]), [1, None]),
+        (np.array([(1, 2.5)], "i8,f8"), [[1, 2.5]]),
+        (np.array(["2024-03", "NaT"], "M8[M]"), ["2024-03-01T00:00:00.000Z", None]),
+        (range(10**12), TOO_LARGE),
+        (np.empty((10**9, 0)), TOO_LARGE),
+        (doubling(40), TOO_LARGE),
+    ],
+)
+def test_javascript_sees_labels_and_all_rows(pyodide, value, shown):
+    assert pyodide(show={"lull:python": Encoder({}).encode(value)}) == shown

@@ -1,0 +1,15 @@
+// What a client checks before it trusts a gateway that it found running.
+import { createHash } from 'node:crypto';
+import { parseInvite } from '../../kernel/lib/invite.ts';
+
+export interface About {
+  /** Identifies the private network without revealing its key; null for the public one. */
+  readonly network: string | null;
+  /** The gateway exits with the program that started it. */
+  readonly attached: boolean;
+}
+
+export function aboutGateway({ url, attached }: { readonly url: string; readonly attached: boolean }): About {
+  const invite = parseInvite(new URL(url).hash);
+  return { network: typeof invite === 'object' ? createHash('sha256').update(`gateway ${invite.key}`).digest('hex') : null, attached };
+}

@@ -1,0 +1,121 @@
+// What manifest version 3 changes in the Python engine. Functions and values sent by lull.py are tested in web/python.
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { pack, unpack } from '../../web/kernel/lib/packed.ts';
+import { rounded } from '../../web/kernel/lib/rounded.ts';
+import { encodeRow } from '../../web/kernel/lib/table-row.ts';
+import { decodeForPython, decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { pythonAssets } from './python-assets.ts';
+import { EngineInNode, unpacked, type Opened } from './testing/node-worker.ts';
+
+let assets: Opened['assets'];
+let python: EngineInNode;
+beforeAll(async () => {
+  [assets, python] = await Promise.all([pythonAssets().then(unpacked), EngineInNode.start('engines/python.ts')]);
+}, 120_000);
+afterAll(() => python.end());
+
+const open = (code: string, semantics: Opened['semantics'] = {}) =>
+  python.open({ code, shared: [], assets, semantics: { version: 3, epochMs: Date.UTC(2026, 0), ...semantics } });
+const evaluating = `
+from array import array
+from collections import *
+from dataclasses import dataclass
+from datetime import *
+from enum import IntEnum
+import js
+class Color(IntEnum): RED = 1
+@dataclass
+class Point:
+    x: int
+def run(item, task):
+    return eval(item) if isinstance(item, str) else repr(item)`;
+const fakeNumpy = 'import random\nclass mtrand: _rand = random.Random()\nGenerator = RandomState = mtrand';
+const encoded = (expression: string) => python.runEncoded(encodeValue(expression));
+
+test('JavaScript reads the same values as in version 2', async () => {
+  const expression = `[
+    None, 2.0, -0.0, 2**53 + 1, -(10**30), "é😀", b"ab", bytearray(2), (1, (2,)), [0.5] * 20, range(5, 0, -2), frozenset([1]),
+    {1: "x", (1, 2): None}, {"10": 1, "9": 2}, {"9": 1, "a": 3}, {"__proto__": 1}, Counter("aab"), defaultdict(lambda: 0, a=1),
+    date(26, 1, 2), datetime(2026, 1, 2, 3, 4, 5, 6000, timezone(timedelta(hours=1))), array("d", [1.5]), array("h", [1]),
+    memoryview(b"a"), Color.RED, Point(1), namedtuple("P", "x")(1), js.Float32Array.new(2), js.BigInt(1), [[1]] * 2]`;
+  await python.open({ code: evaluating, shared: [], assets });
+  const before = await python.run(expression);
+  await open(evaluating);
+  expect(await python.run(expression)).toStrictEqual(before);
+});
+
+test('a reduce step and table rows get exact types', async () => {
+  await open(evaluating);
+  const expressions = ['2.0', '1000000000000000000', '(1,)', "'a'", 'None', 'Point(x=1)'];
+  const results = [];
+  for (const expression of expressions) results.push(decodeForPython(await encoded(expression)));
+  expect(await python.run(results)).toBe(`[${expressions.join(', ')}]`);
+  const row = encodeRow([
+    { column: 'dose', value: 2, text: '2.0', float: true },
+    { column: '1', value: 2, text: '2', float: false },
+  ]);
+  expect(decodeValue(await python.runEncoded(row))).toBe("{'dose': 2.0, '1': 2}");
+});
+
+test('checks with a tolerance round the floats inside Python values', async () => {
+  await open(evaluating);
+  const near = async (x: string) => rounded(unpack(pack([await encoded(`(${x}, [${x}] * 20, ${x}j)`)]))!, 1e-9).bytes;
+  expect(await near('3.0000000000000004')).toEqual(await near('3.0'));
+  expect(await near('3.001')).not.toEqual(await near('3.0'));
+});
+
+test('a job with NumPy is warned of its 32-bit integers', async () => {
+  const shared = ['numpy/__init__.py', 'numpy/random.py'].map((path) => ({
+    path,
+    role: 'data' as const,
+    content: new TextEncoder().encode(fakeNumpy),
+  }));
+  await python.open({ code: evaluating, shared, assets, semantics: { version: 3 } });
+  await python.run('1');
+  expect(python.logs).toEqual([expect.stringContaining('32 bits')]);
+});
+
+const searching = `
+import time
+def run(item, task):
+    start, rounds = time.time(), 0
+    while time.time() - start < 0.2:
+        rounds += 1
+    return [start * 1000, rounds]`;
+
+test('an unchecked job has the real date and real elapsed time', async () => {
+  await open(searching);
+  const before = Date.now();
+  const [start, rounds] = (await python.run(0)) as [number, number];
+  expect(start).toBeGreaterThanOrEqual(before - 1);
+  expect(start + 199).toBeLessThanOrEqual(Date.now() + 1);
+  expect(rounds).toBeGreaterThan(250);
+  expect(python.logs).toEqual([]);
+});
+
+test('a checked job has a repeatable clock, and its log says so', async () => {
+  await open(searching, { checked: true });
+  const readings = async (index: number) => (await python.run(0, index)) as number[];
+  const first = await readings(1);
+  expect(python.logs.join()).toContain('virtual clock');
+  expect((await readings(2))[0]).not.toBe(first[0]);
+  expect(await readings(1)).toEqual(first);
+});
+
+test('a checkpoint restores types, generators and the virtual clock', async () => {
+  const code = `
+import random, time
+from dataclasses import dataclass
+@dataclass
+class State:
+    at: tuple
+    own: random.Random
+shared = random.Random()
+def run(item, task):
+    state = task.restored or State((2.0, shared.random(), random.random(), time.time()), random.Random())
+    task.checkpoint(state)
+    return [bool(task.restored), repr(state.at), state.own.random(), shared.random(), random.random(), time.time()]`;
+  await open(code, { checked: true });
+  const [, ...uninterrupted] = (await python.run(0)) as unknown[];
+  expect(await python.run(0)).toEqual([true, ...uninterrupted]);
+});

@@ -1,0 +1,83 @@
+// Python's sources of time and entropy. Pyodide reads them from JavaScript's globals, which are redirected to the running job's environment.
+import { ItemClock, type ClockState } from '../../item-clock.ts';
+import { itemRandom } from '../../item-random.ts';
+import type { Surroundings } from '../engine.ts';
+
+interface Item {
+  readonly index: number;
+  now(): number;
+  random(): number;
+}
+
+const realNow = Date.now;
+let current: Environment | undefined;
+let isReadingClock = false;
+
+export class Environment {
+  #item: Item | undefined;
+  #clock: ItemClock | undefined;
+  #lastMs = 0;
+  /** The same in every worker of a job, so that all of them load the same module. */
+  readonly #loadRandom: () => number;
+
+  private constructor(private readonly around: Surroundings) {
+    this.#loadRandom = around.version === undefined ? itemRandom('0'.repeat(64), 0) : itemRandom(around.seed, -1, undefined, 'globals');
+  }
+
+  /** Call it before each start of Python. */
+  static activate(around: Surroundings): Environment {
+    return (current = new Environment(around));
+  }
+
+  beginItem(item: Item, clock?: ClockState): void {
+    this.#item = item;
+    this.#clock = clock && new ItemClock(this.around, item.index, clock);
+  }
+
+  clockState(): ClockState | undefined {
+    return this.#clock?.state();
+  }
+
+  slept(seconds: number): void {
+    this.#clock?.sleep(BigInt(Math.round(seconds * 1e9)));
+  }
+
+  random(): number {
+    return this.#item ? this.#item.random() : this.#loadRandom();
+  }
+
+  nowMs(): number {
+    const { version, checked, seeded } = this.around;
+    if (version === undefined) return this.#item?.now() ?? realNow();
+    // File timestamps must not advance a virtual clock: the first item of a worker touches more files than the others.
+    if (!isReadingClock) return realNow();
+    if (checked || seeded) return Number((this.#clock ??= new ItemClock(this.around, this.#item?.index ?? 0)).read('wall')) / 1e6;
+    // Browsers count whole milliseconds, which would give many items the same time-based seed.
+    const now = realNow();
+    return (this.#lastMs = Math.floor(this.#lastMs) === now ? Math.min(this.#lastMs + 0.001, now + 0.999) : now + Math.random() / 2);
+  }
+}
+
+export function redirectGlobals(): void {
+  Date.now = () => current?.nowMs() ?? realNow();
+  const getRandomValues = (view: Uint8Array) => {
+    const words = new Uint32Array(Math.ceil(view.length / 4));
+    for (let i = 0; i < words.length; i++) words[i] = current!.random() * 2 ** 32;
+    view.set(new Uint8Array(words.buffer, 0, view.length));
+    return view;
+  };
+  Object.defineProperty(crypto, 'getRandomValues', { value: getRandomValues });
+}
+
+/** Tells the program's own readings of the clock from Emscripten's. */
+export function withClockHook(imports: WebAssembly.Imports): WebAssembly.Imports {
+  const wasi = imports['wasi_snapshot_preview1']!;
+  const read = wasi['clock_time_get'] as (...args: unknown[]) => number;
+  const hooked = (...args: unknown[]) => {
+    isReadingClock = true;
+    const errno = read(...args);
+    isReadingClock = false;
+    return errno;
+  };
+  return { ...imports, wasi_snapshot_preview1: { ...wasi, clock_time_get: hooked } };
+}

@@ -1,0 +1,33 @@
+/// <reference types="node" />
+// The Python engine for the tests in web/python: one request and one response per line, in typed JSON.
+import { createInterface } from 'node:readline';
+import { decodeForPython, decodeValue, encodeValue } from '../../../web/kernel/lib/value-codec.ts';
+import { plain } from '../../../web/text/plain.ts';
+import { parseTyped, typed } from '../../../web/text/typed-json.ts';
+import { pythonAssets } from '../python-assets.ts';
+import { EngineInNode, unpacked, type Opened } from './node-worker.ts';
+
+interface Job extends Pick<Opened, 'code' | 'shared' | 'semantics'> {
+  readonly args: unknown;
+  readonly items: readonly (readonly [index: number, item: unknown])[];
+}
+
+const [assets, engine] = await Promise.all([pythonAssets().then(unpacked), EngineInNode.start('engines/python.ts')]);
+const failure = ({ name, message, stack }: Error) => ({ error: { name, message, stack } });
+
+async function compute({ items, ...job }: Job): Promise<object[]> {
+  await engine.open({ ...job, assets });
+  const results: object[] = [];
+  for (const [index, item] of items) {
+    const outcome = await engine.runEncoded(encodeValue(item), index).then((bytes) => ({ value: decodeForPython(bytes) }), failure);
+    results.push({ index, ...outcome, logs: engine.logs });
+  }
+  return results;
+}
+
+for await (const line of createInterface(process.stdin)) {
+  const request = parseTyped(line) as Job | { readonly show: unknown };
+  if ('show' in request) console.log(JSON.stringify(decodeValue(encodeValue(request.show)), plain));
+  else console.log(JSON.stringify(await compute(request).catch((error: Error) => [{ index: 0, ...failure(error) }]), typed));
+}
+await engine.end();
