@@ -11,7 +11,7 @@ test('a table is shown as it is read, corrected with the keyboard, computed, and
   await page.keyboard.type('A table');
   await page.getByLabel('Input', { exact: true }).fill('Trial of May\n\nid;2020;dose\n007;1,234;a\n008;5,678;b\n009;9;c\nSum;15,912;\n');
   const preview = page.getByRole('region', { name: 'The table as it is read' });
-  await expect(preview).toContainText('Trial of May');
+  await expect(page.getByRole('list', { name: 'Notes on the table' })).toContainText('Trial of May');
 
   // What may mean two things is asked, and submitting leads there.
   await page.getByRole('button', { name: 'Submit job' }).click();
@@ -36,7 +36,20 @@ test('a table is shown as it is read, corrected with the keyboard, computed, and
   await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
   await expect(page.getByRole('status').first()).toHaveText(/done/, { timeout: 30_000 });
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download CSV' }).click()]);
-  expect(await readFile(await download.path(), 'utf8')).toBe('id,2020,dose,result,error\r\n7,1.234,a,2.468,\r\n8,5.678,b,,too much\r\n');
+  expect(await readFile(await download.path(), 'utf8')).toBe(
+    'id,2020,dose,result,error\r\n007,1.234,a,2.468,\r\n008,5.678,b,,too much\r\n',
+  );
+});
+
+test('a workbook asks for its sheet, and shows typed cells and notes', async ({ cluster }) => {
+  const { page } = await cluster.join('/jobs/new', { browser: 'shared' });
+  await page.getByLabel('Kind of input').selectOption('table');
+  await page.getByLabel('A file with a table').setInputFiles(`${import.meta.dirname}/../web/text/testing/samples.xlsx`);
+  await page.getByRole('radio', { name: 'Samples' }).check();
+  await expect(page.getByText('That is 2 items.')).toBeVisible();
+  await expect(page.getByLabel('Type of ok')).toHaveValue('boolean');
+  await expect(page.getByRole('cell', { name: '2024-03-05', exact: true })).toBeVisible();
+  await expect(page.getByRole('list', { name: 'Notes on the table' })).toContainText('"#DIV/0!" in row 2');
 });
 
 test('a large table is read in a Worker, corrected, and submitted whole', async ({ cluster }) => {

@@ -40,6 +40,7 @@ export interface StartCommand extends OfSite {
   readonly code: string;
   readonly input: Input;
   readonly form: Form;
+  readonly formulaGuard: boolean;
   readonly name: string | undefined;
   readonly args: unknown;
   readonly reduce: string | undefined;
@@ -67,6 +68,7 @@ export interface JobCommand extends OfSite {
   readonly kind: 'status' | 'results' | 'logs' | 'pause' | 'resume' | 'cancel';
   readonly id: string;
   readonly form: Form;
+  readonly formulaGuard: boolean;
   /** Only what the job's reduce step makes of all values. */
   readonly reduced: boolean;
   /** Prints the results that exist, without waiting for the rest. */
@@ -162,6 +164,7 @@ export function commandOf(
         kind,
         id,
         form: formOf(values, 'json'),
+        formulaGuard: values['no-formula-guard'] !== true,
         reduced: values.reduced === true,
         partial: values.partial === true,
         out: values.out,
@@ -292,6 +295,7 @@ function jobOptions(values: Values) {
     close: values.close === undefined ? undefined : Number(values.close),
     compare: values.compare,
     sameEngine: values['same-engine'] === true,
+    formulaGuard: values['no-formula-guard'] !== true,
     detach: values.detach === true,
   };
 }
@@ -346,6 +350,7 @@ function parsed(argv: readonly string[]) {
         json: flag,
         full: flag,
         csv: flag,
+        'no-formula-guard': flag,
         stdout: flag,
         reduced: flag,
         partial: flag,

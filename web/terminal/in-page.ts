@@ -66,8 +66,13 @@ class TerminalPage {
   }
 
   /** What has come since the last time: waits for something. */
-  async next(form: ReadingForm, withFiles: boolean): Promise<Output> {
-    this.#reading ??= new Reading(this.#begun(), form, { withFiles, stopWaiting: this.#waiting.signal, columns: this.#columns });
+  async next(form: ReadingForm, withFiles: boolean, formulaGuard = true): Promise<Output> {
+    this.#reading ??= new Reading(this.#begun(), form, {
+      withFiles,
+      formulaGuard,
+      stopWaiting: this.#waiting.signal,
+      columns: this.#columns,
+    });
     return this.#reading.take();
   }
 

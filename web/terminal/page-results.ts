@@ -4,9 +4,10 @@ import { programOutput } from '../dashboard/view/program-output.ts';
 import { filesIn, readFiles } from '../kernel/lib/files.ts';
 import { RangeSet, type Span } from '../kernel/lib/ranges.ts';
 import type { Job, Result } from '../sdk/types.ts';
+import type { CsvOptions } from '../text/csv.ts';
 import { pairedRows } from '../text/paired-rows.ts';
 import { plain } from '../text/plain.ts';
-import { resultsTable } from '../text/results-table.ts';
+import { inputsWithCells, resultsTable } from '../text/results-table.ts';
 import { typed } from '../text/typed-json.ts';
 import type { Form } from './arguments.ts';
 
@@ -47,7 +48,7 @@ export interface Output {
   readonly over: boolean;
 }
 
-export interface ReadingOptions {
+export interface ReadingOptions extends CsvOptions {
   /** Of the table that the items are rows of, where we know it. */
   readonly columns?: readonly string[] | undefined;
   /** In the order in which items finish. */
@@ -135,8 +136,8 @@ export class Reading {
     }
     if (this.form === 'csv') {
       for (const { value } of results.filter((result) => 'value' in result)) await readFiles(filesIn(value));
-      const { rows, outcomes } = await pairedRows(results, (from, max) => job.inputs(from, max));
-      for (const line of resultsTable(rows, outcomes, this.options.columns)) {
+      const { rows, outcomes } = await pairedRows(results, (from, max) => inputsWithCells(job, from, max));
+      for (const line of resultsTable(rows, outcomes, this.options.columns, this.options)) {
         // Programs of a shell take the CR for a part of the last cell.
         this.#push(line.replace(/\r\n$/, '\n'));
         if (this.#chars >= charsMax) await this.#offer();

@@ -293,7 +293,7 @@ class Terminal {
     };
     const written = out === undefined ? undefined : new WrittenFiles(out, names);
     for (let isOver = false; !isOver;) {
-      const output = await this.connection.call('next', form, written !== undefined);
+      const output = await this.connection.call('next', form, written !== undefined, this.command.formulaGuard);
       const { pieces, failures, files, over } = output;
       isOver = over;
       // After SIGHUP there is no terminal to write to, but --out still gets its files.

@@ -1,6 +1,6 @@
 import type { Job, Result } from '../../sdk/types.ts';
 import { pairedRows } from '../../text/paired-rows.ts';
-import { resultsTable } from '../../text/results-table.ts';
+import { inputsWithCells, resultsTable } from '../../text/results-table.ts';
 import { csvPieces, fileNameOf, jsonPieces, ndjsonPieces } from '../view/export.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../view/result-files.ts';
 import { save } from '../view/save.ts';
@@ -17,7 +17,7 @@ export async function downloadLogs(job: Job): Promise<void> {
 }
 
 async function tablePieces(job: Job, results: readonly Result[], columns: readonly string[]): Promise<Iterable<string>> {
-  const { rows, outcomes } = await pairedRows(results, (from, max) => job.inputs(from, max));
+  const { rows, outcomes } = await pairedRows(results, (from, max) => inputsWithCells(job, from, max));
   return resultsTable(rows, outcomes, columns);
 }
 

@@ -75,9 +75,9 @@ class GatewayPage {
   }
 
   /** Answers with the number of the reading. */
-  async read(id: string, form: Form | 'typed' | 'encoded', asCompleted: boolean): Promise<number> {
+  async read(id: string, form: Form | 'typed' | 'encoded', asCompleted: boolean, formulaGuard: boolean): Promise<number> {
     const job = await this.#find(id);
-    this.#readings.set(++this.#lastReading, { job, reading: new Reading(job, form, { asCompleted }) });
+    this.#readings.set(++this.#lastReading, { job, reading: new Reading(job, form, { asCompleted, formulaGuard }) });
     return this.#lastReading;
   }
 

@@ -71,6 +71,11 @@ const ofResults = {
     description:
       'full: a result a line. json: a value a line, null where the item failed or did not finish. typed: as full, and what JSON has no word for is like {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, always in input order, with Python values left encoded for lull.py. csv: a table, when all is done. stdout: what programs print.',
   },
+  formulaGuard: {
+    enum: ['on', 'off'],
+    default: 'on',
+    description: 'For csv. off: no apostrophe before text that a spreadsheet would evaluate.',
+  },
   order: {
     enum: ['input', 'completed'],
     default: 'input',

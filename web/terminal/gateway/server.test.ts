@@ -207,7 +207,7 @@ describe('requests', () => {
 
   test.each([
     ['/jobs?form=xml', 400, 'bad-input', 'form is one of full, json, typed, encoded, csv, stdout.'],
-    ['/jobs?from=1', 400, 'bad-input', 'There is no "from" here: after "?" come form and order.'],
+    ['/jobs?from=1', 400, 'bad-input', 'There is no "from" here: after "?" come form, formulaGuard and order.'],
     ['/job', 404, 'not-found', 'There is no POST /job: /openapi.json lists what there is.'],
     [`/jobs/${id}`, 404, 'not-found', `There is no POST /jobs/${id}: there is GET.`],
     [`/jobs/${id}/priority`, 400, 'bad-input', 'What was sent is no JSON.'],

@@ -132,7 +132,7 @@ function checkedQuery({ query: known = {} }: Route, given: Request['query']): Re
     if (schema === undefined)
       throw new SiteError(
         'bad-input',
-        `There is no "${name.slice(0, 40)}" here: after "?" ${names.length === 0 ? 'comes nothing' : `come ${names.join(' and ')}`}.`,
+        `There is no "${name.slice(0, 40)}" here: after "?" ${names.length === 0 ? 'comes nothing' : `come ${new Intl.ListFormat('en-GB').format(names)}`}.`,
       );
     const values = schema['enum'] as readonly string[] | undefined;
     if (typeof value !== 'string' || values?.includes(value) === false)
@@ -143,7 +143,7 @@ function checkedQuery({ query: known = {} }: Route, given: Request['query']): Re
 
 async function stream(job: string, query: Readonly<Record<string, string>>, response: Response, call: Around['call']): Promise<void> {
   const form = (query['form'] ?? 'full') as keyof typeof forms;
-  const reading = await call('read', job, form, query['order'] === 'completed');
+  const reading = await call('read', job, form, query['order'] === 'completed', query['formulaGuard'] !== 'off');
   response.on('close', () => void call('endReading', reading).catch(() => undefined));
   nameJob(response, job);
   await send(forms[form], response, () => call('next', reading));
