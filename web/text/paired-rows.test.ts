@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { missingResult, pairedRows, unknownInput } from './paired-rows.ts';
+import { missingResult } from './missing-result.ts';
+import { pairedRows, unknownInput } from './paired-rows.ts';
 
 const inputs = (itemOf: (index: number) => unknown) => async (from: number, max: number) =>
   Array.from({ length: max }, (_, at) => itemOf(from + at));

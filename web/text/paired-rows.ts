@@ -1,4 +1,5 @@
 // Pairs results with their inputs by index. A job that is running, or has ended early, has gaps in its results.
+import { missingResult } from './missing-result.ts';
 import { isRow } from './results-table.ts';
 
 /** What `job.inputs()` returns for an input that no member holds, as after a cancel. */
@@ -7,13 +8,6 @@ export const unknownInput = '(the input can no longer be fetched)';
 /** The most inputs that the SDK returns per call. */
 const pageItems = 2_000;
 
-/** Stands in for an item without a result wherever only its position identifies a line. */
-export const missingResult = (index: number) => ({
-  index,
-  error: { name: 'MissingResult', message: 'This item has no result.', stack: '', input: undefined },
-  by: [],
-  tookMs: 0,
-});
 type MissingResult = ReturnType<typeof missingResult>;
 
 /**
