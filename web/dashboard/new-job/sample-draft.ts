@@ -1,4 +1,5 @@
 // A sample or an old job as a draft of the form.
+import { cellsOf } from '../../kernel/lib/table-row.ts';
 import type { Runtime } from '../../kernel/lib/runtimes.ts';
 import { itemMsDefault, jobLifeMsDefault } from '../../kernel/limits.ts';
 import type { Checking, JobInput, JobManifest, Purpose, SharedFile } from '../../kernel/protocol/job-manifest.ts';
@@ -7,6 +8,7 @@ import type { Job } from '../../sdk/types.ts';
 import { dayMs, emptyDraft, minutesOf, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
 import { emptyInput, type InputDraft } from './input-draft.ts';
+import { tableDraft } from './table-draft.ts';
 import { checkingOfJob } from './checking-draft.ts';
 
 async function shipped(path: string): Promise<Blob> {
@@ -122,6 +124,8 @@ async function inputOf(job: Job, input: JobInput): Promise<InputDraft | null> {
     case 'items': {
       if (input.items > clonedItemsMax) return null;
       const values = await job.inputs(0, input.items);
+      const rows = values.map(cellsOf);
+      if (rows.length > 0 && rows.every((row) => row !== undefined)) return tableDraft(rows);
       if (values.every((value) => typeof value === 'string' && !/[\r\n]/.test(value)))
         return { ...emptyInput, kind: 'lines', text: { ...emptyInput.text, lines: values.join('\n') } };
       const json = JSON.stringify(values);
