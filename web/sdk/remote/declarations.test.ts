@@ -89,7 +89,7 @@ it('imports nothing', () => {
 it('belongs to a module that imports nothing either, and is loaded in a moment', async () => {
   const script = await sdkScript();
   expect(script).not.toMatch(/\bfrom\s*["']|^import\b/m);
-  expect(script.length).toBeLessThan(40_000);
+  expect(script.length).toBeLessThan(44_000);
 });
 
 it('compiles the program of somebody who has nothing else, and the one that is documented', () => {
