@@ -19,6 +19,10 @@ from lull_worker.streams import Streams
 _NUMPY_NOTICE = (
     "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64."
 )
+_STREAMS_NOTICE = (
+    "Lull: a random generator created outside the function has a separate stream for each item, "
+    "so its numbers differ from those of a loop."
+)
 
 _loader = Loader()
 
@@ -57,6 +61,8 @@ class Worker:
         self.streams.begin_item(index)
         if index == 0 and "numpy" in sys.modules and sys.maxsize < 2**32:
             print(_NUMPY_NOTICE, file=sys.stderr)
+        if index == 0 and self.streams.replaces_captured:
+            print(_STREAMS_NOTICE, file=sys.stderr)
         if checkpoint is None:
             return None
         state, generators = (self.decode_untrusted(part) for part in checkpoint)

@@ -199,6 +199,13 @@ CASES = {
         import pandas
         def fn(x: pandas.Series) -> pandas.DataFrame: return x
     """,
+    "a long chain of calls": "def f0(x): return x\n"
+    + "".join(f"def f{i + 1}(x): return f{i}(x) + 1\n" for i in range(60))
+    + "fn = f60",
+    "the order of class attributes": """
+        class Params: rate, kind, size = 0.5, int, [1]
+        def fn(x): return [name for name in vars(Params) if name[0] != "_"]
+    """,
     "a large global": "TABLE = list(range(200_000))\ndef fn(x): return TABLE[-x]",
 }
 
@@ -337,10 +344,44 @@ def test_refusals_name_the_cause(network, script, source, message):
     assert network.jobs == []
 
 
-def test_a_running_total_gets_a_warning(network, script):
-    main = script("total = 0\ndef fn(x):\n global total\n total += x")
-    with pytest.warns(lull.LullWarning, match="fn updates total"):
-        lull.submit(main.fn, [1])
+@pytest.mark.parametrize(
+    "source, message",
+    [
+        ("total = 0\ndef fn(x):\n global total\n total += x", "fn updates total"),
+        ("import os\ndef fn(x): return os.path.exists(x)", "only the files in shared="),
+        ("def fn(x): return x.timestamp()", "time zone of donors is UTC"),
+    ],
+)
+def test_dependence_on_this_machine_gets_a_warning(network, script, monkeypatch, source, message):
+    monkeypatch.setattr("time.timezone", -3600)
+    with pytest.warns(lull.LullWarning, match=message):
+        lull.submit(script(source).fn, [1])
+
+
+def test_only_the_imports_of_the_function_itself_are_required(network, script):
+    source = "class M:\n def plot(self): import seaborn\ndef fn(x):\n import numpy\n return M"
+    lull.submit(script(source).fn, [1])
+    assert "\n    import numpy\n    try:\n        import seaborn\n" in network.jobs[0]["code"]
+
+
+LIBRARIES = {
+    "_pydecimal": "str(m.Decimal(x).ln(m.Context(prec=40)))",
+    "argparse": "m.ArgumentParser('p').parse_known_args(['-x'])[1]",
+    "configparser": "m.ConfigParser({'a': x, 'b': '%(a)s0'}).getint('DEFAULT', 'b')",
+    "difflib": "list(m.ndiff(['abcd', 'e'], ['abce', 'e'] * x))",
+    "fractions": "m.Fraction('1/3') ** x + 1",
+    "ipaddress": "list(m.ip_network('192.0.2.0/24').subnets(x))",
+    "plistlib": "m.loads(m.dumps({'a': [x, 2.0]}, fmt=m.FMT_BINARY))",
+    "statistics": "m.stdev([1, x, 7.5]), m.NormalDist(x) * 2",
+}
+
+
+@pytest.mark.filterwarnings("ignore")
+@pytest.mark.parametrize("name", LIBRARIES)
+def test_a_real_library_as_the_users_own_module(network, script, name):
+    source = pathlib.Path(ast.__file__).with_name(f"{name}.py").read_text()
+    main = script(f"import m\ndef fn(x): return {LIBRARIES[name]}", {"m.py": source})
+    assert_like_loop(main.fn, [2])
 
 
 def test_finds_the_source_of_real_code():

@@ -75,6 +75,24 @@ def test_generators_of_single_items_draw_what_a_loop_draws(network):
     assert_like_loop(draw, [(at, random.Random(-at)) for at in range(100)])
 
 
+def test_a_loop_variable_does_not_make_a_generator_shared(network):
+    code = """
+import random, types
+agents = []
+for seed in range(50):
+    agent = types.SimpleNamespace(rng=random.Random(seed))
+    agents.append(agent)
+def run(item): return agents[item].rng.random() / item
+"""
+    _, *drawn = lull.map(code, [0, 1, 49], return_exceptions=True)
+    assert drawn == [random.Random(seed).random() / seed for seed in (1, 49)]
+
+
+def test_a_shared_generator_gets_a_notice(network, capsys):
+    lull.map(random.Random(1).randrange, [5])
+    assert "a separate stream for each item" in capsys.readouterr().err
+
+
 def test_submitting_leaves_unused_generators_alone(network):
     state = random.getstate()
     lull.submit(lambda seed: random.Random(seed).random(), [1])

@@ -6,6 +6,7 @@ import ast
 import dis
 import importlib.util
 import re
+import time
 import types
 from collections.abc import Iterator
 from typing import Any
@@ -13,6 +14,8 @@ from typing import Any
 from lull._shipping.source import nested_code
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
+_LOCAL_TIME = {"fromtimestamp", "timestamp", "mktime", "localtime", "today"}
+_FILE_SEARCHES = {"exists", "isfile", "is_file", "isdir", "is_dir", "glob", "rglob", "listdir"}
 
 
 def global_names(code: types.CodeType) -> list[str]:
@@ -43,6 +46,7 @@ class Usage:
         self.aliases: list[tuple[str, tuple[str, ...]]] = []
         """The names that those imports bind, each with the module and attribute it stands for."""
         self.attributes: set[str] = set()
+        self.called: set[str] = set()
         self.strings: set[str] = set()
         self.accumulators: set[str] = set()
         """Outer variables that the code updates in place, as in `global total; total += x`."""
@@ -57,6 +61,16 @@ class Usage:
             optional = optional or isinstance(node, ast.Try) or "TYPE_CHECKING" in guard
             pending += [(child, optional) for child in self._visit(node, optional)]
         self.accumulators &= declared
+
+    def hazards(self, outer_names: set[str]) -> Iterator[str]:
+        """What may give another answer on a donor without raising an error."""
+        for name in sorted(self.accumulators & outer_names):
+            yield f"updates {name}, but every donor has its own copy of it"
+        for name in sorted(self.called & _FILE_SEARCHES):
+            yield f"calls {name}(), but donors see only the files in shared="
+        if time.timezone or time.daylight:
+            for name in sorted(self.called & _LOCAL_TIME):
+                yield f"calls {name}(), but the local time zone of donors is UTC"
 
     def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:
         """Records the node, and yields the children that remain to be visited."""
@@ -73,6 +87,8 @@ class Usage:
             return
         if isinstance(node, (ast.Import, ast.ImportFrom)):
             self._add_import(node, optional)
+        elif isinstance(node, ast.Call):
+            self.called.add(getattr(node.func, "attr", getattr(node.func, "id", "")))
         elif isinstance(node, ast.Constant) and isinstance(node.value, str):
             self.strings.add(node.value)
         elif isinstance(node, ast.AugAssign) and isinstance(node.target, ast.Name):

@@ -13,7 +13,8 @@ from typing import Any, Callable
 from lull._errors import LullError, warn
 from lull._modules import is_own_module
 from lull._shipping.items import ItemEncoder
-from lull._shipping.pickler import JobPickler, Variable
+from lull._shipping.ordering import Variable
+from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
 from lull._values.registry import UnsupportedValue
 
@@ -45,9 +46,9 @@ class Bundle:
             except (LullError, Warning, OSError):
                 raise
             except Exception as error:
-                variable = _reimportable(job.trail)
+                variable = _reimportable(job.order.trail)
                 if variable is None or id(variable.value) in reimported:
-                    raise LullError(_refusal(job.trail, error)) from None
+                    raise LullError(_refusal(job.order.trail, error)) from None
                 reimported[id(variable.value)] = variable
         for name, module, _ in reimported.values():
             warn(

@@ -11,7 +11,8 @@ from typing import Any
 
 from lull._file import File
 from lull._generators import is_generator
-from lull._shipping.pickler import DEFINITION_TYPES, PICKLE_PROTOCOL, JobPickler
+from lull._shipping.ordering import DEFINITION_TYPES
+from lull._shipping.pickler import PICKLE_PROTOCOL, JobPickler
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
 from lull._values.instances import class_kind

@@ -18,9 +18,10 @@ import types
 from collections.abc import Iterable, Mapping
 from typing import Any, Callable
 
-from lull._errors import LullError, is_lull_module
+from lull._errors import LullError, is_lull_module, warn
 from lull._modules import is_own_module, is_own_path
 from lull._shipping.analysis import Usage
+from lull._shipping.ordering import LoadOrder
 from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Lazy, Step
 
@@ -38,6 +39,7 @@ _IMPORT_SYSTEM_NAMES = {
         "spec",
     ]
 } | {"__warningregistry__"}
+_READ_OUTSIDE = "Read it into a variable outside the function."
 _ZONE_KEY = re.compile(r"UTC|[A-Z][a-z]+(/[A-Z][\w+-]{1,30}){1,2}|US/[A-Z][a-z]+")
 
 
@@ -47,6 +49,7 @@ class Namespaces:
     def __init__(
         self,
         requirements: Requirements,
+        order: LoadOrder,
         wheels: Iterable[str],
         named: Callable[[str, str | None, Any], Any],
     ) -> None:
@@ -56,6 +59,7 @@ class Namespaces:
         """Namespaces whose names are looked up at run time, as by `eval`."""
         self._requirements = requirements
         self._wheels = {name.partition("-")[0].lower() for name in wheels}
+        self._order = order
         self._named = named
         self._namespaces: dict[int, Step] = {}
         self._modules: dict[int, Step] = {}
@@ -105,7 +109,7 @@ class Namespaces:
                 value = self.variable(name, variables[name], module)
                 return [Step("set_global", self.namespace(variables), name, value)]
 
-            return Lazy(steps)
+            return self._order.defer(variables[name], Lazy(steps))
 
         # A module's files are elsewhere on a donor, so the loader sets its __file__.
         skipped = _IMPORT_SYSTEM_NAMES | (set() if module == "__main__" else {"__file__"})
@@ -125,7 +129,9 @@ class Namespaces:
         ]
         return [*self.bind(vars(module), list(vars(module))), *inner]
 
-    def follow(self, usage: Usage, roots: Mapping[str, Any], user: str) -> list[Any]:
+    def follow(
+        self, usage: Usage, roots: Mapping[str, Any], user: str, is_entry: bool = False
+    ) -> list[Any]:
         """The steps that supply what the code reaches through modules and its own imports."""
         steps: list[Any] = []
         for name, optional in usage.imports.items():
@@ -133,7 +139,8 @@ class Namespaces:
             if module is not None:
                 steps.append(self.module(module))
             else:
-                self._requirements.add_library(name, optional)
+                # Other functions, such as a class's plot(), may never be called.
+                self._requirements.add_library(name, optional or not is_entry)
         paths = [(roots[root], rest, steps) for root, *rest in usage.chains if root in roots]
         for alias, (name, *imported) in usage.aliases:
             module = sys.modules.get(name)
@@ -146,7 +153,15 @@ class Namespaces:
             into = steps if is_own else []
             paths += [(module, imported + rest, into) for at, *rest in usage.chains if at == alias]
         for start, path, into in paths:
-            self._check(self._resolve(start, path, into), usage, user, steps)
+            value = self._resolve(start, path, into)
+            self._note_generator(value)
+            if value is importlib.import_module:
+                steps += self._add_package_files()
+            for problem in _process_state(value, usage):
+                message = f"{user} reads {problem}, which donors do not have. {_READ_OUTSIDE}"
+                if is_entry:
+                    raise LullError(message)
+                warn(message)
         for text in usage.strings:
             if _ZONE_KEY.fullmatch(text):
                 self._requirements.add_zone(text)
@@ -167,21 +182,13 @@ class Namespaces:
             steps += self.whole(value)
         return value
 
-    def _check(self, value: Any, usage: Usage, user: str, steps: list[Any]) -> None:
-        """Handles the state of this process that code reaches through libraries."""
+    def _note_generator(self, value: Any) -> None:
         is_method = isinstance(value, (types.MethodType, types.BuiltinMethodType))
         owner = value.__self__ if is_method else None
         if owner is vars(random)["_inst"] or value is random:
             self.default_generators.add("random")
         elif owner is getattr(sys.modules.get("numpy.random.mtrand"), "_rand", False):
             self.default_generators.add("numpy.random")
-        elif value is importlib.import_module:
-            steps += self._add_package_files()
-        elif value is sys.argv and len(sys.argv) > 1:
-            raise _local_state(user, "sys.argv")
-        elif value is os.environ or value is os.getenv:
-            for name in sorted(usage.strings & set(os.environ)):
-                raise _local_state(user, f"the environment variable {name}")
 
     def _import_own(self, name: str) -> types.ModuleType | None:
         """Imports one of the user's modules, as running the code here would."""
@@ -211,8 +218,8 @@ class Namespaces:
         return [sys.modules[top] for top in packages if hasattr(sys.modules[top], "__path__")]
 
 
-def _local_state(user: str, what: str) -> LullError:
-    return LullError(
-        f"{user} reads {what}, which donors do not have. "
-        "Read it into a variable outside the function."
-    )
+def _process_state(value: Any, usage: Usage) -> list[str]:
+    if value is os.environ or value is os.getenv:
+        names = sorted(usage.strings & set(os.environ))
+        return [f"the environment variable {name}" for name in names]
+    return ["sys.argv"] if value is sys.argv and len(sys.argv) > 1 else []

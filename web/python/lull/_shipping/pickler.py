@@ -26,26 +26,20 @@ from lull._shipping.classes import (
 )
 from lull._shipping.definition import parse_definition, parse_quietly
 from lull._shipping.namespaces import Namespaces
+from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.requirements import Requirements
 from lull._shipping.source import find_definition
 from lull._shipping.steps import Lazy, Step, _lull_step
-from lull._shipping.wrappers import CachedFunction, reduce_wrapper
+from lull._shipping.wrappers import reduce_wrapper
 from lull._values.encoder import reduce_library_value
 
 PICKLE_PROTOCOL = 5
-DEFINITION_TYPES = (type, types.FunctionType, types.ModuleType, CachedFunction)
+
 
 # Their pickles depend on the version or the platform.
 _UNSTABLE_PICKLES = ("array", "numpy", "pandas", "pathlib", "zoneinfo")
 _METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
-
-
-class Variable(NamedTuple):
-    name: str
-    module: str | None
-    """Set if the variable is a global of that module."""
-    value: Any
 
 
 class _Code(NamedTuple):
@@ -61,7 +55,8 @@ class JobPickler(pickle.Pickler):
         self.output = io.BytesIO()
         super().__init__(self.output, PICKLE_PROTOCOL)
         self.requirements = Requirements()
-        self.namespaces = Namespaces(self.requirements, wheels, self._named)
+        self.order = LoadOrder()
+        self.namespaces = Namespaces(self.requirements, self.order, wheels, self._named)
         self.sources: list[str] = []
         self.file_aliases: dict[str, str] = {}
         self.objects: dict[int, Any] = {}
@@ -69,12 +64,9 @@ class JobPickler(pickle.Pickler):
         self.numbers: dict[int, int] = {}
         self.visited: set[int] = set()
         self.generators: list[Any] = []
-        self.trail: list[Variable] = []
-        """The variables that lead to the value being pickled."""
         self._reimported = reimported
         self._code: dict[int, _Code] = {}
         self._filled: set[int] = set()
-        self._postponed: list[Any] | None = None
         self._undefined: list[Any] = []
         self._variables: list[Any] = []
         self._library_names = functools.cache(_names_by_id)
@@ -177,10 +169,7 @@ class JobPickler(pickle.Pickler):
         variables = self.namespaces.namespace(function.__globals__)
         skeleton = Step("function", code.step, variables, cells, names)
         state = Lazy(lambda: self._function_state(function, code, cells))
-        if self._postponed is None:
-            return skeleton.then(state)
-        self._postponed.append(state)
-        return skeleton.then()
+        return self.order.define(skeleton, self.order.defer(function, state))
 
     def _code_of(self, function: types.FunctionType) -> _Code:
         code = function.__code__
@@ -193,8 +182,8 @@ class JobPickler(pickle.Pickler):
             )
             names = global_names(code)
             self._code[id(code)] = _Code(step, usage, names)
-            for name in sorted(usage.accumulators & {*names, *code.co_freevars}):
-                warn(f"{code.co_name} updates {name}, but every donor has its own copy of it.")
+            for hazard in usage.hazards({*names, *code.co_freevars}):
+                warn(f"{code.co_name} {hazard}.")
         return self._code[id(code)]
 
     def _alias(self, path: str) -> str:
@@ -209,19 +198,19 @@ class JobPickler(pickle.Pickler):
         variables = function.__globals__
         roots = {name: variables[name] for name in code.global_names if name in variables}
         attributes = {
-            "__defaults__": self._named("a default argument", None, function.__defaults__),
-            "__kwdefaults__": self._named("a default argument", None, function.__kwdefaults__),
+            "__defaults__": function.__defaults__,
+            "__kwdefaults__": function.__kwdefaults__,
             "__annotations__": annotations_of(function, lambda _: False),
-            **vars(function),
         }
-        steps: list[Any] = [Step("set_attributes", function, attributes)]
+        present = {name: value for name, value in attributes.items() if value}
+        steps = self._assign(function, {**present, **vars(function)})
         for name, cell in cells.items():
             try:
                 roots[name] = cell.cell_contents
             except ValueError:
                 continue
             contents = {"cell_contents": self.namespaces.variable(name, roots[name])}
-            steps.append(Step("set_attributes", cell, contents))
+            steps.append(self.order.defer(roots[name], Step("set_attributes", cell, contents)))
         if {"eval", "exec", "globals"} & set(code.global_names):
             self.namespaces.dynamic[id(variables)] = variables
         names = code.global_names
@@ -229,7 +218,8 @@ class JobPickler(pickle.Pickler):
             # pandas reads the caller's variables in expressions such as "x > @threshold".
             names = names + re.findall(r"@(\w+)", " ".join(sorted(code.usage.strings)))
         steps += self.namespaces.bind(variables, names)
-        return steps + self.namespaces.follow(code.usage, roots, function.__name__)
+        is_entry = any(variable.value is function for variable in self.order.trail[:1])
+        return steps + self.namespaces.follow(code.usage, roots, function.__name__, is_entry)
 
     def _dynamic_globals(self, items: list[Any]) -> list[Any]:
         """For `eval` and `globals()`: the variables that a string in the job could name."""
@@ -247,34 +237,36 @@ class JobPickler(pickle.Pickler):
 
     def _reduce_class(self, cls: type) -> tuple[Any, ...]:
         is_global = getattr(sys.modules.get(cls.__module__), cls.__name__, None) is cls
-        self.trail.append(Variable(cls.__name__, cls.__module__ if is_global else None, cls))
+        self.order.enter(Variable(cls.__name__, cls.__module__ if is_global else None, cls))
         skeleton = class_skeleton(cls, self.number(cls), self.namespaces.is_own)
-        return skeleton.then(Lazy(lambda: self._class_state(cls)), Lazy(self._leave))
+        state = Lazy(lambda: self._class_state(cls))
+        return self.order.define(skeleton, state, Lazy(self.order.leave))
 
     def _class_state(self, cls: type) -> list[Any]:
-        """Methods are attached before their globals load, which may hash instances of the class."""
         if id(cls) in self._filled:
             return []
         self._filled.add(id(cls))
-        attributes = class_attributes(cls)
-        methods = {k: v for k, v in attributes.items() if isinstance(v, _METHOD_TYPES)}
-        data = {k: self._named(k, None, v) for k, v in attributes.items() if k not in methods}
+        data = class_attributes(cls)
+        methods = {k: data.pop(k) for k, v in list(data.items()) if isinstance(v, _METHOD_TYPES)}
         data["__annotations__"] = annotations_of(cls, self.namespaces.is_own)
-        outer = self._postponed
-        postponed: list[Any] = []
-        members = list(cls.__members__.values()) if issubclass(cls, enum.Enum) else []
-        return [
+        steps: list[Any] = [
             dataclass_step(cls, self.namespaces.is_own),
-            Lazy(lambda: self._postpone(postponed)),
-            Step("set_attributes", cls, methods),
-            Lazy(lambda: self._postpone(outer)),
-            *(Step("set_attributes", member, member_attributes(member)) for member in members),
-            Lazy(lambda: postponed),
-            *(Step("set_attributes", cls, {name: value}) for name, value in data.items()),
+            # Placeholders keep the order of vars(cls), whichever attribute loads first.
+            Step(
+                "set_attributes", cls, {**dict.fromkeys(k for k in data if k[:1] != "_"), **methods}
+            ),
         ]
+        for member in cls.__members__.values() if issubclass(cls, enum.Enum) else ():
+            steps += self._assign(member, member_attributes(member))
+        return steps + self._assign(cls, data)
 
-    def _postpone(self, into: list[Any] | None) -> None:
-        self._postponed = into
+    def _assign(self, target: Any, attributes: dict[str, Any]) -> list[Any]:
+        return [
+            self.order.defer(
+                value, Step("set_attributes", target, {k: self._named(k, None, value)})
+            )
+            for k, value in attributes.items()
+        ]
 
     def _reduce_reimported(self, value: Any) -> tuple[Any, ...]:
         name, module, _ = self._reimported[id(value)]
@@ -293,14 +285,11 @@ class JobPickler(pickle.Pickler):
         if value is None:
             return None
         self._variables.append(value)
-        enter = Lazy(lambda: self.trail.append(Variable(name, module, value)))
+        enter = Lazy(lambda: self.order.enter(Variable(name, module, value)))
         if id(value) in self._reimported and type(value) in (list, tuple, dict, set):
             # Pickle does not consult reducer_override for these.
             return Step(*self._reduce_reimported(value)[1])
-        return Step("second", enter, value, Lazy(self._leave))
-
-    def _leave(self) -> None:
-        self.trail.pop()
+        return Step("second", enter, value, Lazy(self.order.leave))
 
 
 def _names_by_id(module: str) -> dict[int, str]:

@@ -13,12 +13,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from lull._modules import is_own_module
+from lull._shipping.ordering import CachedFunction
 from lull._shipping.steps import Step
 from lull._values.instances import attributes_of
 from lull._values.msgpack import FloatBuffer
 from lull._values.registry import UnsupportedValue, with_article
-
-CachedFunction = type(functools.cache(len))
 
 _TYPE_NAMES = {
     id(kind): name

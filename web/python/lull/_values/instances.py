@@ -61,7 +61,7 @@ def class_kind(cls: type) -> str | None:
     if _base_of(cls) not in (object, types.SimpleNamespace):
         return "container"
     bases = [base for base in cls.__mro__ if base not in _STATELESS_BASES]
-    modules = {base.__module__ for base in bases} - {"collections", "collections.abc"}
+    modules = {base.__module__ for base in bases} - {"collections", "collections.abc", "numbers"}
     return "plain" if modules and all(is_own_module(name) for name in modules) else None
 
 

@@ -1,0 +1,84 @@
+"""Finds the random generators that a job's code can reach once it has loaded."""
+
+from __future__ import annotations
+
+import functools
+import gc
+import itertools
+import types
+from collections.abc import Iterable, Iterator
+from typing import Any, Callable
+
+from lull._generators import is_generator
+from lull._modules import is_own_module
+from lull._values.instances import attributes_of
+
+# A collection whose first elements lead to no generator is taken to be plain data.
+_SAMPLE = 32
+_ATOMS = frozenset((int, float, str, bytes, bool, type(None)))
+_COLLECTIONS = (list, tuple, dict)
+
+
+def find_generators(roots: list[Any], ignored: list[Any]) -> tuple[list[Any], list[Any]]:
+    """Those that all items share, and those that are one of several in a collection."""
+
+    def generators(values: Iterable[Any]) -> dict[int, Any]:
+        return {id(one): one for one in values if is_generator(one) and one not in ignored}
+
+    found = generators(_reachable(roots, lambda v: [*_state(v), *_scope(v), *_sample(v)]))
+    indexed: dict[int, Any] = {}
+    for value in _reachable(roots if found else [], lambda v: [*_state(v), *_scope(v)]):
+        if generators(_reachable(_sample(value), lambda v: [*_state(v), *_sample(v)])):
+            inside = generators(_reachable([value], lambda v: [*_state(v), *_contents(v)]))
+            if len(inside) > 1:
+                indexed.update(inside)
+    return [one for key, one in found.items() if key not in indexed], list(indexed.values())
+
+
+def _reachable(start: Iterable[Any], children: Callable[[Any], Iterable[Any]]) -> Iterator[Any]:
+    queue, seen = list(start), set()
+    for value in queue:
+        if type(value) not in _ATOMS and id(value) not in seen:
+            seen.add(id(value))
+            yield value
+            queue += [child for child in children(value) if type(child) not in _ATOMS]
+
+
+def _contents(value: Any) -> Any:
+    if not issubclass(type(value), _COLLECTIONS):
+        return ()
+    return dict.values(value) if isinstance(value, dict) else value
+
+
+def _sample(value: Any) -> Iterable[Any]:
+    return itertools.islice(_contents(value), _SAMPLE)
+
+
+def _state(value: Any) -> Iterable[Any]:
+    """What belongs to this object itself."""
+    kind = type(value)
+    if kind in _COLLECTIONS or issubclass(kind, (type, types.ModuleType)):
+        return ()
+    if kind is types.FunctionType:
+        defaults = [*(value.__defaults__ or ()), *(value.__kwdefaults__ or {}).values()]
+        return [*(value.__closure__ or ()), *defaults, *vars(value).values()]
+    if kind is functools.partial:
+        return [value.func, *value.args, *value.keywords.values()]
+    if kind in (types.CellType, types.MethodType, types.BuiltinMethodType, property):
+        return gc.get_referents(value)
+    if kind in (classmethod, staticmethod):
+        return [value.__func__]
+    return attributes_of(value).values()
+
+
+def _scope(value: Any) -> Iterable[Any]:
+    """What it shares with other objects: its class, and the user's global variables."""
+    kind = type(value)
+    if issubclass(kind, type):
+        return [*vars(value).values(), *value.__bases__] if is_own_module(value.__module__) else ()
+    if kind is not types.FunctionType and not issubclass(kind, types.ModuleType):
+        return [kind]
+    variables = value.__globals__ if kind is types.FunctionType else vars(value)
+    if not is_own_module(variables.get("__name__") or "__main__"):
+        return ()
+    return [inner for name, inner in variables.items() if not name.endswith("__")]
