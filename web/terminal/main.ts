@@ -1,4 +1,5 @@
 // Jobs and donors from the command line, as a program of a pipe. Built to dist/terminal/main.js, and started by lull.mjs.
+import { closeSync } from 'node:fs';
 import { runAppCommand } from './app-commands.ts';
 import { commandOf, UsageError } from './arguments.ts';
 import { Connection } from './connection.ts';
@@ -30,6 +31,12 @@ async function main(): Promise<number> {
   process.on('SIGTERM', () => interrupt(exitCodes.terminated));
   // Of a window that is closed only what was shown in it is over: a file or a pipe takes what comes, as under nohup.
   process.on('SIGHUP', () => process.stdout.isTTY && over.abort(exitCodes.hungUp));
+  // At exit Node restores the terminal's settings, and crashes if it has hung up. It skips descriptors that are closed.
+  process.once('SIGHUP', () =>
+    process.on('exit', () => {
+      for (const descriptor of [0, 1, 2]) closeSync(descriptor);
+    }),
+  );
   // What cannot be complained about is not worth a crash.
   process.stderr.on('error', () => undefined);
   try {

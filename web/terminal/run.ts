@@ -1,6 +1,7 @@
 // Carries a command out: input in, values out, both at their own pace.
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hasEnded } from '../kernel/lib/job-ends.ts';
 import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
 import { UsageError, type JobCommand, type StartCommand } from './arguments.ts';
 import type { Connection } from './connection.ts';
@@ -354,7 +355,9 @@ class Terminal {
     const results = `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}"`;
     if (!isPaused)
       return `The job could not be paused and may still be running. Stop it with "lull pause ${id}", or collect it with ${results}.`;
-    if ((await this.#lastStatus())?.closable === false)
+    const status = await this.#lastStatus();
+    if (status !== undefined && hasEnded(status)) return `The job has already ended: ${results} prints its results.`;
+    if (status?.closable === false)
       return `The job is paused, but no donor is known to hold a full copy of it. If "lull resume ${id}" fails, submit it again.`;
     return `The job is paused and its finished results are kept. To continue, run "lull resume ${id}", then ${results}.`;
   }
