@@ -43,8 +43,9 @@ test('the editor completes the task, says what it has not and how it is called; 
     page.getByLabel('Memory'),
     page.getByLabel('Priority'),
     page.getByLabel('Kept for'),
+    page.getByLabel('Seed'),
   ];
-  for (const [at, value] of ['0', '512', '5', '30'].entries()) await limits[at]!.fill(value);
+  for (const [at, value] of ['0', '512', '5', '30', '42'].entries()) await limits[at]!.fill(value);
   await page.getByRole('button', { name: 'Submit job' }).click();
   await expect(limits[0]!).toBeFocused();
   await expect(page.getByText('The time for one item is a number of minutes above 0')).toBeVisible();
@@ -60,7 +61,7 @@ test('the editor completes the task, says what it has not and how it is called; 
   await page.getByText('More', { exact: true }).click();
   await page.getByRole('button', { name: 'Clone and edit' }).click();
   await expect(page.getByText('Cloned from Pairs: change what you like.')).toBeVisible();
-  for (const [at, value] of ['2', '512', '5', '30'].entries()) await expect(limits[at]!).toHaveValue(value);
+  for (const [at, value] of ['2', '512', '5', '30', '42'].entries()) await expect(limits[at]!).toHaveValue(value);
 });
 
 test('a form outlives its tab, and is handed over once however one comes and goes meanwhile', async ({ cluster }) => {

@@ -15,6 +15,8 @@ const currentCli = fileURLToPath(new URL('../dist/terminal/main.js', import.meta
 const files = {
   'square.mjs': 'export default (n) => n * n;',
   'ratio.py': 'def run(row, task):\n    return {"ratio": row["a"] / row["b"]}\n',
+  // Item 0 never finishes, and the last items fail.
+  'gap.mjs': 'export default (n) => new Promise((resolve, reject) => n > 0 && setTimeout(n < 15 ? resolve : reject, 100, n));',
   'rows.csv': 'a,b\n1,2\n3,4\n',
   'client.py': `
 import lull
@@ -76,6 +78,8 @@ test('a gateway and a donor run through the upgrade, and the donor leaves versio
   const plain = await collect(page, await submitRange(page, 'For the old donor', busyCode(1), 2));
   expect(plain.results).toMatchObject([{ value: 0 }, { value: 2 }]);
   expect(await seeded.evaluate((job) => job.progress)).toMatchObject({ committed: 0, failed: 0 });
+  await expect.poll(() => seeded.evaluate((job) => job.reason)).toContain('older version of Lull');
+  expect((await seeded.evaluate((job) => job.standing())).sentence).toContain('an older version of Lull');
   await donate(page);
   const by = [await page.evaluate(() => globalThis.lull.self.identity)];
   expect(await seeded.evaluate((job) => job.results())).toMatchObject([2, 3].map((value) => ({ value, by })));
@@ -104,4 +108,13 @@ test('the installed command line and lull.py work against the new site', async (
     expect(await shell.run('python3', 'current/exact.py'), `the current lull.py with ${cli}`).toBe('[(2.0, 1000000000000000000)]\n');
     await stop();
   }
+
+  // That release pairs results with inputs by position.
+  await shell.start('All are donating', currentCli, 'donors', '1', ...site);
+  const printed = await lull('map', 'gap.mjs', '--range', '0..20', '--failures-max', '0').catch(
+    (error: { stdout: string }) => error.stdout,
+  );
+  const lines = printed.trim().split('\n');
+  expect(printed).toMatch(/^null\n.*\d/s);
+  expect(lines).toEqual(lines.map((line, index) => (line === 'null' ? line : String(index))));
 });

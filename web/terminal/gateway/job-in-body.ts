@@ -41,7 +41,7 @@ function valueOf(text: string, otherwise: string): unknown {
 }
 
 /** Those whose text is meant as it is; that of others is JSON. */
-const texts = new Set(['name', 'runtime', 'sheet', 'separator', 'encoding', 'decimal']);
+const texts = new Set(['name', 'runtime', 'seed', 'sheet', 'separator', 'encoding', 'decimal']);
 const tableOptions = new Set(['sheet', 'separator', 'encoding', 'decimal', 'header', 'skip', 'types']);
 
 async function specOf(form: FormData): Promise<Record<string, unknown>> {

@@ -158,6 +158,7 @@ const form: Schema = {
     shared: list(file),
     packages: list(file),
     programs: list(file),
+    seed: text('Taken as written.'),
   },
   required: ['code'],
 };
