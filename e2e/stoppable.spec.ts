@@ -42,7 +42,10 @@ async function works(page: Page, ms: number): Promise<number> {
   const since = await (
     await page.waitForFunction(() => globalThis.sandboxes.runAt, undefined, { timeout: 300_000, polling: 100 })
   ).jsonValue();
-  await page.waitForFunction((until) => Date.now() >= until, since + ms * (1 + Math.random()), { timeout: 60_000, polling: 100 });
+  await page.waitForFunction((until) => Date.now() >= until, since + ms * sized({ ci: 1, soak: 1 + Math.random() }), {
+    timeout: 60_000,
+    polling: 100,
+  });
   return Date.now() - since;
 }
 
