@@ -12,17 +12,16 @@ const [array16, array32, map32] = [0xdc, 0xdd, 0xdf];
 /** By column: the text, or null where it follows from the value; and "f" for floating point. */
 const metadataSchema = v.tuple([v.array(v.nullable(v.string())), v.string()]);
 const valueSchema = v.nullable(v.union([v.string(), v.number(), v.boolean()]));
-/** Registered, because the sandbox's runtime and each engine bundle their own copy of this module. */
-const cellsKey = Symbol.for('lull.cells');
+const cellsByRow = new WeakMap<object, readonly TableCell[]>();
 
 export function rowOf(cells: readonly TableCell[]): TableRow {
   const row = Object.fromEntries(cells.map(({ column, value }) => [column, value]));
-  return Object.defineProperty(row, cellsKey, { value: cells });
+  cellsByRow.set(row, cells);
+  return row;
 }
 
 /** The cells, in column order, of a row from `rowOf` or `decodeItem`; undefined for any other item. */
-export const cellsOf = (item: unknown): readonly TableCell[] | undefined =>
-  (item as { readonly [cellsKey]?: readonly TableCell[] } | null | undefined)?.[cellsKey];
+export const cellsOf = (item: unknown): readonly TableCell[] | undefined => cellsByRow.get(item as object);
 
 export function encodeRow(cells: readonly TableCell[]): Uint8Array<ArrayBuffer> {
   const texts = cells.map(({ value, text }) => (text === String(value ?? '') ? null : text));
