@@ -112,9 +112,11 @@ class State:
     own: random.Random
 shared = random.Random()
 def run(item, task):
+    random.seed(item)
+    setup = shared.random()
     state = task.restored or State((2.0, shared.random(), random.random(), time.time()), random.Random())
     task.checkpoint(state)
-    return [bool(task.restored), repr(state.at), state.own.random(), shared.random(), random.random(), time.time()]`;
+    return [bool(task.restored), setup, repr(state.at), state.own.random(), shared.random(), random.random(), time.time()]`;
   await open(code, { checked: true });
   const [, ...uninterrupted] = (await python.run(0)) as unknown[];
   expect(await python.run(0)).toEqual([true, ...uninterrupted]);

@@ -42,6 +42,7 @@ class Worker:
         self.decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
         self._encode_checkpoint = CheckpointEncoder(_loader, reduce_foreign).encode
+        self._saved_generators: Any = None
         os.environ["PYTHONTZPATH"] = os.path.abspath(".lull/zoneinfo")
         # Imported in the middle of an item, these would seed themselves differently in each worker.
         sys.modules["random"] = random
@@ -63,8 +64,11 @@ class Worker:
             print(_NUMPY_NOTICE, file=sys.stderr)
         if index == 0 and self.streams.replaces_captured:
             print(_STREAMS_NOTICE, file=sys.stderr)
-        if checkpoint is None:
-            return None
-        state, generators = (self.decode_untrusted(part) for part in checkpoint)
-        self.streams.restore(generators)
+        parts = [self.decode_untrusted(part) for part in checkpoint or ()]
+        state, self._saved_generators = parts or (None, None)
         return state
+
+    def resume_generators(self) -> None:
+        if self._saved_generators is not None:
+            self.streams.restore(self._saved_generators)
+            self._saved_generators = None

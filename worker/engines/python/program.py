@@ -43,7 +43,18 @@ drawn = None  # where the shared generators of a restored item were
 class Task:
     """The second argument of the code."""
 
-    __slots__ = ("args", "index", "restored")
+    __slots__ = ("args", "index", "_restored")
+
+    @property
+    def restored(self) -> object:
+        # Code before this point may seed or draw again, exactly as it did before the checkpoint.
+        if worker:
+            worker.resume_generators()
+        return self._restored
+
+    @restored.setter
+    def restored(self, state: object) -> None:
+        self._restored = state
 
     def progress(self, fraction):
         outside.progress(float(fraction))
