@@ -260,3 +260,24 @@ test('SIGTERM keeps the finished results and their warnings, and the seed repeat
     expect(lines.filter((line) => line !== 'null').length).toBeGreaterThanOrEqual(5);
   }
 });
+
+test('a seed gives the reduce step the same numbers in the terminal as on the site', async () => {
+  const [code, reduce] = ['export default () => Math.random()', 'export default (all, task) => [...all, Math.random(), task.random()]'];
+  const running = lull(
+    'map',
+    await module('draw.mjs', code),
+    '--range',
+    '0..2',
+    '--seed',
+    '7',
+    '--reduce',
+    await module('more.mjs', reduce),
+  );
+  const { page } = await cluster.join();
+  const onSite = await page.evaluate((job) => globalThis.lull.map(job.code, [0, 1], { seed: 7, reduce: job.reduce }).reduced(), {
+    code,
+    reduce,
+  });
+  expect(await running.exitCode).toBe(0);
+  expect(JSON.parse(running.out())).toEqual(onSite);
+});

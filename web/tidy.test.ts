@@ -95,9 +95,10 @@ const rooms: readonly {
   },
   { room: 'sim', files: /^web\/sim\//, uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling'] },
   { room: 'text', files: /^web\/text\//, uses: ['lib'] },
+  { room: 'seeding', files: /^worker\/(item-random|seeded-globals)\.ts$/, uses: [] },
   { room: 'python', files: /^web\/python\//, uses: [] },
   { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
-  { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text'] },
+  { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding'] },
   { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk'] },
   { room: 'terminal', files: /^web\/terminal\//, uses: ['lib', 'sdk', 'dashboard', 'text', 'worker', 'rewriter'] },
   { room: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
@@ -107,7 +108,7 @@ const rooms: readonly {
     files: /^web\/[a-z-]+\.tsx?$/,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed'],
   },
-  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python'] },
+  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
   { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
 ];
 const roomOf = (file: string) => rooms.find(({ files }) => files.test(file));

@@ -9,10 +9,13 @@ export interface ItemRandom {
 }
 
 /** Independent streams of one item: drawing from one never shifts another. */
-const streams = { task: 0, clock: 1, globals: 2 } as const;
+type Stream = 'task' | 'clock' | 'globals';
 
 /** sfc32, seeded with the job's id (64 hex digits) and the item's index. Uniform in [0, 1). Goes on `from` where it was. */
-export function itemRandom(seed: string, index: number, from?: ChanceState, stream: keyof typeof streams = 'task'): ItemRandom {
+export function itemRandom(seed: string, index: number, from?: ChanceState, stream: Stream = 'task'): ItemRandom {
+  // Self-contained, because the SDK copies this function's text into a Worker.
+  const streams = { task: 0, clock: 1, globals: 2 };
+  const word = (hex: string, at: number) => Number.parseInt(hex.slice(at, at + 8), 16) | 0;
   let a = word(seed, 0) ^ index;
   let b = word(seed, 8) ^ Math.floor(index / 2 ** 32);
   let c = word(seed, 16) ^ streams[stream];
@@ -31,5 +34,3 @@ export function itemRandom(seed: string, index: number, from?: ChanceState, stre
   if (from) [a, b, c, counter] = from;
   return Object.assign(() => (next() * 2 ** 21 + (next() >>> 11)) / 2 ** 53, { state: (): ChanceState => [a, b, c, counter] });
 }
-
-const word = (hex: string, at: number) => Number.parseInt(hex.slice(at, at + 8), 16) | 0;

@@ -5,7 +5,7 @@ interface Scope {
   readonly crypto: Pick<Crypto, 'getRandomValues'>;
 }
 
-/** Call before the job's code loads, as libraries keep references to these functions. */
+/** Call before the job's code loads, as libraries keep references to these functions. Self-contained, like `itemRandom`. */
 export function seedGlobals(scope: Scope, random: () => number): void {
   const nativeGetRandomValues = scope.crypto.getRandomValues.bind(scope.crypto);
   const below = (limit: number) => Math.floor(random() * limit);

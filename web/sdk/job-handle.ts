@@ -13,7 +13,6 @@ import { queueContract } from '../kernel/protocol/contracts/queue.ts';
 import { failedRangesMax, type EventBody } from '../kernel/protocol/event.ts';
 import { reduceSemanticsOf, semanticsOf } from '../kernel/protocol/job-semantics.ts';
 import type { Range } from '../kernel/protocol/schemas.ts';
-import type { Runtime } from '../kernel/lib/runtimes.ts';
 import type { Bus } from '../kernel/service.ts';
 import { Appends } from './appends.ts';
 import { deferred } from './deferred.ts';
@@ -234,10 +233,17 @@ export class JobHandle implements Job {
     return foldValues(this, step, initial);
   }
 
-  async source(): Promise<{ runtime: Runtime; code: string; reduce: string | null }> {
-    const { runtime, code, reduce } = (await this.#known()).manifest;
+  async source(): ReturnType<Job['source']> {
+    const { manifest } = await this.#known();
+    const { runtime, code, reduce } = manifest;
+    const { seeded, seed } = reduceSemanticsOf(this.#id(), manifest);
     const textOf = async (id: ObjectId) => new TextDecoder().decode(await bytesOfObject(this.host.bus(), id));
-    return { runtime, code: await textOf(code), reduce: reduce === null ? null : await textOf(reduce) };
+    return {
+      runtime,
+      code: await textOf(code),
+      reduce: reduce === null ? null : await textOf(reduce),
+      ...(seeded && { reduceSeed: seed }),
+    };
   }
 
   async overview(): Promise<Overview> {

@@ -280,7 +280,12 @@ export interface Job extends AsyncIterable<Result> {
    */
   reduce<A>(step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A>;
   /** The modules that the job runs, as they were given. `reduce` is null if there is no such step. */
-  source(): Promise<{ readonly runtime: 'js' | 'python' | 'wasi'; readonly code: string; readonly reduce: string | null }>;
+  source(): Promise<{
+    readonly runtime: 'js' | 'python' | 'wasi';
+    readonly code: string;
+    readonly reduce: string | null;
+    /** Of a job with a seed: what its reduce step draws from. */ readonly reduceSeed?: string;
+  }>;
   /** The input values of items [from, from + max), in order; `undefined` for an input that cannot be fetched now. */
   inputs(from: number, max: number): Promise<unknown[]>;
   /** The same items as table cells, in column order and with their text as written; null for an item that is not a table row. */

@@ -1,4 +1,6 @@
 // Runs a reduce step in a Worker of the page: it is that page's own code, and a long one must not hold the page up.
+import { itemRandom } from '../../../worker/item-random.ts';
+import { seedGlobals } from '../../../worker/seeded-globals.ts';
 import { sameEverywhere } from '../../kernel/lib/same-everywhere.ts';
 import { badInput, LullError } from '../errors.ts';
 
@@ -6,11 +8,15 @@ import { badInput, LullError } from '../errors.ts';
 const reduceMsMax = 10 * 60_000;
 
 const worker = `(${sameEverywhere.toString()})(globalThis);
-onmessage = async ({ data: { code, values, args } }) => {
+onmessage = async ({ data: { code, values, args, seed } }) => {
   try {
+    const stream = (index, name) => (seed ? (${itemRandom.toString()})(seed, index, undefined, name) : Math.random);
+    let random = stream(-1, 'globals');
+    if (seed) (${seedGlobals.toString()})(globalThis, () => random());
     const { default: reduce } = await import(code);
+    random = stream(0, 'globals');
     if (typeof reduce !== 'function') throw new Error('it must have \`export default (values, task) => ...\`');
-    postMessage({ ok: true, value: await reduce(values, { index: 0, args, log: console.log }) });
+    postMessage({ ok: true, value: await reduce(values, { index: 0, args, log: console.log, random: stream(0) }) });
   } catch (error) {
     postMessage({ ok: false, message: error instanceof Error ? error.name + ': ' + error.message : String(error) });
   }
@@ -19,7 +25,7 @@ onmessage = async ({ data: { code, values, args } }) => {
 const urlOf = (script: string) => URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
 
 /** @throws LullError 'bad-input' where the step fails, 'refused' where the page may start no Worker, 'too-late' after ten minutes */
-export async function runReduce(code: string, values: readonly unknown[], args: unknown): Promise<unknown> {
+export async function runReduce(code: string, values: readonly unknown[], args: unknown, seed?: string): Promise<unknown> {
   const urls = [urlOf(worker), urlOf(code)] as const;
   let running: Worker | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -42,7 +48,7 @@ export async function runReduce(code: string, values: readonly unknown[], args: 
       running.onmessageerror = () => reject(badInput('The reduce step gave what cannot be sent.'));
       running.onmessage = ({ data }: MessageEvent<{ ok: true; value: unknown } | { ok: false; message: string }>) =>
         data.ok ? resolve(data.value) : reject(badInput(`The reduce step failed: ${data.message}`));
-      running.postMessage({ code: urls[1], values, args });
+      running.postMessage({ code: urls[1], values, args, seed });
     });
   } finally {
     clearTimeout(timer);

@@ -134,11 +134,11 @@ export class RemoteJob implements Job {
   /** The step is the page's own code over its own results: it runs in a Worker of this page, for the site's frame runs nothing. */
   async reduced(options: ReduceOptions = {}): Promise<unknown> {
     await this.ready;
-    const { runtime, reduce } = await this.source();
+    const { runtime, reduce, reduceSeed } = await this.source();
     if (reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     if (runtime === 'python')
       throw badInput("A reduce step in Python runs on the site's own pages: open the job there, or use reduce(step, initial) here.");
-    return runReduce(reduce, await allValues(this, options.onProgress), this.args);
+    return runReduce(reduce, await allValues(this, options.onProgress), this.args, reduceSeed);
   }
 
   source(): ReturnType<Job['source']> {
