@@ -93,7 +93,7 @@ export async function pythonPackages(
     const name = byModule.get(module);
     if ((name === undefined || !want(name, `The code imports ${module}`, optional)) && !optional)
       problems.push(
-        `The code imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file.`,
+        `The code imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file. If it is your own module, add ${module}.py to the shared files.`,
       );
   }
   for (const { fileName, requires } of wheels) {

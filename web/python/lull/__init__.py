@@ -22,9 +22,10 @@ from lull._app import App, app_request
 from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
 from lull._gateway import DefaultSite, current_gateway
+from lull._inputs import Inputs
 from lull._job import Job
 from lull._results import Results
-from lull._submit import Inputs, submit_command, submit_function
+from lull._submit import submit_command, submit_function
 
 __all__ = ["map", "submit", "run", "job", "put", "get", "host", "app", "apps"]
 __all__ += ["App", "Job", "Results", "File", "ItemError", "LullError", "LullWarning"]

@@ -12,6 +12,7 @@ from lull._display import Display, printable
 from lull._errors import ItemError, LullError, warn
 from lull._gateway import Gateway, current_gateway
 from lull._results import Results
+from lull._shipping.bundle import Bundle
 from lull._typed_json import load_typed
 from lull._values.decoder import Decoder
 
@@ -28,23 +29,22 @@ class Job:
         id: str,
         gateway: Gateway | None = None,
         items: Any = None,
-        index: Any = None,
-        objects: dict[int, Any] | None = None,
-        file_aliases: dict[str, str] | None = None,
+        labelled: Any = None,
+        bundle: Bundle | None = None,
     ) -> None:
         self.id = id
-        self.index = index
-        """The index of the DataFrame or Series that the items came from."""
+        self._labelled = labelled
         self._gateway = gateway or current_gateway()
         self._items = items
-        self._decoder = Decoder(objects or {})
-        self._file_aliases = file_aliases or {}
+        self._decoder = Decoder(bundle.objects if bundle else {})
+        self._file_aliases = bundle.file_aliases if bundle else {}
+        self._encoded_items = bundle.items if bundle else []
 
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Job, (self.id, self._gateway, None, self.index)
+        return Job, (self.id, self._gateway, None, self._labelled)
 
     def __iter__(self) -> Iterator[Any]:
         expected = 0
@@ -59,17 +59,17 @@ class Job:
 
     def results(self, return_exceptions: bool = False, progress: bool = True) -> Results:
         """Waits for all results. If the job ends early, the error's `results` has what finished."""
-        results = Results()
-        results.job = self
+        outcomes: list[Any] = []
         try:
             with contextlib.closing(Display(self.id, self.status, progress)) as display:
                 for index, outcome in self._outcomes(display):
-                    results += [*self._unfinished(len(results), index), outcome]
+                    outcomes += [*self._unfinished(len(outcomes), index), outcome]
         except LullError as error:
             if error.code == "job-ended":
-                results += self._unfinished(len(results), self.status()["progress"]["items"])
-                error.results = results
+                outcomes += self._unfinished(len(outcomes), self.status()["progress"]["items"])
+                error.results = Results(outcomes, self, self._labelled)
             raise
+        results = Results(outcomes, self, self._labelled)
         failures = [outcome for outcome in results if isinstance(outcome, ItemError)]
         if failures and not return_exceptions:
             first = failures[0]
@@ -81,9 +81,9 @@ class Job:
         return results
 
     def inputs(self) -> list[Any]:
-        """The items."""
+        """The items, as they were submitted."""
         if self._items is not None:
-            return list(self._items)
+            return [self._item(index) for index in range(len(self._items))]
         query = "?form=encoded" if self._gateway.reads_encoded_values else ""
         items = [self._decode_input(line) for line in self._lines(f"inputs{query}")]
         if len(items) != self.status()["progress"]["items"]:
@@ -105,6 +105,12 @@ class Job:
 
     def cancel(self) -> None:
         self._gateway.request("POST", f"/jobs/{self.id}/cancel")
+
+    def _item(self, index: int) -> Any:
+        # The caller may have modified the original since. Pickled items have no other form.
+        with contextlib.suppress(IndexError, ValueError):
+            return self._decoder.decode(self._encoded_items[index])
+        return self._items[index]
 
     def _outcomes(self, display: Display) -> Iterator[tuple[int, Any]]:
         """In ascending order. Gaps occur only if the job ends early, and then this raises."""
@@ -175,6 +181,6 @@ class Job:
         for path, alias in self._file_aliases.items():
             stack = stack.replace(f'File "{alias}"', f'File "{path}"')
         if self._items is not None and index < len(self._items):
-            input = self._items[index]
+            input = self._item(index)
         texts = {"name": printable(name), "message": printable(message), "stack": printable(stack)}
         return ItemError(index, {**texts, "input": input})

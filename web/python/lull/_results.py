@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import dataclasses
+from collections.abc import Iterable
 from typing import Any
 
-from lull._errors import ItemError
+from lull._errors import ItemError, LullError
 
 
 class Results(list[Any]):
     """The function's return values, in input order."""
 
-    job: Any = None
+    def __init__(self, values: Iterable[Any] = (), job: Any = None, labelled: Any = None) -> None:
+        super().__init__(values)
+        self.job = job
+        self._labelled = labelled
+        self._original = tuple(self)
 
     def to_pandas(self) -> Any:
         """A DataFrame with the columns of the items, then those of the results."""
@@ -19,6 +24,9 @@ class Results(list[Any]):
 
         if self.job is None:
             return pandas.DataFrame({"result": self})
+        now, before = [id(one) for one in self], [id(one) for one in self._original]
+        if len(now) != len(before) or (now != before and sorted(now) == sorted(before)):
+            raise LullError("The results were reordered or resized, and no longer match the items.")
         columns: dict[str, Any] = {}
 
         def add(name: str, prefix: str, values: list[Any]) -> None:
@@ -29,7 +37,12 @@ class Results(list[Any]):
             is_mixed = has_large and not all(type(value) is int for value in values)
             columns[name] = pandas.Series(values, dtype=object if is_mixed else None)
 
-        for label, values in (("item", self.job.inputs()), ("result", self)):
+        sources = {"result": list(self)}
+        if isinstance(self._labelled, pandas.DataFrame):
+            columns.update(self._labelled.reset_index(drop=True).rename(columns=str).items())
+        else:
+            sources = {"item": self.job.inputs(), **sources}
+        for label, values in sources.items():
             rows = [_as_row(value) for value in values]
             if all(row is not None for row in rows):
                 for name in dict.fromkeys(name for row in rows for name in row):
@@ -39,8 +52,8 @@ class Results(list[Any]):
         if any(isinstance(value, ItemError) for value in self):
             add("error", "item_", [str(v) if isinstance(v, ItemError) else None for v in self])
         frame = pandas.DataFrame(columns)
-        if self.job.index is not None:
-            frame.index = self.job.index
+        if self._labelled is not None:
+            frame.index = self._labelled.index
         return frame
 
 

@@ -9,42 +9,10 @@ from typing import Any, Callable
 
 from lull._errors import LullError, warn
 from lull._gateway import Gateway, current_gateway
+from lull._inputs import Inputs
 from lull._job import ENCODED_VALUE, Job
 from lull._shipping.bundle import Bundle
 from lull._typed_json import dump_fields
-
-_TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "encoding", "sheet")
-
-
-class Inputs:
-    """The items of a job. Takes the options that describe a table out of `options`."""
-
-    def __init__(self, rows: Any, options: dict[str, Any]) -> None:
-        table = {name: options.pop(name) for name in _TABLE_OPTIONS if name in options}
-        self.index: Any = None
-        self.items: Any = None
-        self.description: dict[str, Any] | None = None
-        """Set if the site produces the items, from a range or a table."""
-        if "table" in table:
-            if rows is not None:
-                raise LullError("Pass either rows or table=, not both.")
-            self.description = {**table, "table": pathlib.Path(table["table"])}
-        elif rows is None:
-            raise LullError(
-                'Missing input: call lull.map(fn, rows) or lull.map(fn, table="a.csv").'
-            )
-        elif table:
-            raise LullError(f"{next(iter(table))}= requires table=.")
-        elif (
-            isinstance(rows, range) and rows.step == 1 and -(2**52) < rows.start < rows.stop < 2**52
-        ):
-            self.items, self.description = rows, {"range": [rows.start, rows.stop]}
-        elif hasattr(rows, "iloc") and hasattr(rows, "columns"):
-            if not rows.columns.is_unique:
-                raise LullError("The DataFrame has duplicate column names. Rename them.")
-            self.items, self.index = rows.to_dict("records"), rows.index
-        else:
-            self.items, self.index = list(rows), rows.index if hasattr(rows, "iloc") else None
 
 
 def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> Job:
@@ -66,14 +34,14 @@ def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> J
         # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
         spec["encodedResults"] = True
     id = _post_job(gateway, spec)
-    return Job(id, gateway, inputs.items, inputs.index, bundle.objects, bundle.file_aliases)
+    return Job(id, gateway, inputs.items, inputs.labelled, bundle)
 
 
 def submit_command(command: str, inputs: Inputs, options: dict[str, Any]) -> Job:
     given = inputs.description or [_as_arguments(item, command) for item in inputs.items]
     gateway = current_gateway()
     id = _post_job(gateway, {**options, "runtime": "wasi", "code": command, "inputs": given})
-    return Job(id, gateway, inputs.items, inputs.index)
+    return Job(id, gateway, inputs.items, inputs.labelled)
 
 
 def _as_arguments(item: Any, command: str = "") -> Any:

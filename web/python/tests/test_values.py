@@ -33,6 +33,32 @@ def test_to_pandas_keeps_the_index_of_a_series(network):
     assert list(frame["square"]) == [1, 4, 9]
 
 
+def test_to_pandas_shows_the_items_as_they_were_submitted(network):
+    items = [{"x": 3}, {"x": 1}]
+    results = lull.map(lambda row: row["x"] * 10, items)
+    items[0]["x"] = 0
+    assert results.to_pandas().values.tolist() == [[3, 30], [1, 10]]
+    results.sort()
+    with pytest.raises(lull.LullError, match="reordered"):
+        results.to_pandas()
+
+
+def test_rows_of_a_data_frame_need_no_pandas_on_the_site(network):
+    frame = pd.DataFrame({"kind": pd.Categorical(["a"]), "took": pd.to_timedelta([2], "s")})
+    assert lull.map(lambda row: row.took.total_seconds(), frame.itertuples()) == [2.0]
+    assert "\n    import " not in network.jobs[0]["code"]
+    pd.testing.assert_frame_equal(lull.map(len, frame).to_pandas(), frame.assign(result=2))
+
+
+def test_a_generator_that_reuses_its_item_is_refused(network):
+    def sweep(parameters):
+        for parameters["beta"] in range(3):
+            yield len, parameters
+
+    with pytest.raises(lull.LullError, match="modified after it was yielded"):
+        lull.map(str, sweep({}))
+
+
 def test_scalars_work_on_a_site_without_numpy_and_pandas(network, capsys):
     items = [np.float64(2), np.int64(3), pd.Timestamp("2024-03-01 00:30+01:00")]
     assert lull.map(str, items) == [str(item) for item in items]

@@ -50,7 +50,8 @@ class ItemEncoder(Encoder):
         if self.has_identity(value):
             return "reference", self.reference(value), label_of(value)
         is_own = self.job.namespaces.is_own(cls.__module__)
-        if is_own and class_kind(cls) and not self._customizes_pickling(cls):
+        has_attributes = class_kind(cls) if is_own else class_kind(cls) == "namedtuple"
+        if has_attributes and not self._customizes_pickling(cls):
             return None
         return "pickle", self._pickle(value), label_of(value)
 

@@ -131,7 +131,8 @@ class JobPickler(pickle.Pickler):
             if found := [m for m in public if getattr(sys.modules.get(m), name, None) is value]:
                 self.requirements.add_library(found[0])
                 return Step("library_attribute", found[0], name).then()
-        if not self.namespaces.is_own(module):
+        # A tuple's class decides: those of DataFrame.itertuples() travel without pandas.
+        if not self.namespaces.is_own(module) and not isinstance(value, tuple):
             self.requirements.add_library(module)
         return reduce_wrapper(value) or NotImplemented
 

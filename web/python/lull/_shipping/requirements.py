@@ -11,6 +11,8 @@ from lull._modules import is_installed, is_standard_module
 from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced
 
+_OPTIONAL_TAGS = ("pandas.Timestamp", "pandas.Timedelta", "pandas.missing")
+
 
 class Requirements:
     def __init__(self) -> None:
@@ -29,7 +31,7 @@ class Requirements:
         elif tag == "numpy.scalar":
             self.add_library("numpy", optional=has_builtin_equivalent(reduced[1]))
         elif tag.startswith(("numpy.", "pandas.")):
-            self.add_library(tag, optional=tag in ("pandas.Timestamp", "pandas.missing"))
+            self.add_library(tag, optional=tag in _OPTIONAL_TAGS)
 
     def add_zone(self, key: str) -> None:
         """Donors have no time zone database, so they get this machine's rules."""

@@ -76,7 +76,7 @@ def find_definition(function: types.FunctionType) -> Definition:
     if not has_source:
         raise UnsupportedValue(
             f"is a function ({code.co_name}) whose source is not available. "
-            "Define it in a file or a notebook"
+            "Define it in a file, or in a notebook cell outside magics such as %time"
         )
     raise LullError(
         f"The source of {code.co_name} in {code.co_filename} has changed since Python loaded it. "

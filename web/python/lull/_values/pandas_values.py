@@ -9,7 +9,7 @@ from typing import Any, Callable
 
 from lull._errors import warn
 from lull._modules import is_installed
-from lull._values.registry import NoneType, Reduced, register, require_type
+from lull._values.registry import NoneType, Reduced, build, register, require_type
 
 _EXTENSION_DTYPE = re.compile(
     r"U?Int\d+|Float\d+|boolean|str|string|(period|interval|Sparse)\[[\w\[\],./+: -]*\]"
@@ -61,7 +61,12 @@ def _reduce_pandas_scalar(value: Any, pandas: Any) -> Reduced | None:
         moment = value.to_pydatetime(warn=False)
         return "pandas.Timestamp", moment, value.nanosecond, getattr(value, "unit", "ns"), value.tz
     if type(value) is pandas.Timedelta:
-        return "pandas.Timedelta", value.asm8
+        return (
+            "pandas.Timedelta",
+            value.to_pytimedelta(),
+            int(value.asm8.view("i8")),
+            value.asm8.dtype.str,
+        )
     if type(value) is pandas.Period:
         return "pandas.Period", str(value), value.ordinal, value.freqstr
     if type(value) is pandas.Interval:
@@ -142,6 +147,10 @@ def _build_timestamp(moment: datetime.datetime, nanosecond: int, unit: str, zone
     return _with_pandas(exact, otherwise=moment)
 
 
+def _build_timedelta(delta: datetime.timedelta, count: int, dtype: str) -> Any:
+    return _with_pandas(lambda pd: pd.Timedelta(build("numpy.scalar", dtype, count)), delta)
+
+
 def _build_missing(name: str) -> Any:
     return _with_pandas(lambda pandas: pandas.NA if name == "NA" else pandas.NaT, otherwise=None)
 
@@ -150,7 +159,7 @@ def _with_pandas(make: Callable[[Any], Any], otherwise: Any) -> Any:
     """Rows of a DataFrame must work as items on a site that does not have pandas."""
     if is_installed("pandas"):
         return make(_pandas())
-    warn("pandas is not available here, so Timestamp arrives as datetime, and NA and NaT as None.")
+    warn("pandas is not available here, so its scalars arrive as datetime, timedelta or None.")
     return otherwise
 
 
@@ -166,6 +175,6 @@ register("pandas.missing", _build_missing, str)
 register(
     "pandas.Timestamp", _build_timestamp, datetime.datetime, int, str, (datetime.tzinfo, NoneType)
 )
-register("pandas.Timedelta", lambda delta: _pandas().Timedelta(delta), object)
+register("pandas.Timedelta", _build_timedelta, datetime.timedelta, int, str)
 register("pandas.Period", lambda _, at, of: _pandas().Period(ordinal=at, freq=of), str, int, str)
 register("pandas.Interval", lambda *parts: _pandas().Interval(*parts), object, object, str)
