@@ -88,6 +88,12 @@ class ClassLoader:
         with self._without_subclass_hooks(bases):
             return self.define(number, meta(name, bases, body))
 
+    def enum_text(self, cls: Any, texts: dict[str, tuple[str, str]]) -> None:
+        fallback = cls.__str__
+        if any(as_str != formatted for as_str, formatted in texts.values()):
+            cls.__format__ = lambda member, spec: format(member.value, spec)
+        cls.__str__ = lambda one: texts[one.name][0] if one.name in texts else fallback(one)
+
     def dataclass(
         self, cls: Any, options: dict[str, bool], fields: list[Any], has_post_init: bool
     ) -> None:

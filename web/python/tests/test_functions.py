@@ -206,6 +206,13 @@ CASES = {
         class Params: rate, kind, size = 0.5, int, [1]
         def fn(x): return [name for name in vars(Params) if name[0] != "_"]
     """,
+    "lookups through sys.modules, calendars, and the text of enums": """
+        import datetime, enum, sys, time
+        ALPHA, Mode, Level = 5, enum.Enum("M", {"A": "a"}, type=str), enum.IntEnum("L", "LOW")
+        def fn(x):
+            return (getattr(sys.modules[__name__], "ALPHA", 0), time.gmtime(x),
+                    datetime.date(2024, 1, x).isocalendar(), f"{Mode.A} {Level.LOW} {Level.LOW!s}")
+    """,
     "a large global": "TABLE = list(range(200_000))\ndef fn(x): return TABLE[-x]",
 }
 
@@ -270,6 +277,13 @@ def test_a_package_that_imports_by_computed_name(network, script):
     loader = "import importlib\ndef fn(x): return importlib.import_module(f'plugins.p{x}').N"
     files = {"plugins/__init__.py": loader, "plugins/p2.py": "N = 'two'"}
     assert_like_loop(script("from plugins import fn", files).fn, [2])
+
+
+def test_import_module_with_a_literal_name(network, script):
+    main = script(
+        "import importlib\nfn = lambda x: importlib.import_module('config').BETA", MODULES
+    )
+    assert_like_loop(main.fn, [2])
 
 
 def test_a_module_recreates_what_cannot_be_pickled(network, script):
@@ -349,6 +363,9 @@ def test_refusals_name_the_cause(network, script, source, message):
     [
         ("total = 0\ndef fn(x):\n global total\n total += x", "fn updates total"),
         ("import os\ndef fn(x): return os.path.exists(x)", "only the files in shared="),
+        ("import os\ndef fn(x): return os.environ.get(x, 1)", "reads your environment"),
+        ("def fn(x): return x.parse_args()", "donors have other arguments"),
+        ("def fn(x): open(x, 'w').write('1')", "would stay on the donor"),
         ("def fn(x): return x.timestamp()", "time zone of donors is UTC"),
     ],
 )

@@ -124,7 +124,9 @@ const converters: Converters = {
   reference: second,
   pickle: second,
   ...Object.fromEntries(
-    'bytearray Counter OrderedDict defaultdict deque namespace zone Decimal UUID path type'.split(' ').map((tag) => [tag, first]),
+    'bytearray Counter OrderedDict defaultdict deque namespace iso-week struct_time zone Decimal UUID path type'
+      .split(' ')
+      .map((tag) => [tag, first]),
   ),
   ...numpyConverters,
   ...pandasConverters,

@@ -15,6 +15,8 @@ from lull._shipping.source import nested_code
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
 _LOCAL_TIME = {"fromtimestamp", "timestamp", "mktime", "localtime", "today"}
+_PROCESS_STATE = {"parse_args", "parse_known_args", "expandvars", "expanduser", "getcwd"}
+_FILE_WRITES = {"write_text", "write_bytes", "savefig", "savetxt", "savez", "to_csv"}
 _FILE_SEARCHES = {"exists", "isfile", "is_file", "isdir", "is_dir", "glob", "rglob", "listdir"}
 
 
@@ -47,6 +49,7 @@ class Usage:
         """The names that those imports bind, each with the module and attribute it stands for."""
         self.attributes: set[str] = set()
         self.called: set[str] = set()
+        self.writes_files = False
         self.strings: set[str] = set()
         self.accumulators: set[str] = set()
         """Outer variables that the code updates in place, as in `global total; total += x`."""
@@ -68,6 +71,10 @@ class Usage:
             yield f"updates {name}, but every donor has its own copy of it"
         for name in sorted(self.called & _FILE_SEARCHES):
             yield f"calls {name}(), but donors see only the files in shared="
+        for name in sorted(self.called & _PROCESS_STATE):
+            yield f"calls {name}(), but donors have other arguments, variables and folders"
+        if self.writes_files and "File" not in self.called:
+            yield "may write a file, which would stay on the donor. Return a lull.File to keep it"
         if time.timezone or time.daylight:
             for name in sorted(self.called & _LOCAL_TIME):
                 yield f"calls {name}(), but the local time zone of donors is UTC"
@@ -88,12 +95,24 @@ class Usage:
         if isinstance(node, (ast.Import, ast.ImportFrom)):
             self._add_import(node, optional)
         elif isinstance(node, ast.Call):
-            self.called.add(getattr(node.func, "attr", getattr(node.func, "id", "")))
+            self._add_call(node, optional)
         elif isinstance(node, ast.Constant) and isinstance(node.value, str):
             self.strings.add(node.value)
         elif isinstance(node, ast.AugAssign) and isinstance(node.target, ast.Name):
             self.accumulators.add(node.target.id)
         yield from ast.iter_child_nodes(node)
+
+    def _add_call(self, node: ast.Call, optional: bool) -> None:
+        name = getattr(node.func, "attr", getattr(node.func, "id", ""))
+        self.called.add(name)
+        arguments = [*node.args, *(keyword.value for keyword in node.keywords)]
+        texts = [str(one.value) for one in arguments if isinstance(one, ast.Constant)]
+        has_write_mode = any(re.fullmatch(r"[wax][bt+]*", text) for text in texts)
+        if (name in _FILE_WRITES and node.args) or (name == "open" and has_write_mode):
+            self.writes_files = True
+        elif name == "import_module" and len(arguments) == 1 and texts:
+            # As for `from module import *`, any of its attributes may be needed.
+            self._add_import(ast.ImportFrom(texts[0], [ast.alias("*")], 0), optional)
 
     def _add_import(self, node: ast.Import | ast.ImportFrom, optional: bool) -> None:
         for alias in node.names:

@@ -6,6 +6,7 @@ import abc
 import dataclasses
 import enum
 import inspect
+import sys
 import types
 import typing
 from typing import Any, Callable
@@ -103,6 +104,14 @@ def dataclass_step(cls: Any, is_own: Callable[[str], bool]) -> Step | None:
             annotation = _portable(field.type, is_own)
             fields.append((field.name, annotation, role == "_FIELD_INITVAR", given))
     return Step("dataclass", cls, options, fields, hasattr(cls, "__post_init__"))
+
+
+def enum_text_step(cls: type) -> Step | None:
+    """Python 3.11 changed what str() and format() give for enums of ints and strings."""
+    if sys.version_info >= (3, 11) or not issubclass(cls, enum.Enum):
+        return None
+    texts = {member.name: (str(member), format(member)) for member in cls}
+    return Step("enum_text", cls, texts)
 
 
 def member_attributes(member: enum.Enum) -> dict[str, Any]:

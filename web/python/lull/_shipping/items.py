@@ -40,6 +40,8 @@ class ItemEncoder(Encoder):
         cls: type = type(value)
         if isinstance(value, os.PathLike):
             path = pathlib.Path(value)
+            if path.is_dir():
+                raise UnsupportedValue("is a folder, but a path stands for a file (pass str(path))")
             value = File(path.name, path.read_bytes())
         self.check_generator(value)
         if reduced := reduce_library_value(value):

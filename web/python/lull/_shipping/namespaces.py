@@ -157,9 +157,9 @@ class Namespaces:
             self._note_generator(value)
             if value is importlib.import_module:
                 steps += self._add_package_files()
-            for problem in _process_state(value, usage):
+            for problem, is_certain in _process_state(value, usage):
                 message = f"{user} reads {problem}, which donors do not have. {_READ_OUTSIDE}"
-                if is_entry:
+                if is_entry and is_certain:
                     raise LullError(message)
                 warn(message)
         for text in usage.strings:
@@ -218,8 +218,9 @@ class Namespaces:
         return [sys.modules[top] for top in packages if hasattr(sys.modules[top], "__path__")]
 
 
-def _process_state(value: Any, usage: Usage) -> list[str]:
+def _process_state(value: Any, usage: Usage) -> list[tuple[str, bool]]:
     if value is os.environ or value is os.getenv:
         names = sorted(usage.strings & set(os.environ))
-        return [f"the environment variable {name}" for name in names]
-    return ["sys.argv"] if value is sys.argv and len(sys.argv) > 1 else []
+        named = [(f"the environment variable {name}", True) for name in names]
+        return named or [("your environment", False)]
+    return [("sys.argv", True)] if value is sys.argv and len(sys.argv) > 1 else []

@@ -22,6 +22,7 @@ from lull._shipping.classes import (
     class_attributes,
     class_skeleton,
     dataclass_step,
+    enum_text_step,
     member_attributes,
 )
 from lull._shipping.definition import parse_definition, parse_quietly
@@ -212,7 +213,10 @@ class JobPickler(pickle.Pickler):
                 continue
             contents = {"cell_contents": self.namespaces.variable(name, roots[name])}
             steps.append(self.order.defer(roots[name], Step("set_attributes", cell, contents)))
-        if {"eval", "exec", "globals"} & set(code.global_names):
+        if {"eval", "exec", "globals"} & set(code.global_names) or (
+            "sys",
+            "modules",
+        ) in code.usage.chains:
             self.namespaces.dynamic[id(variables)] = variables
         names = code.global_names
         if {"query", "eval"} & code.usage.attributes:
@@ -252,6 +256,7 @@ class JobPickler(pickle.Pickler):
         data["__annotations__"] = annotations_of(cls, self.namespaces.is_own)
         steps: list[Any] = [
             dataclass_step(cls, self.namespaces.is_own),
+            enum_text_step(cls),
             # Placeholders keep the order of vars(cls), whichever attribute loads first.
             Step(
                 "set_attributes", cls, {**dict.fromkeys(k for k in data if k[:1] != "_"), **methods}

@@ -9,6 +9,7 @@ import decimal
 import fractions
 import pathlib
 import random
+import time
 import types
 import uuid
 from typing import Any, Callable
@@ -78,6 +79,8 @@ _REDUCERS: dict[type, Callable[[Any], Reduced]] = {
     datetime.datetime: _reduce_datetime,
     datetime.timedelta: lambda value: ("timedelta", value.days, value.seconds, value.microseconds),
     datetime.timezone: lambda value: ("timezone", value.__getinitargs__()),
+    type(datetime.date.min.isocalendar()): lambda value: ("iso-week", tuple(value)),
+    time.struct_time: lambda value: ("struct_time", tuple(value), value.tm_zone, value.tm_gmtoff),
     decimal.Decimal: lambda value: ("Decimal", str(value)),
     fractions.Fraction: lambda value: ("Fraction", value.numerator, value.denominator),
     uuid.UUID: lambda value: ("UUID", str(value)),
@@ -149,6 +152,8 @@ register("time", _build_time, *[int] * 5, _ZONE)
 register("datetime", _build_datetime, *[int] * 8, _ZONE, object)
 register("timedelta", datetime.timedelta, int, int, int)
 register("timezone", lambda arguments: datetime.timezone(*arguments), tuple)
+register("iso-week", lambda parts: datetime.date.fromisocalendar(*parts).isocalendar(), tuple)
+register("struct_time", lambda at, *zone: time.struct_time((*at, *zone)), tuple, object, object)
 register("zone", _build_zone, str)
 register("Decimal", decimal.Decimal, str)
 register("Fraction", fractions.Fraction, int, int)
