@@ -25,6 +25,10 @@ export const looksLikeHeader = (row: readonly string[], below: Cells): boolean =
 export const hasRowNames = (names: readonly string[], rows: Cells): boolean =>
   names.length > 0 && rows.every((row) => row.length === names.length + 1) && rows.some((row) => row.at(-1) !== '');
 
+/** NumPy's savetxt writes its header as a comment: "# a b". */
+export const withoutCommentSign = (names: readonly string[], below: Cells, separator: Separator): readonly string[] =>
+  separator === ' ' && names[0] === '#' && below.every((row) => row[0] === '#' || row.length < names.length) ? names.slice(1) : names;
+
 /** @param filled the rows that have any cell, from 0 */
 export function headerOf({ cells, quoted }: Grid, filled: readonly number[]): { readonly header: number; readonly question?: Question } {
   const ask = (sentence: string, values: readonly number[]) => ({
@@ -56,6 +60,8 @@ export function headerOf({ cells, quoted }: Grid, filled: readonly number[]): { 
   const at = filled.findIndex((i) => fill(cells[i]!) * 2 > usual || lacksOnlyFirst(cells[i]!));
   const [row, below] = [filled[at]!, filled.slice(at + 1, at + 1 + rowsSampled)];
   const [names, next = [], ...others] = [row, ...below].map((i) => cells[i]!) as [readonly string[], ...Cells];
+  // A comment that contains the separator is as full as a header.
+  if (top !== undefined && top > row && looksLikeHeader(cells[top]!, body)) return ask(whichRow, [top + 1, row + 1]);
   // A row of groups above the names leaves some of them out.
   const hasGaps = next.some((cell, i) => cell !== '' && (names[i] ?? '') === '');
   if (hasGaps && (lacksOnlyFirst(names) ? looksLikeHeader(next, others) : !hasNumbers(next)))

@@ -20,6 +20,8 @@ export function markupRows(cells: Cells, filled: readonly number[], separator: S
   // Without outer bars, "-|-" is more likely a row of signs than Markdown's delimiter row.
   if (below !== undefined && /^(?:(?:\|:?-+:?)+\||:?---+:?(?:\|:?---+:?)+)$/.test(cells[below]!.join('|'))) markup.add(below);
   for (const i of filled) if (cells[i]!.length === 1 && /^[-+=]*[-=]\+[-=][-+=]*$/.test(cells[i]![0]!)) markup.add(i);
+  // The row count that psql prints.
+  if (/^\(\d+ rows?\)$/.test(cells[filled.at(-1)!]!.join('|'))) markup.add(filled.at(-1)!);
   return markup;
 }
 

@@ -87,7 +87,7 @@ export function normalized(row: readonly string[]): readonly string[] {
 }
 
 function parsed(given: string, separator: Separator, preview = 0) {
-  const text = withoutAlignment(given, separator);
+  const text = withoutAlignment(separator === '|' ? quoteEscapedBars(given) : given, separator);
   const parse = (escapeChar: string) => {
     const delimiter = separator === 'none' ? '\0' : separator;
     const { data, errors } = Papa.parse<string[]>(text, { delimiter, newline: '\n', preview, escapeChar });
@@ -98,6 +98,14 @@ function parsed(given: string, separator: Separator, preview = 0) {
   if ((standard.wrong === undefined && separator !== ' ') || !text.includes('\\"')) return standard;
   const escaped = parse('\\');
   return escaped.wrong === undefined ? escaped : standard;
+}
+
+/** Markdown escapes a bar inside a cell with a backslash. Papa Parse needs such a cell quoted. */
+function quoteEscapedBars(text: string): string {
+  if (!text.includes('\\|') || !/^\|? *:?-+:? *\|[-:| ]*$/m.test(text)) return text;
+  return text.replaceAll(/(?:\\\||[^|\n])+/g, (cell) =>
+    cell.includes('\\|') ? `"${cell.trim().replaceAll('\\|', '|').replaceAll('"', '""')}"` : cell,
+  );
 }
 
 function withoutAlignment(text: string, separator: Separator): string {

@@ -64,7 +64,12 @@ function spacesOrOneColumn(head: string, oneColumn: Separator): Detection {
   const [names = [], ...rows] = sampleRows(head, ' ').filter((row) => !isBlank(row) && !row[0]!.startsWith('#'));
   const width = rows[0]?.length ?? 0;
   const isGrid = names.length > 1 && [0, 1].includes(width - names.length) && rows.every((row) => row.length === width);
-  return isGrid && rows.some((row) => row.some(isNumeric)) ? askSeparator(names.join(' '), ' ') : { separator: oneColumn };
+  if (isGrid && rows.some((row) => row.some(isNumeric))) return askSeparator(names.join(' '), ' ');
+  // R's write.table(quote = FALSE): cells may be empty or contain spaces, and row names add a field.
+  const mayBeColumns =
+    rows.some((row) => row.length > 1) && (names.length > 1 || rows.every((row) => /^\d+$/.test(row[0]!) || isNumeric(row.at(-1)!)));
+  const note = `Read as one column, ${excerpt(names.join(' '))}. If spaces separate the columns, set the separator to space.`;
+  return { separator: oneColumn, ...(mayBeColumns && { note }) };
 }
 
 const askSeparator = (firstLine: string, separator: Separator): Detection => ({

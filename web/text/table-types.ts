@@ -1,11 +1,10 @@
-// Infers the decimal sign of a table and the types of its columns.
+// Infers the types of a table's columns.
 import { isNoNumber, numberIn, type DecimalSign } from './numbers.ts';
-import type { Separator } from './separators.ts';
 import type { Place } from './table-header.ts';
+import { areAddresses, areLists } from './table-lists.ts';
 import { excerpt } from './table-notes.ts';
 import type { ColumnType } from './table-options.ts';
-import { TableError, type Cells, type Grid } from './table-rows.ts';
-import type { Question } from './table.ts';
+import { TableError, type Grid } from './table-rows.ts';
 
 export interface Column extends Place {
   readonly type: ColumnType;
@@ -22,57 +21,6 @@ export interface Body {
   readonly sign: DecimalSign;
   /** False if every cell is quoted: then quotes say nothing about types. */
   readonly quotesMarkText: boolean;
-}
-
-/** By the columns that are numbers with one of the two signs only. */
-export function decimalOf(
-  cells: Cells,
-  data: readonly number[],
-  columns: readonly Place[],
-  separator: Separator,
-): { readonly sign: DecimalSign; readonly question?: Question } {
-  const examples: { [Kind in DecimalSign | 'both']?: { readonly cell: string; readonly name: string; readonly row: number } } = {};
-  for (const { name, at } of columns) {
-    const fits = { '.': true, ',': true };
-    let telling: { readonly cell: string; readonly row: number } | undefined;
-    let numbers = 0;
-    let others = 0;
-    for (const i of data) {
-      const cell = cells[i]![at] ?? '';
-      if (isNoNumber(cell)) continue;
-      const [point, comma] = [numberIn(cell, '.'), numberIn(cell, ',')];
-      if (point === undefined && comma === undefined) {
-        // It may be a unit or a note.
-        others++;
-        continue;
-      }
-      numbers++;
-      fits['.'] &&= point !== undefined;
-      fits[','] &&= comma !== undefined;
-      if (point !== comma) telling = { cell, row: i + 1 };
-    }
-    if (telling === undefined || others >= numbers || (!fits['.'] && !fits[','])) continue;
-    examples[fits['.'] && fits[','] ? 'both' : fits['.'] ? '.' : ','] ??= { ...telling, name };
-  }
-  const { '.': point, ',': comma, both } = examples;
-  if (point === undefined && comma !== undefined) return { sign: ',' };
-  if (comma === undefined && (point !== undefined || both === undefined)) return { sign: '.' };
-  // Where commas part the cells, a point is the decimal sign: who has decimal commas parts them by semicolons.
-  if (comma === undefined && [',', ' ', 'none'].includes(separator) && both!.cell.includes('.')) return { sign: '.' };
-  const words = (sign: DecimalSign, { cell }: { cell: string }) => `"${cell}" is ${numberIn(cell, sign) ?? 'text'}`;
-  const [shown, other] = both === undefined ? [point!, comma!] : [both, undefined];
-  const choice = (value: DecimalSign) => ({
-    value,
-    words: `${value === '.' ? 'A point' : 'A comma'}: ${words(value, shown)}${other === undefined ? '' : `, ${words(value, other)}`}`,
-  });
-  return {
-    sign: '.',
-    question: {
-      option: 'decimal',
-      sentence: `Row ${shown.row.toLocaleString('en')} has "${shown.cell}" in the column "${shown.name}"${other === undefined ? '' : `, row ${other.row.toLocaleString('en')} has "${other.cell}" in "${other.name}"`}. Which is the decimal sign?`,
-      choices: [choice('.'), choice(',')],
-    },
-  };
 }
 
 /** Whoever declares 007 a number means 7. */
@@ -127,11 +75,18 @@ function inferType(
   if (present.every((row) => /^(?:true|false)$/i.test(cell(row))))
     return grid.typed && !present.some(isQuoted) ? { type: 'boolean' } : text('set its type to boolean to get true and false');
 
-  const values = present.map((row) => numberIn(cell(row), sign));
+  const written = present.map(cell);
+  if (areAddresses(written)) return text(`${located(present[0]!)} looks like an IP address`);
+  if (areLists(written)) return text('its cells look like lists. If they are numbers, set its type to number');
+
+  const values = written.map((each) => numberIn(each, sign));
   const other = present.find((_, i) => values[i] === undefined);
   if (other !== undefined) {
     const numeric = present.filter((row) => numberLike.test(cell(row))).length;
-    return numeric * 2 >= present.length ? text(`${located(other)} ${whyNotNumber(cell(other))}`) : { type: 'text' };
+    const causes = numeric * 2 >= present.length ? [`${located(other)} ${whyNotNumber(cell(other))}`] : [];
+    const missing = rows.find((row) => cell(row) === 'NA' && !isQuoted(row));
+    if (missing !== undefined) causes.push(`${located(missing)} stays a string, not a missing value`);
+    return causes.length > 0 ? text(causes.join('; ')) : { type: 'text' };
   }
 
   const respelled = present.filter((row, i) => String(values[i]) !== cell(row));

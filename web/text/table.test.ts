@@ -246,6 +246,51 @@ describe('no row is dropped on a guess:', () => {
   });
 });
 
+describe('lists, versions and addresses', () => {
+  it.each([
+    'a,b\n2.125,"1,2"\n1.250,"3,4"',
+    'a,b\n2.125,"7,2"',
+    'a\tb\n2.125\t1,2\n1.250\t3,4',
+    'a,b\n2.125,"1,2"\n1.250,"3"\n3.500,control',
+    'a,b\nx,"1,2"\ny,"3,10"',
+    '"a";"b"\n2,125;"1.2"\n1,375;"1.3"',
+  ])('do not settle the decimal sign: %j', (text) => {
+    expect(readText(text).questions).toMatchObject([{ option: 'decimal' }]);
+  });
+
+  it('are ignored in a column declared as text', () => {
+    expect(rowsOf('a,b\n2.125,"1,2"', { types: { b: 'text' } })).toEqual([{ a: 2.125, b: '1,2' }]);
+  });
+
+  it.each([
+    ['a\tb\n100,200\t1\n300,400,500\t2', '100,200'],
+    ['a;b\n192.168.100.200;0,5\n10.100.100.101;1,5', '192.168.100.200'],
+  ])('stay as written: %j', (source, text) => {
+    expect(readText(source).cellsAt(2)[0]).toMatchObject({ value: text, text });
+  });
+});
+
+it.each([
+  ['a;b\n1.234;1,2', { a: 1234, b: 1.2 }, '"1.234" is read as 1234'],
+  ['a,b\n"1,234",1.2', { a: 1234, b: 1.2 }, '"1,234" is read as 1234'],
+  ['a\tb\n1\t12,50', { a: 1, b: 12.5 }, '"12,50" is read as 12.5'],
+  ['a b\nx y', { 'a b': 'x y' }, 'set the separator to space'],
+  ['a b\n1 New York 5', { 'a b': '1 New York 5' }, 'set the separator to space'],
+  [' a | b\n---+---\n x | 1\n(1 row)', { a: 'x', b: 1 }, 'rows 2, 4: table markup'],
+  ['| a | b |\n|---|--:|\n| x\\|y | 1 |', { a: 'x|y', b: 1 }, 'table markup'],
+  ['a,a\n1,2', { a: 1, a_2: 2 }, 'renamed to "a_2"'],
+  ['a,b\n"x",1\nNA,2', { a: 'NA', b: 2 }, 'not a missing value'],
+])('%j is read with a note and no question', (text, last, note) => {
+  expect(rowsOf(text).at(-1)).toEqual(last);
+  expect(readText(text).notes).toEqual([expect.stringContaining(note)]);
+});
+
+it('a comment may be the header, or precede it', () => {
+  expect(rowsOf('# a b\n1 2\n3 4\n', { separator: ' ' })[0]).toEqual({ a: 1, b: 2 });
+  expect(rowsOf('# a\n1 2\n3 4\n', { separator: ' ' })[0]).toEqual({ '#': 1, a: 2 });
+  expect(readText('# by x, v2\na,b\n1,2').questions).toMatchObject([{ option: 'header', choices: [{ value: 2 }, { value: 1 }] }]);
+});
+
 describe('row names from R', () => {
   it.each([
     ['write.table', '"ctrl" "treated"\n"TP53" 10 20\n"MYC" 30 NA\n'],

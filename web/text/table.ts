@@ -1,13 +1,14 @@
 // Reads a table as people save it, and reports how, so that a person can correct it. What is ambiguous becomes a question.
 import type { TableCell } from '../kernel/lib/table-cell.ts';
 import { isNoNumber, type DecimalSign } from './numbers.ts';
-import { columnsOf, hasRowNames, headerOf } from './table-header.ts';
+import { decimalOf } from './table-decimal.ts';
+import { columnsOf, hasRowNames, headerOf, withoutCommentSign } from './table-header.ts';
 import { excerpt, limitNotes, rowExcerpt, rowList } from './table-notes.ts';
 import type { ColumnType, TableOptions } from './table-options.ts';
 import { markupRows, repeatedHeaders, suspectRows } from './table-parts.ts';
 import { composed, fill, TableError, type Cells, type Grid } from './table-rows.ts';
 import { openTable, type OpenedTable } from './table-source.ts';
-import { decimalOf, parseBoolean, parseNumber, typedColumn, type Body, type Column } from './table-types.ts';
+import { parseBoolean, parseNumber, typedColumn, type Body, type Column } from './table-types.ts';
 
 /** What the table does not tell. Until it is answered, `choices[0]` is taken. */
 export interface Question {
@@ -52,8 +53,14 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const { header, names, isShifted } = layout;
   const requested = new Set(options.skip);
   const unskipped = layout.rows.filter((i) => !requested.has(i + 1));
-  const places = columnsOf(cells, unskipped, isShifted ? ['', ...names] : names, format.separator);
-  const decimal = grid.typed ? undefined : decimalOf(cells, unskipped, places, format.separator);
+  const headings = isShifted ? ['', ...names] : names;
+  const places = columnsOf(cells, unskipped, headings, format.separator);
+  const renamed = places.filter(({ name, at }) => (headings[at] ?? '') !== '' && headings[at] !== name);
+  const declared = new Map(Object.entries(options.types ?? {}));
+  const quotesMarkText =
+    grid.typed || unskipped.some((i) => cells[i]!.some((cell, at) => grid.quoted[i]?.[at] !== true && !isNoNumber(cell)));
+  const candidates = places.filter(({ name }) => declared.get(name) !== 'text');
+  const decimal = grid.typed ? undefined : decimalOf({ grid, rows: unskipped, quotesMarkText }, candidates, format.separator);
   const sign = decimal === undefined ? '.' : (options.decimal ?? decimal.sign);
 
   const suspects = suspectRows(cells, layout.rows, names, places, sign);
@@ -61,15 +68,12 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const rows = unskipped.filter((i) => !total.includes(i));
   if (rows.length === 0) throw new TableError('The table has names of columns, and no row below them.');
 
-  const quotesMarkText = grid.typed || rows.some((i) => cells[i]!.some((cell, at) => grid.quoted[i]?.[at] !== true && !isNoNumber(cell)));
   const body = { grid, rows, sign, quotesMarkText };
-  const declared = new Map(Object.entries(options.types ?? {}));
   const columns = places.map((place) => typedColumn(body, place, declared.get(place.name)));
   const types = Object.fromEntries(columns.map(({ name, type }) => [name, type]));
   const unknown = [...declared.keys()].filter((name) => !Object.hasOwn(types, name));
   const dialect = { padded: isPadded(grid, header === 0 ? rows[0]! : header - 1), decimalCommas: sign === ',' && format.separator !== ',' };
-  // In a comma-separated file, "1,2" may as well be a list.
-  const mayBeLists = sign === ',' && format.separator === ',' && options.decimal === undefined;
+  const inferred = options.decimal === undefined ? columns.filter(({ type }) => type === 'number') : [];
   return {
     columns,
     lines: rows.map((i) => i + 1),
@@ -84,11 +88,10 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
       ...total.map((i) => `Left out row ${i + 1} (${rowExcerpt(cells[i]!)}): it is the sum of the rows above.`),
       ...labelled.slice(0, 1).map((i) => `Kept ${rowList(labelled)} as data, although ${rowExcerpt(cells[i]!)} is labelled like a total.`),
       ...(isShifted ? [`The header is one field short, so the first column is read as row names: ${excerpt(columns[0]!.name)}.`] : []),
-      ...(mayBeLists
-        ? ['Quoted cells with a comma between digits are read as decimal numbers. If they are lists, set their type to text.']
-        : []),
+      ...renamed.map(({ name, at }) => `Column ${at + 1} is renamed to ${excerpt(name)}: the name ${excerpt(headings[at]!)} is taken.`),
       ...unknown.map((name) => `A type is set for ${excerpt(name)}, but there is no such column.`),
       ...columns.flatMap(({ note }) => note ?? []),
+      ...inferred.flatMap(({ name }) => decimal?.notes?.get(name) ?? []),
     ]),
     cells,
   };
@@ -116,7 +119,7 @@ function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
   const header = options.header ?? found.header;
   if (!Number.isInteger(header) || header < 0 || header > cells.length)
     throw new TableError(`There is no row ${header} for the names of the columns: the table has ${cells.length}.`);
-  const names = header === 0 ? [] : cells[header - 1]!;
+  const names = header === 0 ? [] : withoutCommentSign(cells[header - 1]!, cells.slice(header), format.separator);
 
   // In a table of one column, "" is how CSV writers tell a missing value from a blank line.
   const isEmpty = (i: number) => fill(cells[i]!) === 0 && !(names.length <= 1 && cells[i]!.length === 1 && grid.quoted[i]?.[0] === true);

@@ -1,6 +1,7 @@
 // The workbooks in testing/ were written by XlsxWriter, which shares no code with the reader.
 import { readFileSync } from 'node:fs';
 import { zipSync } from 'fflate';
+import { writeXlsx } from 'hucre/xlsx';
 import { expect, it } from 'vitest';
 import { readCertainTable } from './table.ts';
 import { rowsIn } from './testing/read-text.ts';
@@ -26,6 +27,14 @@ it.each(['samples', 'samples-1904'])('%s: text, numbers, formula results, boolea
   expect(table.notes).toContain('Hidden or filtered rows are included: row 3.');
   expect(table.notes).toContain('Column "ratio" is read as text: "#DIV/0!" in row 2 is not a number.');
   expect(rowsIn(await readCertainTable(fixture(name), table.taken))).toEqual(rows);
+});
+
+it.each([
+  [1002, '000-000', '001-002'],
+  [-18_260, 'yyyy-mm-dd', '1850-01-01'],
+])('%d in the format %s is %s', async (x, numFmt, text) => {
+  const bytes = await writeXlsx({ sheets: [{ name: 'Data', columns: [{ header: 'x', key: 'x', numFmt }], data: [{ x }] }] });
+  expect(rowsIn(await readCertainTable(bytes, {}))).toEqual([{ x: text }]);
 });
 
 it('asks which of the visible sheets with data to read', async () => {

@@ -76,9 +76,20 @@ function cellText(value: CellValue, format: string, is1904: boolean): string {
   if (typeof value === 'boolean') return value ? 'TRUE' : 'FALSE';
   if (typeof value !== 'number') return value ?? '';
   // Postal codes and ids are often numbers that only their format pads with zeros.
-  if (/^00+$/.test(format) && Number.isSafeInteger(value) && value >= 0) return String(value).padStart(format.length, '0');
+  if (/^0(?:(?:\\?-)?0)+$/.test(format) && Number.isSafeInteger(value) && value >= 0) return zeroPadded(value, format);
   // In plain digits it would be taken for a long id.
   return Math.abs(value) >= 1e15 ? value.toExponential() : String(value);
+}
+
+/** Fills a format such as 00000 or 000-000 from the right. */
+function zeroPadded(value: number, format: string): string {
+  const digits = String(value).split('');
+  const filled = format
+    .replaceAll('\\', '')
+    .split('')
+    .toReversed()
+    .map((char) => (char === '0' ? (digits.pop() ?? '0') : char));
+  return [...digits, ...filled.toReversed()].join('');
 }
 
 /** ISO 8601 without a time zone, as workbooks have none. Times of day and durations are hh:mm:ss. */
@@ -93,7 +104,9 @@ function dateText(date: Date, format: string, is1904: boolean): string {
     const hours = String(Math.floor(Math.abs(elapsed) / 3_600_000)).padStart(2, '0');
     return `${elapsed < 0 ? '-' : ''}${hours}${iso(Math.abs(elapsed)).slice('1970-01-01T00'.length)}`;
   }
-  return hasTime ? iso(ms) : iso(ms).replace('T00:00:00', '');
+  // Excel has no negative dates. The programs that write them count from 30 December 1899.
+  const text = iso(!is1904 && elapsed < 0 ? ms - dayMs : ms);
+  return hasTime ? text : text.replace('T00:00:00', '');
 }
 
 function* notesOn({ rowDefs, merges = [], cells }: Sheet): Generator<string> {

@@ -1,5 +1,6 @@
 import { Fragment, useEffect, useMemo, useReducer, useRef, useState, type CSSProperties } from 'react';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
+import { cellsOf } from '../../kernel/lib/table-row.ts';
 import type { Job } from '../../sdk/types.ts';
 import { Empty, PeerName, Skeleton } from '../pieces/pieces.tsx';
 import { useSnapshot } from '../shell/deps.ts';
@@ -243,12 +244,16 @@ function Cells({ row: { result, input }, own, shape }: { row: Row; own: string |
   const failed = 'error' in result;
   const given = failed ? (result.error.input ?? input) : input;
   const inputs = shape.given === 'none' ? [] : shape.given === 'whole' ? [given] : valuesOf(given, shape.given);
+  const numbers = new Map(
+    cellsOf(input)?.flatMap(({ column, value, text }) => (typeof value === 'number' ? [[column, text] as const] : [])),
+  );
+  const written = typeof shape.given === 'string' ? [] : shape.given.map((column) => numbers.get(column));
   const values = failed || shape.result === null ? null : valuesOf(result.value, shape.result);
   return (
     <>
       {inputs.map((each, i) => (
-        <span key={i} role="cell" className="value mute" title={short(each, 1_000)}>
-          {cellText(each)}
+        <span key={i} role="cell" className="value mute" title={written[i] ?? short(each, 1_000)}>
+          {written[i] ?? cellText(each)}
         </span>
       ))}
       {values === null ? (

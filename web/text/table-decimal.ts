@@ -1,0 +1,84 @@
+// Infers the decimal sign of a table. Weak evidence becomes a question, and an inference that may surprise becomes a note.
+import { isNoNumber, isNumeric, numberIn, type DecimalSign } from './numbers.ts';
+import type { Separator } from './separators.ts';
+import type { Place } from './table-header.ts';
+import { areAddresses, areLists, mayBePairs } from './table-lists.ts';
+import { excerpt } from './table-notes.ts';
+import type { Body } from './table-types.ts';
+import type { Question } from './table.ts';
+
+/** A cell whose value depends on the sign, and what its column says about the sign. */
+interface Evidence {
+  readonly kind: DecimalSign | 'both' | 'pairs';
+  readonly cell: string;
+  readonly name: string;
+  readonly row: number;
+}
+
+interface Decimal {
+  readonly sign: DecimalSign;
+  readonly question?: Question;
+  /** By column name. They apply if the column is read as numbers. */
+  readonly notes?: ReadonlyMap<string, string>;
+}
+
+export function decimalOf(body: Omit<Body, 'sign'>, columns: readonly Place[], separator: Separator): Decimal {
+  const all = columns.flatMap((column) => evidenceIn(body, column, separator) ?? []);
+  const [point, comma, both, pairs] = ['.', ',', 'both', 'pairs'].map((wanted) => all.find(({ kind }) => kind === wanted));
+  if (point && (comma ?? pairs)) return both ? ask(both) : ask(point, comma ?? pairs);
+  if (pairs && !comma) return ask(pairs, both);
+
+  const sign = comma ? ',' : '.';
+  const usual = separator === ';' ? ',' : [',', ' ', 'none'].includes(separator) ? '.' : undefined;
+  const doubtful = all.find(({ kind, cell }) => {
+    if (kind !== 'both') return false;
+    if (!point && !comma) return usual !== '.' || cell.includes(',');
+    // Another column cannot turn the format's usual decimal sign into a thousands separator.
+    return usual !== undefined && usual !== sign && cell.includes(usual);
+  });
+  if (doubtful) return ask(doubtful);
+
+  const notes = all
+    .filter(({ cell }) => !cell.includes(sign) || (sign === ',' && usual !== ','))
+    .map(({ name, cell }) => {
+      const reading = `In column ${excerpt(name)}, ${excerpt(cell)} is read as ${numberIn(cell, sign)}.`;
+      return [name, `${reading} If that is wrong, set the decimal sign, or set the type to text.`] as const;
+    });
+  return { sign, notes: new Map(notes) };
+}
+
+function evidenceIn({ grid, rows, quotesMarkText }: Omit<Body, 'sign'>, { name, at }: Place, separator: Separator): Evidence | undefined {
+  const cellAt = (row: number) => grid.cells[row]![at] ?? '';
+  const row = rows.findLast((i) => numberIn(cellAt(i), '.') !== numberIn(cellAt(i), ','));
+  if (row === undefined) return undefined;
+  const cell = cellAt(row);
+  // R's write.csv2 quotes text such as "1.2".
+  if (quotesMarkText && grid.quoted[row]?.[at] === true && !cell.includes(',') && separator === ';') return undefined;
+
+  const present = rows.map(cellAt).filter((each) => !isNoNumber(each));
+  const numbers = present.filter(isNumeric);
+  // A few other cells may be units or footnotes, but 1,2,3 or 1.2.3 shows a column of lists or versions.
+  const hasSequences = numbers.length < present.length && present.some((each) => /^\d+(?:[.,]\d+){2,}$/.test(each) && !isNumeric(each));
+  if (numbers.length * 2 <= present.length || hasSequences || areAddresses(numbers) || areLists(numbers)) return undefined;
+
+  const example = { cell, name, row: row + 1 };
+  if (separator !== ';' && mayBePairs(numbers)) return { ...example, kind: 'pairs' };
+  const [sign, second] = (['.', ','] as const).filter((candidate) => numbers.every((each) => numberIn(each, candidate) !== undefined));
+  return sign && { ...example, kind: second ? 'both' : sign };
+}
+
+function ask(shown: Evidence, other?: Evidence): Decimal {
+  const words = (sign: DecimalSign, { cell }: Evidence) => `"${cell}" is ${numberIn(cell, sign) ?? 'text'}`;
+  const choice = (value: DecimalSign) => ({
+    value,
+    words: `${value === '.' ? 'A point' : 'A comma'}: ${words(value, shown)}${other === undefined ? '' : `, ${words(value, other)}`}`,
+  });
+  return {
+    sign: '.',
+    question: {
+      option: 'decimal',
+      sentence: `Row ${shown.row.toLocaleString('en')} has "${shown.cell}" in the column "${shown.name}"${other === undefined ? '' : `, row ${other.row.toLocaleString('en')} has "${other.cell}" in "${other.name}"`}. Which is the decimal sign?`,
+      choices: [choice('.'), choice(',')],
+    },
+  };
+}
