@@ -1,5 +1,6 @@
 // What the programs of a command line get of one item: their arguments, the standard input of the first, and the files that stand in their folder.
 import { bytesIn } from '../../web/kernel/lib/bytes-in.ts';
+import { equalBytes } from '../../web/kernel/lib/bytes.ts';
 import { noColumn } from '../../web/kernel/lib/command-check.ts';
 import { filled, wordsIn, type CommandLine, type Word } from '../../web/kernel/lib/command-line.ts';
 import { isFile } from '../../web/kernel/lib/files.ts';
@@ -20,12 +21,13 @@ const encoder = new TextEncoder();
 const unnamed = 'item';
 
 /** @throws Error in a sentence, where the item does not have what the command asks for */
-export async function givenTo(line: CommandLine, item: unknown): Promise<Given> {
+export async function givenTo(line: CommandLine, item: unknown, version?: number): Promise<Given> {
   const { commands, from, to, takesItem } = line;
   const files = new Map<string, Uint8Array>();
   const texts = new Map<string | null, string>();
   for (const piece of wordsIn(line).flat())
-    if (typeof piece !== 'string' && !texts.has(piece.column)) texts.set(piece.column, await textOf(valueIn(item, piece.column), files));
+    if (typeof piece !== 'string' && !texts.has(piece.column))
+      texts.set(piece.column, await textOf(valueIn(item, piece.column), files, version));
   const text = (word: Word) => filled(word, (column) => texts.get(column)!);
   return {
     commands: commands.map(({ program, environment, args }) => ({
@@ -54,11 +56,13 @@ function valueIn(item: unknown, column: string | null): unknown {
 const argumentOf = ({ value, text }: TableCell): string => (Number.isFinite(value) && Number(text) !== value ? String(value) : text);
 
 /** A file stands in the working folder, and its text is its name. */
-async function textOf(value: unknown, files: Map<string, Uint8Array>): Promise<string> {
+async function textOf(value: unknown, files: Map<string, Uint8Array>, version?: number): Promise<string> {
   const bytes = await contentOf(value);
   if (bytes !== undefined) {
     const name = nameOf(value);
-    if (files.has(name)) throw new Error(`Two files of the item are called "${name}".`);
+    // From manifest version 3 on a file may occur twice, as on the diagonal of an all-against-all comparison.
+    if (files.has(name) && (version === undefined || !equalBytes(files.get(name)!, bytes)))
+      throw new Error(`Two files of the item are called "${name}".`);
     files.set(name, bytes);
     // A name that begins with a dash would be taken for an option.
     return name.startsWith('-') ? `./${name}` : name;

@@ -119,7 +119,7 @@ class CommandProgram implements Program {
     if (!this.#sideBySide) await this.#bytes.all(this.shared.map(({ file }) => file));
     const fresh = async () => {
       const recording = await this.#recording();
-      return machineFor(line, await givenTo(line, item), this.shared, {
+      return machineFor(line, await givenTo(line, item, around.version), this.shared, {
         ...{ outputMax, filesMax: around.memoryMiB * 2 ** 20, sideBySide: this.#sideBySide, layers: this.#layers },
         posix: around.version !== undefined,
         ...(recording && { recording }),
