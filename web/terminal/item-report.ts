@@ -42,7 +42,8 @@ export class ItemReport {
 
   constructor(private readonly options: ReportOptions) {}
 
-  add({ failures, logs, ranges }: Output): void {
+  add({ failures, logs, ranges, omissions = [], over }: Output): void {
+    if (over) for (const omission of omissions) this.options.say(omission);
     const { countsOnly } = this.options;
     for (const range of ranges) this.#received.add(...range);
     if (!countsOnly) for (const item of logs) this.#showLogs(item);

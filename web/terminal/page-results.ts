@@ -5,7 +5,7 @@ import { filesIn, readFiles } from '../kernel/lib/files.ts';
 import { RangeSet, type Span } from '../kernel/lib/ranges.ts';
 import type { Job, Result } from '../sdk/types.ts';
 import type { CsvOptions } from '../text/csv.ts';
-import { pairedRows } from '../text/paired-rows.ts';
+import { pairedRows, unknownInput } from '../text/paired-rows.ts';
 import { plain } from '../text/plain.ts';
 import { inputsWithCells, resultsTable } from '../text/results-table.ts';
 import { typed } from '../text/typed-json.ts';
@@ -15,6 +15,9 @@ import type { Form } from './arguments.ts';
 const charsMax = 4 * 1024 * 1024;
 /** As many as the SDK gives at once. */
 export const inputsMax = 2_000;
+
+const inputLost = 'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
+const filesNotSaved = 'The program wrote files. Add --out <folder> to save them.';
 
 export interface Failure {
   readonly index: number;
@@ -45,6 +48,8 @@ export interface Output {
   readonly logs: readonly ItemLogs[];
   /** The items that these results are of. */
   readonly ranges: readonly Span[];
+  /** What the output lacks, so far. */
+  readonly omissions?: readonly string[];
   readonly over: boolean;
 }
 
@@ -69,6 +74,7 @@ export class Reading {
   #files: Written[] = [];
   #logs: ItemLogs[] = [];
   #ranges = new RangeSet();
+  readonly #omissions = new Set<string>();
   #over = false;
   #isStopped = false;
   #thrown: unknown;
@@ -97,6 +103,7 @@ export class Reading {
       files: this.#files,
       logs: this.#logs,
       ranges: [...this.#ranges.spans()],
+      omissions: [...this.#omissions],
       over: this.#over,
     };
     this.#pieces = [];
@@ -126,6 +133,7 @@ export class Reading {
       next = result.index + 1;
       if ('error' in result) this.#fail(result);
       else if (withFiles) await this.#addFiles(result.index, result.value);
+      else if (this.form === 'stdout' && printedOf(result.value)?.files.length) this.#omissions.add(filesNotSaved);
       if ('value' in result || this.form === 'logs') this.#addLogs(result);
       // Which columns a table has is known when all is.
       if (this.form === 'csv') results.push(result);
@@ -136,7 +144,11 @@ export class Reading {
     }
     if (this.form === 'csv') {
       for (const { value } of results.filter((result) => 'value' in result)) await readFiles(filesIn(value));
-      const { rows, outcomes } = await pairedRows(results, (from, max) => inputsWithCells(job, from, max));
+      const { rows, outcomes } = await pairedRows(results, async (from, max) => {
+        const inputs = await inputsWithCells(job, from, max);
+        if (inputs.includes(unknownInput)) this.#omissions.add(inputLost);
+        return inputs;
+      });
       for (const line of resultsTable(rows, outcomes, this.options.columns, this.options)) {
         // Programs of a shell take the CR for a part of the last cell.
         this.#push(line.replace(/\r\n$/, '\n'));

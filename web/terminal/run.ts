@@ -16,6 +16,7 @@ import type { Failure, Piece } from './page-results.ts';
 import { comparisonOf, programOf, type Program } from './program.ts';
 import { ProgressBar } from './progress-bar.ts';
 import { sourceOf, type Batch, type Source } from './source.ts';
+import { StallWatch } from './stall-watch.ts';
 import { WrittenFiles, type ItemNames } from './written-files.ts';
 
 export const exitCodes = {
@@ -359,7 +360,7 @@ class Terminal {
     if (status !== undefined && hasEnded(status)) return `The job has already ended: ${results} prints its results.`;
     if (status?.closable === false)
       return `The job is paused, but no donor is known to hold a full copy of it. If "lull resume ${id}" fails, submit it again.`;
-    return `The job is paused and its finished results are kept. To continue, run "lull resume ${id}", then ${results}.`;
+    return `The job is paused and its finished results are kept for as long as its donors stay. To continue, run "lull resume ${id}", then ${results}.`;
   }
 
   async #untilCommitted(): Promise<void> {
@@ -385,6 +386,7 @@ class Terminal {
   /** Shows how the job stands while `work` goes on. */
   async #drawing<T>(work: () => Promise<T>): Promise<T> {
     const drawing = new AbortController();
+    const stalls = new StallWatch(() => this.connection.call('standing'));
     const draw = async () => {
       while (!drawing.signal.aborted) {
         const status = await this.connection.call('status');
@@ -395,6 +397,8 @@ class Terminal {
           this.#say(status.reason);
         }
         this.#bar.show(status);
+        const stall = this.command.quiet ? undefined : await stalls.check(status, performance.now()).catch(() => undefined);
+        if (stall !== undefined && !drawing.signal.aborted) this.#say(stall);
         await sleep(drawEveryMs, undefined, { signal: drawing.signal });
       }
     };
