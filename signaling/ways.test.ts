@@ -1,6 +1,7 @@
 // How tabs of different networks are helped to find a way to each other: the settings, STUN answers, credentials for TURN.
 import { createSocket, Socket } from 'node:dgram';
 import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { optionsFromEnvironment } from './environment.ts';
 import { stunAnswer } from './stun.ts';
@@ -78,9 +79,13 @@ describe('the server', () => {
   test('goes on without it where the port is taken, unless it was asked for; tabs hear of the public port', async () => {
     const other = createSocket('udp4');
     started.push(other);
-    other.bind(0, '127.0.0.1');
+    // The server needs the same number for TCP, whose ports are far more often taken.
+    const probe = createServer().listen(0, '127.0.0.1');
+    await once(probe, 'listening');
+    const { port } = probe.address() as AddressInfo;
+    other.bind(port, '127.0.0.1');
     await once(other, 'listening');
-    const { port } = other.address();
+    await once(probe.close(), 'close');
     const without = await serve({}, { port, stun: here });
     expect(await configOf(without)).toMatchObject({ stunPort: null });
     expect(without.reports).toEqual([expect.stringContaining(`UDP port ${port} is in use`)]);
