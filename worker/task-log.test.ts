@@ -50,6 +50,20 @@ test('a span may write so much and no more, the next one again, and what is left
   expect([...sent.flat(), ...rest()].at(-1)).toBe('0: (7 more lines: too many to keep)');
 });
 
+test.each([5, 1_500])('verbose items keep their last lines, and leave room for later items (%i characters a line)', (chars) => {
+  const { sent, rest, item, log } = setUp();
+  for (; item.index < 8; item.index++) {
+    log.beginItem(8 - item.index);
+    for (let i = 0; i < 3_000; i++) log.line(['x'.repeat(chars)]);
+    log.line(['no convergence']);
+    log.endItem();
+  }
+  const lines = [...sent.flat(), ...rest()];
+  expect(lines.filter((line) => line.endsWith('no convergence'))).toEqual(Array.from({ length: 8 }, (_, i) => `${i}: no convergence`));
+  expect(lines.filter((line) => line.includes('more lines'))).toHaveLength(8);
+  expect(lines.length).toBeLessThanOrEqual(logLinesMax);
+});
+
 test('whatever is logged can be shown', () => {
   const { sent, log } = setUp();
   const cyclic: Record<string, unknown> = {};

@@ -3,7 +3,15 @@ import { logBytesPerPartMax } from '../web/kernel/limits.ts';
 import { logCharsMax, logEveryMs, logLinesMax, progressEveryMs } from '../web/kernel/protocol/sandbox-frame.ts';
 import type { LogLine } from '../web/kernel/protocol/sandbox.ts';
 
+/** A verbose item keeps its first lines and these last ones, where a program's warnings tend to be. */
+const tailLines = 3;
+const tailLineChars = 300;
+
 export class TaskLog {
+  /** How much of `#left` the running item must leave, for its own tail and for later items. */
+  readonly #reserved = { lines: 0, chars: 0 };
+  #tail: (readonly unknown[])[] = [];
+  #omitted = 0;
   #waiting: LogLine[] = [];
   #left = { lines: logLinesMax, chars: logBytesPerPartMax };
   #dropped = 0;
@@ -21,12 +29,35 @@ export class TaskLog {
     this.#left = { lines: logLinesMax, chars: logBytesPerPartMax };
   }
 
+  /** An item may use an equal share of what is left, or a quarter if that is more: most items write nothing. */
+  beginItem(itemsLeft: number): void {
+    const others = 1 - 1 / Math.min(itemsLeft, 4);
+    this.#reserved.lines = others * this.#left.lines + tailLines + 1;
+    this.#reserved.chars = others * this.#left.chars + logCharsMax + (tailLines + 1) * tailLineChars;
+  }
+
+  endItem(): void {
+    this.#reserved.lines = this.#reserved.chars = 0;
+    if (this.#tail.length === 0) return;
+    if (this.#omitted > 0) this.#add([`(${this.#omitted} more lines: too many to keep)`]);
+    for (const parts of this.#tail) this.#add(parts, tailLineChars);
+    [this.#tail, this.#omitted] = [[], 0];
+  }
+
   line(parts: readonly unknown[]): void {
+    const [left, reserved] = [this.#left, this.#reserved];
+    if (reserved.lines === 0 || (left.lines > reserved.lines && left.chars > reserved.chars)) return this.#add(parts);
+    if (this.#tail.push(parts) <= tailLines) return;
+    this.#tail.shift();
+    this.#omitted++;
+  }
+
+  #add(parts: readonly unknown[], charsMax = logCharsMax): void {
     if (this.#left.lines <= 0 || this.#left.chars <= 0) {
       this.#dropped++;
       return;
     }
-    const text = parts.map(shown).join(' ').slice(0, Math.min(logCharsMax, this.#left.chars));
+    const text = parts.map(shown).join(' ').slice(0, Math.min(charsMax, this.#left.chars));
     this.#left.lines--;
     this.#left.chars -= text.length;
     this.#waiting.push({ index: this.item(), text });

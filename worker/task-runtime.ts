@@ -210,6 +210,7 @@ async function runSpan(span: SentSpan): Promise<void> {
   let startedAt = flushedAt;
   for (let index = span.first; index < span.end && !staying; index++) {
     currentIndex = index;
+    taskLog.beginItem(span.end - index);
     let value = nothing;
     let error: ReturnType<typeof describeThrown> | undefined;
     let timer: ReturnType<typeof later> | undefined;
@@ -230,6 +231,7 @@ async function runSpan(span: SentSpan): Promise<void> {
       error = describeThrown(thrown, index, codeUrl);
     }
     if (timer !== undefined) notLater(timer);
+    taskLog.endItem();
     const endedAt = clockNow();
     const tookMs = endedAt - startedAt;
     finished.add(index, value, tookMs, error);
