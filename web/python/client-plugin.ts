@@ -1,13 +1,11 @@
-// Serves the Python client as /lull.py in development, and writes it in a build.
+/// <reference types="node" />
+// Generates public/lull.py, which the site serves, and which scripts import straight from a checkout.
+import { writeFile } from 'node:fs/promises';
 import type { Plugin } from 'vite';
 import { amalgamate } from './amalgamate.ts';
 
 export const pythonClient = (): Plugin => ({
   name: 'lull:python-client',
-  configureServer(server) {
-    server.middlewares.use('/lull.py', (_, response) => response.end(amalgamate('lull')));
-  },
-  generateBundle() {
-    this.emitFile({ type: 'asset', fileName: 'lull.py', source: amalgamate('lull') });
-  },
+  apply: (_, { mode }) => mode !== 'test',
+  configResolved: ({ publicDir }) => writeFile(`${publicDir}/lull.py`, amalgamate('lull')),
 });

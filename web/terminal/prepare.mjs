@@ -15,7 +15,7 @@ const buildMsMax = 180_000;
 const stampPath = join(root, 'dist', 'built.txt');
 const lockPath = join(root, 'node_modules', '.cache', 'lull-build.lock');
 /** What the build does not depend on. */
-const ignored = new Set(['node_modules', 'dist', '.git', '.ci', 'docs', 'e2e', 'bench', 'test-results', 'demo-output']);
+const ignored = new Set(['node_modules', 'dist', '.git', '.ci', 'docs', 'e2e', 'bench', 'test-results', 'demo-output', '__pycache__']);
 
 /**
  * Installs the packages of package-lock.json when any is missing or another version.
@@ -89,7 +89,7 @@ function sourcesHash() {
       const path = join(folder, entry.name);
       if (entry.isDirectory()) {
         if (!ignored.has(entry.name)) walk(path);
-      } else if (!/\.md$|\.test\.tsx?$|\.log$/.test(entry.name)) {
+      } else if (!/\.md$|\.test\.tsx?$|\.log$|^lull\.py$/.test(entry.name)) {
         const bytes = bytesOf(join(root, path));
         hash.update(`${path}\0${bytes.length}\0`).update(bytes);
       }
