@@ -16,6 +16,7 @@ import {
   type Peer,
 } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
+import { storedEvents } from './harness/stored-events.ts';
 import { plainCounts } from './harness/word-counts.ts';
 import type { WordCounts } from '../web/samples/word-count.ts';
 
@@ -238,6 +239,8 @@ test('who cancels a job reads that its results go with the tab, and finds none l
   await committed(page, job, 5);
   await page.getByRole('button', { name: 'Cancel' }).click();
   await expect(page.getByText('Download it before you leave or reload the page.')).toBeVisible();
+  // The other events are deleted in the background, and a reload would abort that. Only the cancellation stays.
+  await expect.poll(() => storedEvents(page)).toBe(1);
   await page.reload();
   await expect(page.getByText('and no results are kept.')).toBeVisible();
   await expect(page.getByText('Those of a cancelled job are not kept.')).toBeVisible();

@@ -123,7 +123,7 @@ test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluste
     await card.getByRole('button', { name: 'Move item 0' }).click();
     await expect(card).toContainText(`Now with ${await inFirefox.evaluate(() => globalThis.lull.self.name)}`, { timeout: 60_000 });
     await expectResumed(page, job, 'sqlite3', args);
-    await page.getByText('what the code writes with').click();
+    await page.getByText('printed output of the items').click();
     await expect(page.getByRole('list', { name: 'Log lines' })).toContainText(/\/dev\/stdout: \d+ bytes written/);
   } finally {
     await firefox.close();
