@@ -6,8 +6,9 @@ import { twoHomes, type Homes } from './harness/homes.ts';
 import { donate, Profile, seesMembers } from './harness/profile.ts';
 
 let homes: Homes;
-test.beforeAll(() => {
+test.beforeAll(async () => {
   homes = twoHomes();
+  await expect.poll(homes.linksAreUp).toBe(true);
 });
 test.afterAll(() => (homes as Homes | undefined)?.close());
 

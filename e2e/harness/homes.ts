@@ -26,6 +26,8 @@ export interface Homes {
   readonly url: string;
   /** What starts a program in that home. */
   readonly into: (home: Home) => string;
+  /** The kernel reports a new link's carrier with a delay, which a browser would see as a network change. */
+  readonly linksAreUp: () => boolean;
   readonly routers: (kind: Router) => void;
   /** A new server, in place of the one before; with a TURN server where that is wanted. */
   readonly serve: (turn: boolean) => Promise<void>;
@@ -67,6 +69,8 @@ const cable = (from: Place, end: string, to: Place, otherEnd: string) =>
 function lay(): void {
   for (const place of places) {
     ip('netns', 'add', name(place));
+    // A link-local address appears a second or two late, and Chromium then aborts its requests with ERR_NETWORK_CHANGED.
+    ip('netns', 'exec', name(place), 'sysctl', '-qew', 'net.ipv6.conf.default.disable_ipv6=1');
     at(place, 'link', 'set', 'lo', 'up');
   }
   at('public', 'link', 'add', 'street', 'type', 'bridge');
@@ -127,6 +131,8 @@ export function twoHomes(): Homes {
   return {
     url: `http://${publicAddress}:${port}`,
     into: (home) => `ip netns exec ${name(`home-${home}`)}`,
+    linksAreUp: () =>
+      (['home-a', 'home-b'] as const).every((home) => execFileSync('ip', ['-n', name(home), 'link', 'show', 'line']).includes('state UP')),
     routers: (kind) => {
       for (const router of ['router-a', 'router-b'] as const)
         execFileSync('ip', ['netns', 'exec', name(router), 'nft', '-f', '-'], { input: rules(kind) });
