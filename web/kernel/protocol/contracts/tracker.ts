@@ -1,0 +1,57 @@
+// Which groups hold something, whom to dial in them, and which of them want workers. Answers are hints: signatures and hashes decide.
+import * as v from 'valibot';
+import { contract, operation } from '../contract.ts';
+import { empty, groupIdSchema, jobIdSchema, listOf, peerIdSchema, text } from '../schemas.ts';
+import { contactsMax } from './groups.ts';
+
+/** The most groups in a lookup's answer or in a demand list. */
+export const sampledGroupsMax = 8;
+
+export const groupContactsSchema = v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) });
+export type GroupContacts = v.InferOutput<typeof groupContactsSchema>;
+
+/** A group that wants workers. `version` changes when its set of jobs does. */
+export const groupDemandSchema = v.strictObject({ group: groupIdSchema, version: text(32) });
+export type GroupDemand = v.InferOutput<typeof groupDemandSchema>;
+
+export const trackerContract = contract({
+  name: 'tracker',
+  resources: {
+    keys: {
+      /**
+       * Replaces the keys (`job <id>`, `jobs <identity>`, `object <id>`, `app <id>`) that the service `owner` announces for this tab's group,
+       * most important first. With `shared`, every member passes the same set, so only a few members announce each key.
+       */
+      replace: operation('local', v.strictObject({ owner: v.string(), keys: v.array(v.string()), shared: v.boolean() }), empty),
+    },
+    groups: {
+      /** A random sample of the other groups that announce `key`, announcers first among the contacts. Offline: the neighbours. */
+      lookup: operation(
+        'local',
+        v.strictObject({ key: v.string() }),
+        v.strictObject({ groups: listOf(groupContactsSchema, sampledGroupsMax), online: v.boolean() }),
+      ),
+    },
+    contacts: {
+      /**
+       * A random sample of the members of `group`, or of the group it was merged into. No contacts while online means that the group is
+       * gone. Offline: a neighbour's members, or the last answer.
+       */
+      get: operation(
+        'local',
+        v.strictObject({ group: groupIdSchema }),
+        v.strictObject({ ...groupContactsSchema.entries, online: v.boolean() }),
+      ),
+    },
+    demand: {
+      /** This tab's group wants workers for these jobs. */
+      replace: operation('local', v.strictObject({ jobs: v.array(jobIdSchema) }), empty),
+      /** Whether this tab receives the `demand` publication. One subscriber per group is enough. */
+      update: operation('local', v.strictObject({ subscribed: v.boolean() }), empty),
+    },
+  },
+  publishes: {
+    /** Other groups that want workers: all of them, or a rotating sample. Offline, the last list stays. */
+    demand: v.strictObject({ groups: listOf(groupDemandSchema, sampledGroupsMax) }),
+  },
+});
