@@ -129,6 +129,8 @@ export const leafBytes = 256 * 1024;
 export const putSegmentsInFlightMax = 4;
 /** Of a small object (k = 1). */
 export const copiesMax = 6;
+export const bundleObjectsMax = 20_000;
+export const bundleHeaderBytesMax = 32 * 1024 * 1024;
 
 // Holdings, repair and re-coding
 /** How many slots others remember for one identity, for all identities together, and how many are reserved for each. */

@@ -20,6 +20,8 @@ const order: readonly Resource[] = [
   'processes',
 ];
 
+export const isResultType = (type: string) => type === plain || type.startsWith(`${plain};`);
+
 export function resultType(used: Used | undefined): string {
   if (used === undefined) return plain;
   const type = prefix + order.map((resource) => (used[resource] === undefined ? '' : Math.round(used[resource]).toString(36))).join('.');

@@ -1,6 +1,6 @@
 // Objects: cut into segments, held by several stores, checked on every read.
 import * as v from 'valibot';
-import { buffersPerMessageMax, objectHoldersMax, segmentBytesMax, slicesPerSegmentMax } from '../../limits.ts';
+import { buffersPerMessageMax, bundleObjectsMax, objectHoldersMax, segmentBytesMax, slicesPerSegmentMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { objectManifestSchema } from '../object.ts';
 import {
@@ -8,6 +8,7 @@ import {
   bufferIndex,
   bytes,
   empty,
+  groupIdSchema,
   hashSchema,
   identityIdSchema,
   listOf,
@@ -29,6 +30,12 @@ const holdings = bytes(holdingBytes * holdingsPerMessageMax);
 export const objectsListedMax = 1_000;
 export const objectsDroppedMax = 1_000;
 export const forgersListedMax = 32;
+export const locationsPerUpdateMax = 2_000;
+export const objectsPerBackupMax = 256;
+/** How many groups are remembered for one object. Of a longer list the first ones count. */
+export const hintedGroupsMax = 8;
+const groups = listOf(groupIdSchema, 64);
+const bundled = listOf(objectIdSchema, bundleObjectsMax);
 
 /**
  * How many complete copies the stores of other identities hold: their slices divided by k, rounded down. With 0 the object cannot be read
@@ -78,7 +85,8 @@ export const blocksContract = contract({
       ),
       get: operation('local', v.strictObject({ id: objectIdSchema }), v.strictObject({ manifest: objectManifestSchema })),
       /**
-       * How well it is held in this group. With `abroad`, if too few hold it here, how well a neighbouring group holds it that can read it.
+       * How well it is held in this group. With `abroad`, if too few hold it here, how well another group holds it that can read it.
+       * For a member of an open bundle, how well the bundle is held.
        */
       lookup: operation(
         'local',
@@ -127,8 +135,44 @@ export const blocksContract = contract({
     copies: {
       /**
        * Fetches an object, wherever it is, and keeps it for this group. For its `owner`, also if this tab keeps nothing for others.
+       * A bundle is copied with the objects that it references.
        */
-      create: operation('local', v.strictObject({ id: objectIdSchema, owner: v.optional(identityIdSchema) }), empty),
+      create: operation(
+        'local',
+        v.strictObject({ id: objectIdSchema, owner: v.optional(identityIdSchema), groups: v.optional(groups) }),
+        empty,
+      ),
+    },
+    backups: {
+      /**
+       * Asks this group to fetch objects from `groups` and keep them, bundles with all they reference. Answers once all are durable here.
+       * Faults: 'malformed' for an invalid bundle, 'not-found', and 'refused', 'overloaded' or 'storage' if they cannot be kept.
+       */
+      create: operation('member', v.strictObject({ ids: listOf(objectIdSchema, objectsPerBackupMax), groups }), empty),
+    },
+    locations: {
+      /** Hints that these groups hold these objects. Reads try them before the tracker and the neighbours. */
+      update: operation('local', v.strictObject({ ids: listOf(objectIdSchema, locationsPerUpdateMax), groups }), empty),
+    },
+    /** Many small objects and an opaque header, stored as one object (protocol/bundle.ts). */
+    bundles: {
+      /** Small objects are inlined, large ones referenced. Those that cannot be read are left out, and listed as `missing`. */
+      create: operation(
+        'local',
+        v.strictObject({ objects: bundled, header: bufferIndex, expires: amount, owner: putSettings.owner }),
+        v.strictObject({ id: objectIdSchema, missing: bundled }),
+      ),
+      /**
+       * Fetches header and index, after which the members can be read by their own ids. The header is cached: do not change or transfer
+       * it. Faults: 'malformed' if the bundle is invalid, 'not-found' if it is out of reach.
+       */
+      get: operation('local', v.strictObject({ id: objectIdSchema, groups }), v.strictObject({ header: bufferIndex, objects: bundled })),
+      /** Drops this store's loose copies of bundled results: only small result objects whose author is `by`. */
+      delete: operation(
+        'local',
+        v.strictObject({ results: listOf(v.strictObject({ id: objectIdSchema, by: identityIdSchema }), bundleObjectsMax) }),
+        empty,
+      ),
     },
     /**
      * For objects larger than one message: create a put, insert the segments in order, then submit. A few inserts may run at once; each
@@ -220,6 +264,8 @@ export const blocksContract = contract({
     },
   },
   publishes: {
+    /** The group to which this one copies its data because few stores are left here; null if there is none. */
+    handover: v.strictObject({ to: v.nullable(groupIdSchema) }),
     usage: v.strictObject({
       usedBytes: amount,
       allowedBytes: amount,

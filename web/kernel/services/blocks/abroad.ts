@@ -1,40 +1,39 @@
-// Reads objects that nobody in this group holds: members of neighbouring groups are asked, and each reads them in its own group. What comes
-// is checked against the hash that was asked for, so it does not matter who sends it.
+// Reads objects that nobody in this group holds: members of other groups are asked, and each reads them in its own group. What comes is
+// checked against the hash that was asked for, so it does not matter who sends it.
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { rankByRendezvous } from '../../lib/rendezvous.ts';
-import type { Cancel, Platform } from '../../platform.ts';
+import { Semaphore } from '../../lib/semaphore.ts';
+import type { Platform } from '../../platform.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { groupsContract, type GroupsView } from '../../protocol/contracts/groups.ts';
+import type { GroupContacts } from '../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../service.ts';
 import { leafHash } from './leaf-hash.ts';
+import type { Locations } from './locations.ts';
 import { idOfManifest, manifestBytesMax } from './manifest.ts';
 import { transferMs, type Neighbours } from './neighbours.ts';
-import { firstOf } from './race.ts';
+import { firstOf, type MayHedge } from './race.ts';
 
-/** How many members of each neighbouring group are asked. */
-const askedPerGroup = 3;
 const hedgeMs = 2_000;
-/** How many reads for other groups run at once. More are refused as 'overloaded', and whoever asked tries somebody else. */
-const servedMax = 8;
+/** How many reads for other groups run at once, and how many wait. Whoever is refused tries somebody else. */
+const servedMax = 16;
+const queuedMax = 512;
 
 export class Abroad {
-  #view: GroupsView | undefined;
-  #serving = 0;
+  readonly #serving = new Semaphore(servedMax, queuedMax);
 
   constructor(
     private readonly platform: Platform,
     private readonly bus: Bus,
     private readonly neighbours: Pick<Neighbours, 'mayHedge' | 'coming'>,
+    private readonly locations: Locations,
   ) {}
 
-  watch(): Cancel {
-    return this.bus.watch(groupsContract, 'view', (view) => (this.#view = view));
+  isHinted(id: ObjectId): boolean {
+    return this.locations.hintsOf(id).length > 0;
   }
 
   /** The encoded manifest of `id`, checked; undefined if nobody had it. */
   manifest(id: ObjectId): Promise<Uint8Array | undefined> {
-    return firstOf(this.platform.clock, this.#others(id), hedgeMs, async (peer) => {
+    return this.search(id, async (peer) => {
       const answer = await this.bus.ask(blocksContract, 'abroad', 'lookup', { id }, { peer, timeoutMs: transferMs(manifestBytesMax) });
       const bytes = answer.ok ? answer.value.buffers[answer.value.body.manifest] : undefined;
       return bytes !== undefined && (await idOfManifest(this.platform.digest, bytes)) === id ? bytes : undefined;
@@ -48,43 +47,56 @@ export class Abroad {
       const bytes = answer.ok ? answer.value.buffers[answer.value.body.data] : undefined;
       return bytes?.length === size && (await leafHash(this.platform.digest, bytes)) === hash ? bytes : undefined;
     };
-    const others = this.#others(`${object} ${segment}`);
     const mayHedge = (running: readonly PeerId[], waitedMs: number) => this.neighbours.mayHedge(running, waitedMs, hedgeMs);
-    return this.neighbours.coming(size, () => firstOf(this.platform.clock, others, hedgeMs, attempt, mayHedge));
+    return this.neighbours.coming(size, () => this.search(object, attempt, mayHedge, segment));
   }
 
   /** How well it is held in a group that can read it; undefined if none can. */
   health(id: ObjectId) {
-    return firstOf(this.platform.clock, this.#others(id), hedgeMs, async (peer) => {
+    return this.search(id, async (peer) => {
       const answer = await this.bus.ask(blocksContract, 'abroad', 'query', { id }, { peer, timeoutMs: 5_000 });
       return answer.ok && answer.value.body.online >= answer.value.body.k ? answer.value.body : undefined;
     });
   }
 
   /** Runs `read` for somebody of another group. @throws FaultError 'overloaded' */
-  async serve<T>(read: () => Promise<T>): Promise<T> {
-    if (this.#serving >= servedMax) throw new FaultError('overloaded', 'This tab is reading as much for other groups as it may.');
-    this.#serving++;
-    try {
-      return await read();
-    } finally {
-      this.#serving--;
-    }
+  serve<T>(read: () => Promise<T>): Promise<T> {
+    return this.#serving.run(read);
   }
 
   /**
-   * Members of the neighbours that are in reach: the first of each group before the second of any. Their order depends on `what`, which
-   * spreads the load.
+   * Tries members of the hinted groups, then of those that announce the object, then of the neighbours. `rotation` picks the contact to
+   * start with, which spreads the segments of a large object over several uplinks.
    */
-  #others(what: string): PeerId[] {
-    const groups = (this.#view?.neighbours ?? [])
-      .filter(({ up }) => up)
-      .map(({ members }) =>
-        rankByRendezvous(
-          what,
-          members.map(({ peer }) => peer),
-        ).slice(0, askedPerGroup),
-      );
-    return Array.from({ length: askedPerGroup }, (_, i) => groups.flatMap((peers) => peers.slice(i, i + 1))).flat();
+  async search<T>(
+    id: ObjectId,
+    attempt: (peer: PeerId) => Promise<T | undefined>,
+    mayHedge?: MayHedge<PeerId>,
+    rotation = 0,
+  ): Promise<T | undefined> {
+    const { locations } = this;
+    const tried = new Set([this.bus.self.peer]);
+    const among = async (groups: readonly GroupContacts[]) => {
+      const groupOf = interleave(groups, rotation);
+      const tryPeer = async (peer: PeerId) => {
+        tried.add(peer);
+        const value = await attempt(peer);
+        if (value !== undefined) locations.confirm(id, groupOf.get(peer)!, peer);
+        return value;
+      };
+      const peers = [...groupOf.keys()].filter((peer) => !tried.has(peer));
+      const found = await firstOf(this.platform.clock, peers, hedgeMs, tryPeer, mayHedge);
+      if (found === undefined) for (const { group } of groups) locations.invalidate(group);
+      return found;
+    };
+    return (await among(await locations.hinted(id))) ?? (await among(await locations.announced(id))) ?? among(locations.nearby());
   }
+}
+
+/** The first contact of each group before the second of any. */
+function interleave(groups: readonly GroupContacts[], rotation: number): Map<PeerId, GroupContacts> {
+  const ranked = groups.flatMap((group) =>
+    group.contacts.map((_, rank, all) => ({ group, rank, peer: all[(rank + rotation) % all.length]! })),
+  );
+  return new Map(ranked.toSorted((a, b) => a.rank - b.rank).map(({ peer, group }) => [peer, group]));
 }

@@ -6,6 +6,7 @@ import type { IdentityId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { sliceBytes } from '../../lib/erasure/slices.ts';
 import { headOf, joined, lengthOf, type Pieces } from '../../lib/pieces.ts';
+import { isResultType } from '../../lib/result-type.ts';
 import { afterLifeMs } from '../../limits.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
@@ -13,21 +14,24 @@ import type { ObjectManifest } from '../../protocol/object.ts';
 import type { Platform } from '../../platform.ts';
 import type { Bus } from '../../service.ts';
 import type { Abroad } from './abroad.ts';
-import { indexesOf, layoutOf, type Layout } from './coding.ts';
+import { ByteCache } from './byte-cache.ts';
+import { indexesOf, isSmall, layoutOf, type Layout } from './coding.ts';
 import { leafHash } from './leaf-hash.ts';
-import { idOfManifest, manifestBytesMax, parseManifest, parseRecoding, recodingMessage } from './manifest.ts';
+import { idOfManifest, manifestBytesMax, parseManifest, parseRecoding, recodingMessage, type EncodedManifest } from './manifest.ts';
 import { transferMs, type Neighbours } from './neighbours.ts';
 import { readingOrder } from './placement.ts';
 import { firstDistinct, firstOf } from './race.ts';
 import { nMaxOf } from './redundancy.ts';
 import type { SliceStore } from './slice-store.ts';
 import type { WhoHolds } from './slots.ts';
+import { once } from './tasks.ts';
 
 /** When a holder has not answered for this long, somebody else is asked too. */
 export const readHedgeMs = 1_500;
 const askAllHedgeMs = 60;
 /** How long to wait before asking again for a re-coding that nobody had. */
 const recodingRetryMs = 5_000;
+const unstoredBytesMax = 4 * 1024 * 1024;
 const tamperedMax = 256;
 
 interface Source {
@@ -43,7 +47,10 @@ export interface Whereabouts extends WhoHolds {
 
 export class Gather {
   readonly #segments = new Map<string, Promise<Pieces>>();
-  readonly #manifests = new Map<ObjectId, Promise<ObjectManifest>>();
+  readonly #manifests = new Map<ObjectId, Promise<EncodedManifest>>();
+  /** Manifests that were fetched but not stored. */
+  readonly #unstored = new ByteCache(unstoredBytesMax, () => this.platform.random.fraction());
+  readonly #pinning = new Map<string, Promise<void>>();
   readonly #recodings = new Map<string, Promise<void>>();
   readonly #recodingAskedAt = new Map<string, number>();
   /** Objects of which somebody has sent wrong bytes, so that a read that fails can say so. */
@@ -59,21 +66,32 @@ export class Gather {
   ) {}
 
   /** @throws FaultError 'not-found' */
-  manifest(id: ObjectId): Promise<ObjectManifest> {
-    const held = this.store.manifest(id);
-    if (held !== undefined) return Promise.resolve(held);
-    return once(this.#manifests, id, () => this.#fetchManifest(id, true));
+  async manifest(id: ObjectId): Promise<ObjectManifest> {
+    return this.store.manifest(id) ?? (await this.encodedManifest(id)).manifest;
+  }
+
+  async encodedManifest(id: ObjectId): Promise<EncodedManifest> {
+    return this.cachedManifest(id) ?? once(this.#manifests, id, () => this.#fetchManifest(id, true));
+  }
+
+  cachedManifest(id: ObjectId): EncodedManifest | undefined {
+    const bytes = this.store.manifestBytes(id) ?? this.#unstored.get(id)?.[0];
+    const manifest = bytes && (this.store.manifest(id) ?? parseManifest(bytes));
+    return bytes && manifest && { manifest, bytes };
+  }
+
+  sweep(): void {
+    this.#unstored.dropIdle();
   }
 
   /** For another group. Looks in this group only, so that questions do not go round in circles. @throws FaultError 'not-found' */
-  manifestHere(id: ObjectId): Promise<ObjectManifest> {
-    const held = this.store.manifest(id);
-    return held === undefined ? this.#fetchManifest(id, false) : Promise.resolve(held);
+  async manifestHere(id: ObjectId): Promise<EncodedManifest> {
+    return this.cachedManifest(id) ?? this.#fetchManifest(id, false);
   }
 
   /** Like `manifestHere`. */
   async segmentHere(id: ObjectId, index: number): Promise<Uint8Array> {
-    const manifest = await this.manifestHere(id);
+    const { manifest } = await this.manifestHere(id);
     const segment = manifest.segments[index];
     if (segment === undefined) throw new FaultError('not-found', `The object has no segment ${index}.`);
     return joined((await this.store.pieces(segment.hash)) ?? (await this.#gather(id, manifest, index, false)));
@@ -93,10 +111,22 @@ export class Gather {
     if (segment === undefined) throw new FaultError('not-found', `The object has no segment ${index}.`);
     const { hash } = segment;
     const pieces = (await this.store.pieces(hash)) ?? (await once(this.#segments, hash, () => this.#gather(id, manifest, index, true)));
-    // A store that only lives in memory would take up the page's own.
-    if (pin && this.platform.storage.durable && !this.store.has(hash))
-      await this.store.keep(hash, joined(pieces), { expires: manifest.expires, pinned: true, object: id });
+    if (pin) await this.pin(id, index, pieces);
     return pieces;
+  }
+
+  /** Keeps a copy of a segment while there is room. `pieces` are its checked bytes, if the caller has them. */
+  async pin(id: ObjectId, index: number, pieces?: Pieces): Promise<void> {
+    // A store that only lives in memory would take up the page's own.
+    if (!this.platform.storage.durable) return;
+    const { manifest, bytes } = await this.encodedManifest(id);
+    const { hash } = manifest.segments[index]!;
+    if (this.store.facts(id) === undefined) await this.store.keepManifest(id, bytes, manifest);
+    if (this.store.has(hash)) return;
+    await once(this.#pinning, hash, async () => {
+      const segment = joined(pieces ?? (await this.pieces(id, index, false)));
+      await this.store.keep(hash, segment, { expires: manifest.expires, pinned: true, object: id });
+    });
   }
 
   /**
@@ -142,20 +172,27 @@ export class Gather {
       if (segment !== undefined) return segment;
     }
     // The announcements may be late, or somebody has a copy for convenience, so everybody is asked.
-    for (const [k, sources] of await this.#askAll(id, manifest, index)) {
-      const segment = await attempt(k, sources);
-      if (segment !== undefined) return segment;
-    }
-    const foreign = abroad ? await this.abroad.segment(id, index, manifest.segments[index]!) : undefined;
-    if (foreign === undefined)
+    const near = async () => {
+      for (const [k, sources] of await this.#askAll(id, manifest, index)) {
+        const segment = await attempt(k, sources);
+        if (segment !== undefined) return segment;
+      }
+      return undefined;
+    };
+    const far = async () => {
+      const bytes = abroad ? await this.abroad.segment(id, index, manifest.segments[index]!) : undefined;
+      if (bytes !== undefined) await this.store.remember(manifest.segments[index]!.hash, [bytes]);
+      return bytes && [bytes];
+    };
+    const found = this.abroad.isHinted(id) ? ((await far()) ?? (await near())) : ((await near()) ?? (await far()));
+    if (found === undefined)
       throw new FaultError(
         'not-found',
         this.#tampered.has(id)
           ? 'A piece of it did not match its hash and was refused: it was damaged or tampered with. Nobody here has a good copy now.'
           : 'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
       );
-    await this.store.remember(manifest.segments[index]!.hash, [foreign]);
-    return [foreign];
+    return found;
   }
 
   /** The coding with the most slices to spare. Slices in this tab's own store count too. */
@@ -283,9 +320,36 @@ export class Gather {
     return recoding === undefined ? undefined : layoutOf(manifest, recoding);
   }
 
-  async #fetchManifest(id: ObjectId, abroad: boolean): Promise<ObjectManifest> {
-    const order = this.#order(this.neighbours.members());
-    const near = await firstOf(this.platform.clock, order, askAllHedgeMs, async ({ peer, identity }) => {
+  async #fetchManifest(id: ObjectId, abroad: boolean): Promise<EncodedManifest> {
+    const near = () => this.#manifestFromMembers(id);
+    const far = async () => {
+      const bytes = abroad ? await this.abroad.manifest(id) : undefined;
+      const manifest = bytes && parseManifest(bytes);
+      return bytes && manifest && { manifest, bytes };
+    };
+    const found =
+      this.abroad.isHinted(id) && this.holdings.of(id).length === 0
+        ? await firstOf(this.platform.clock, [far, near], readHedgeMs, (search) => search())
+        : ((await near()) ?? (await far()));
+    if (found === undefined) throw new FaultError('not-found', 'Nobody who is here now knows this object.');
+    return this.acceptManifest(id, found);
+  }
+
+  /** Remembers a manifest that was checked against `id`. @throws FaultError 'not-found' if it has expired */
+  async acceptManifest(id: ObjectId, found: EncodedManifest): Promise<EncodedManifest> {
+    const { manifest, bytes } = found;
+    if (manifest.expires + afterLifeMs <= this.platform.clock.wall())
+      throw new FaultError('not-found', 'The object has expired: its slices are no longer kept.');
+    // Other groups' results are many and soon bundled: a reader's store must not grow with them.
+    const transient = this.abroad.isHinted(id) && isResultType(manifest.type) && isSmall(manifest);
+    if (transient || !(await this.store.keepManifest(id, bytes, manifest)).ok) this.#unstored.put(id, [bytes]);
+    return found;
+  }
+
+  #manifestFromMembers(id: ObjectId): Promise<EncodedManifest | undefined> {
+    const holders = new Set(this.holdings.of(id).map(({ peer }) => peer));
+    const order = this.#order(this.neighbours.members()).toSorted((a, b) => Number(holders.has(b.peer)) - Number(holders.has(a.peer)));
+    return firstOf(this.platform.clock, order, askAllHedgeMs, async ({ peer, identity }) => {
       const answer = await this.neighbours.while(peer, () =>
         this.bus.ask(blocksContract, 'manifests', 'get', { id }, { peer, timeoutMs: transferMs(manifestBytesMax) }),
       );
@@ -295,14 +359,6 @@ export class Gather {
       if (manifest === undefined) this.#forged(identity, `manifest ${id}`);
       return manifest === undefined ? undefined : { manifest, bytes };
     });
-    const far = near === undefined && abroad ? await this.abroad.manifest(id) : undefined;
-    const parsed = far === undefined ? undefined : parseManifest(far);
-    const found = near ?? (far === undefined || parsed === undefined ? undefined : { manifest: parsed, bytes: far });
-    if (found === undefined) throw new FaultError('not-found', 'Nobody who is here now knows this object.');
-    if (found.manifest.expires + afterLifeMs <= this.platform.clock.wall())
-      throw new FaultError('not-found', 'The object has expired: its slices are no longer kept.');
-    await this.store.keepManifest(id, found.bytes, found.manifest);
-    return found.manifest;
   }
 
   /** Asks the holders of slices under k for the document that lists them. */
@@ -383,15 +439,6 @@ export class Gather {
     this.neighbours.forged(identity, what, this.platform.clock.wall());
     this.platform.report('warning', 'A member answered with bytes that are not what was asked for', { identity, what });
   }
-}
-
-/** The work that is under way for `key`, or else a new one: all who ask in the meantime share it. */
-function once<K, T>(running: Map<K, Promise<T>>, key: K, start: () => Promise<T>): Promise<T> {
-  const known = running.get(key);
-  if (known !== undefined) return known;
-  const work = start().finally(() => running.delete(key));
-  running.set(key, work);
-  return work;
 }
 
 const inOne = (slices: ReadonlyMap<number, Pieces>) => new Map([...slices].map(([index, pieces]) => [index, joined(pieces)]));

@@ -10,6 +10,11 @@ import { objectManifestSchema, recodingSchema, type ObjectManifest, type Recodin
 /** 4 096 segments with the hashes of 16 slices each are 2.4 MiB. */
 export const manifestBytesMax = 3 * 1024 * 1024;
 
+export interface EncodedManifest {
+  readonly manifest: ObjectManifest;
+  readonly bytes: Uint8Array;
+}
+
 export const encodeManifest = (manifest: ObjectManifest) => encodeWire(manifest);
 
 /** Undefined if the bytes are no manifest, or contradict themselves. */

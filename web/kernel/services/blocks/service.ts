@@ -1,65 +1,50 @@
 // Blocks: objects named by their hash. They are cut into segments, and coded into slices on several stores; any k slices restore a segment.
 import { atMost } from '../../lib/at-most.ts';
-import { concatBytes, hexOf } from '../../lib/bytes.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
-import type { IdentityId, ObjectId } from '../../lib/ids.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { concatBytes } from '../../lib/bytes.ts';
+import type { ObjectId } from '../../lib/ids.ts';
+import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { cutPieces } from '../../lib/pieces.ts';
 import {
-  afterLifeMs,
   buffersPerMessageMax,
+  bundleHeaderBytesMax,
   dataChunkBytes,
-  jobLifeMsMax,
+  putSegmentsInFlightMax,
   segmentBytesMax,
   smallBytesMax,
   storeReadMsMax,
 } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
+import { bundleType } from '../../protocol/bundle.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { Denied, nothingDenied } from '../../protocol/deny-list.ts';
-import type { ObjectManifest } from '../../protocol/object.ts';
-import type { RequestOf } from '../../protocol/contract.ts';
+import { Denied } from '../../protocol/deny-list.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { WithBuffers, type Call, type ServiceFactory } from '../../service.ts';
+import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { Abroad } from './abroad.ts';
-import { manifestsBytesMax, manifestsMax } from './eviction.ts';
+import { bufferOf, createAdmission } from './admission.ts';
+import { packBundle } from './bundle-writer.ts';
+import { Bundles } from './bundles.ts';
+import { Copier } from './copier.ts';
 import { Gather } from './gather.ts';
 import { copiesOf, healthOf, heldOf, lossEstimate } from './health.ts';
 import { Holdings } from './holdings.ts';
-import { leafHash } from './leaf-hash.ts';
-import { idOfManifest, parseManifest, parseRecoding, recodingMessage } from './manifest.ts';
+import { Locations } from './locations.ts';
+import { parseManifest, parseRecoding, recodingMessage } from './manifest.ts';
 import { Neighbours } from './neighbours.ts';
-import { Placer, type Placed } from './placer.ts';
+import { Placer, type Placed, type PutSettings } from './placer.ts';
 import { Put } from './put.ts';
 import { PutClaims } from './put-claims.ts';
 import { nMaxOf } from './redundancy.ts';
 import { Repair } from './repair.ts';
-import { Shares } from './shares.ts';
-import { SliceStore, type NamedManifest } from './slice-store.ts';
+import { SliceStore } from './slice-store.ts';
 import { spareBy } from './spare.ts';
+import { ignoreFault } from './tasks.ts';
 
 export const putsMax = 64;
 /** A put that nobody has touched for this long is given up. */
 export const putIdleMs = 600_000;
-/** Results are kept for a day after their job expires, and people's clocks differ. */
-const expiryLeewayMs = 3 * afterLifeMs;
 const sweepEveryMs = 60_000;
 const MiB = 1024 * 1024;
-/**
- * The share of the room here that one other identity may fill. It is smaller while the person does not donate: then only their own data is
- * kept.
- */
-const shareOfOne = 3 / 4;
-const shareOfOneUndonated = 1 / 4;
-/** While the person does not donate: the share that all others together may fill, with results of the person's own jobs. */
-const shareUnasked = 1 / 2;
-/** How many objects of denied jobs are remembered, so that nobody stores them here again. */
-const unwantedMax = 10_000;
-/** Stands for everybody who stores something here that this tab did not offer to keep. */
-const unasked = 'unasked';
-
-type GivenSlice = RequestOf<typeof blocksContract, 'slices', 'insert'>;
 
 export const blocksService: ServiceFactory<typeof blocksContract> = (context) => {
   const { platform, self } = context;
@@ -76,9 +61,6 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   let isLoaded = false;
   let nextPut = 1;
   const puts = new Map<number, Put>();
-  let denied = nothingDenied;
-  /** Objects that nobody is to keep, the latest last. */
-  const unwanted = new Set<ObjectId>();
   const claims = new PutClaims((hashes) => store.forget(hashes));
 
   const publishSoon = () => {
@@ -95,14 +77,16 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     });
   };
   const store = new SliceStore(platform, publishSoon);
-  const sliceShares = new Shares<string>((hash) => store.has(hash), 2 * 1024);
-  const manifestShares = new Shares<ObjectId>((id) => store.manifestBytes(id) !== undefined, manifestsBytesMax / manifestsMax);
   const neighbours = new Neighbours(context, clock, publishSoon);
   const own = { store: () => ownStore, keeps: () => donating && ownStore !== null };
   const placer = new Placer(platform, context, store, neighbours, own);
   const holdings = new Holdings(platform, context, store, () => neighbours.members(), own.store);
-  const abroad = new Abroad(platform, context, neighbours);
+  const admission = createAdmission(platform, self, store, own);
+  const locations = new Locations(clock, context);
+  const abroad = new Abroad(platform, context, neighbours, locations);
   const gather = new Gather(platform, context, store, neighbours, holdings, abroad);
+  const bundles = new Bundles(platform, store, gather, locations);
+  const copier = new Copier(platform, context, gather, admission, locations, neighbours, holdings, own);
   const repair = new Repair(platform, context, store, neighbours, holdings, gather, placer, own.store, publishSoon, (identity, what) =>
     neighbours.forged(identity, what, clock.wall()),
   );
@@ -111,8 +95,9 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const sweep = () => {
     cancelSweep = clock.after(sweepEveryMs, sweep);
     void store.sweep();
-    sliceShares.prune();
-    manifestShares.prune();
+    admission.sweep();
+    gather.sweep();
+    bundles.sweep();
     for (const [number, put] of puts) if (clock.now() - put.touchedAt > putIdleMs) giveUp(number, put);
   };
 
@@ -146,22 +131,6 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     };
   };
 
-  /** Drops what denied people have stored. The person's own data stays. */
-  const deny = async (list: Denied) => {
-    denied = list;
-    await loaded;
-    const of = (id: ObjectId) => store.facts(id)?.by;
-    const gone = [...store.objects()].filter((id) => of(id) !== self.identity && denied.whyIdentity(of(id) ?? '') !== undefined);
-    await store.dropObjects(gone);
-  };
-
-  const bufferOf = (call: Call, index: number, bytesMax: number): Uint8Array => {
-    const bytes = call.buffers[index];
-    if (bytes === undefined) throw new FaultError('malformed', 'The message points at a buffer it does not have.');
-    if (bytes.length > bytesMax) throw new FaultError('too-large', `A segment has at most ${bytesMax} bytes.`);
-    return bytes;
-  };
-
   const putOf = (number: number): Put => {
     const put = puts.get(number);
     if (put === undefined) throw new FaultError('not-found', 'That put has ended.');
@@ -169,74 +138,32 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     return put;
   };
 
-  const checkExpiry = (expires: number) => {
-    const wall = clock.wall();
-    if (expires + afterLifeMs <= wall) throw new FaultError('refused', 'What is to be stored has already expired.');
-    if (expires > wall + jobLifeMsMax + expiryLeewayMs) throw new FaultError('refused', 'What is to be stored would be kept for too long.');
+  /** Stores segments as they are produced. */
+  const storeStream = async (segments: AsyncIterable<Uint8Array>, settings: PutSettings): Promise<Placed> => {
+    const put = new Put(placer, store, platform.coder, claims, settings, clock.now());
+    const adding: Promise<Outcome<void>>[] = [];
+    // One segment is held back until it is known whether it is the only one.
+    let last: Uint8Array | undefined;
+    try {
+      for await (const segment of segments) {
+        if (last !== undefined) adding.push(put.add(last));
+        last = segment;
+        if (adding.length >= putSegmentsInFlightMax) unwrap(await adding.shift()!);
+      }
+      if (last !== undefined && adding.length === 0 && last.length <= smallBytesMax) return unwrap(await placer.placeSmall(last, settings));
+      if (last !== undefined) adding.push(put.add(last));
+      for (const added of await Promise.all(adding)) unwrap(added);
+      return unwrap(await put.finish());
+    } catch (error) {
+      await put.giveUp();
+      throw error;
+    }
   };
 
-  /** Runs `keep` if the share of `who` has room for these bytes. */
-  const within = async <K extends string>(
-    shares: Shares<K>,
-    who: string,
-    key: K,
-    bytes: number,
-    bytesMax: number,
-    keep: () => Promise<void>,
-  ) => {
-    if (!shares.hasRoom(who, bytes, bytesMax)) throw new FaultError('overloaded', 'This tab keeps as much of yours as it may.');
-    // Charged first, so that many at once cannot pass the limit together. What could not be kept drops out at the next count.
-    shares.charge(who, key, bytes);
-    await keep();
-  };
-
-  /** Own manifests, and those that are here already, are not charged. */
-  const withManifest = ({ identity }: { readonly identity: IdentityId }, [id, bytes]: NamedManifest, keep: () => Promise<void>) =>
-    identity === self.identity || store.facts(id) !== undefined
-      ? keep()
-      : within(manifestShares, identity, id, bytes.length, manifestsBytesMax * shareOfOne, keep);
-
-  /** @throws FaultError where the site's operator has denied the author, or the job that the object belonged to */
-  const checkDenied = (by: IdentityId | undefined, id: ObjectId | undefined) => {
-    const why = by === undefined ? undefined : denied.whyIdentity(by);
-    if (why !== undefined) throw new FaultError('refused', why);
-    if (id !== undefined && unwanted.has(id))
-      throw new FaultError('refused', 'Nobody keeps it any more: its job was denied, or its item is further now.');
-  };
-
-  const keepShown = async (call: Call, bytes: Uint8Array, manifest: ObjectManifest) => {
-    checkExpiry(manifest.expires);
-    const id = await idOfManifest(digest, bytes);
-    checkDenied(manifest.by, id);
-    await withManifest(call, [id, bytes], async () => unwrap(await store.keepManifest(id, bytes, manifest)));
-  };
-
-  /** Keeps a slice that a member has sent. It is durable when this resolves. */
-  const keepGiven = async ({ hash, expires, size, data, owner, object, manifest }: GivenSlice, call: Call): Promise<void> => {
-    const parsed = manifest === undefined ? undefined : parseManifest(manifest);
-    const asked = call.identity === self.identity || donating;
-    if (ownStore === null) throw new FaultError('refused', 'This tab has no storage that lasts.');
-    if (!asked && owner !== self.identity && parsed?.by !== self.identity)
-      throw new FaultError('refused', 'This tab does not keep data for others.');
-    checkExpiry(expires);
-    const bytes = bufferOf(call, data, segmentBytesMax);
-    if (bytes.length !== size || (await leafHash(digest, bytes)) !== hash)
-      throw new FaultError('malformed', 'The bytes are not those that were named.');
-    if (manifest !== undefined && !parsed?.segments.some((segment) => segment.hash === hash || namesSlice(segment.slices, hash)))
-      throw new FaultError('malformed', 'The manifest does not name the slice.');
-    if (parsed !== undefined) checkExpiry(parsed.expires);
-    const named: NamedManifest | undefined = manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
-    checkDenied(parsed?.by ?? (object === undefined ? undefined : store.facts(object)?.by), named?.[0] ?? object);
-    const known = object !== undefined && store.facts(object) !== undefined;
-    const options = { expires, orphan: named === undefined && !known, ...(known ? { object } : {}) };
-    const keep = async () => unwrap(await store.keep(hash, bytes, options, named));
-    const keepNamed = () => (named === undefined ? keep() : withManifest(call, named, keep));
-    const allowed = store.usage().allowedBytes;
-    const keepShared = () =>
-      within(sliceShares, call.identity, hash, size, allowed * (donating ? shareOfOne : shareOfOneUndonated), keepNamed);
-    if (call.identity === self.identity || store.has(hash)) await keepNamed();
-    else if (asked) await keepShared();
-    else await within(sliceShares, unasked, hash, size, allowed * shareUnasked, keepShared);
+  /** Announcements may be late, so an object that seems lost is probed. */
+  const isAvailable = async (id: ObjectId) => {
+    const { online, k } = healthOf(holdings.of(id), 1);
+    return online >= k || (await gather.pieces(id, 0, false).catch(ignoreFault)) !== undefined;
   };
 
   /** A copy, because the page may reuse or transfer its bytes later. */
@@ -248,7 +175,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       objects: {
         insert: async ({ segments, coded = false, ...settings }, call) => {
           await loaded;
-          checkExpiry(settings.expires);
+          admission.checkExpiry(settings.expires);
           const runs = segments.map((index) => owned(bufferOf(call, index, segmentBytesMax)));
           if (runs.length === 1 && runs[0]!.length <= smallBytesMax)
             return watched(unwrap(await placer.placeSmall(runs[0]!, settings, coded ? platform.coder : undefined)));
@@ -260,10 +187,11 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         },
         get: async ({ id }) => {
           await loaded;
-          return { manifest: await gather.manifest(id) };
+          return { manifest: (await bundles.encodedManifest(id)).manifest };
         },
-        lookup: async ({ id, abroad: beyond = false }) => {
+        lookup: async ({ id: member, abroad: beyond = false }) => {
           await loaded;
+          const id = await bundles.containerOf(member);
           const { k, n } = await gather.manifest(id);
           const here = healthNow(id, k, n);
           const there = beyond && here.online < here.k ? await abroad.health(id) : undefined;
@@ -272,11 +200,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         drop: async ({ ids: named, type }) => {
           await loaded;
           const ids = named.filter((id) => type === undefined || store.facts(id)?.type.split(';')[0] === type);
-          for (const id of ids) {
-            unwanted.add(id);
-            forgetOldest(unwanted, unwantedMax);
-          }
-          await store.dropObjects(ids);
+          await admission.ban(ids);
           return {};
         },
         query: async ({ of, after, max, named }) => {
@@ -298,27 +222,53 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         },
       },
       copies: {
-        create: async ({ id, owner }) => {
+        create: async ({ id, owner, groups = [] }) => {
           await loaded;
           if (!own.keeps() && (owner !== self.identity || own.store() === null))
             throw new FaultError('refused', 'This tab does not keep data for others.');
-          const { segments, expires, by } = await gather.manifest(id);
-          checkDenied(by, id);
-          checkExpiry(expires);
-          const mayTake = store.usage().allowedBytes * shareOfOne;
-          for (const [index, { hash, size }] of segments.entries()) {
-            if (store.keeps(hash)) continue;
-            const bytes = await gather.segment(id, index);
-            // The author is charged, as if they had sent it here themselves.
-            await within(sliceShares, by, hash, size, mayTake, async () => unwrap(await store.keep(hash, bytes, { expires, object: id })));
-          }
+          locations.hint([id], groups);
+          await copier.copy(await bundles.containerOf(id));
+          return {};
+        },
+      },
+      backups: {
+        create: async (request, call) => {
+          await loaded;
+          await copier.backUp(request, call);
+          return {};
+        },
+      },
+      locations: {
+        update: ({ ids, groups }) => {
+          locations.hint(ids, groups);
+          return {};
+        },
+      },
+      bundles: {
+        create: async ({ objects, header, expires, owner }, call) => {
+          await loaded;
+          admission.checkExpiry(expires);
+          const missing: ObjectId[] = [];
+          const segments = packBundle(bundles, isAvailable, objects, bufferOf(call, header, bundleHeaderBytesMax), missing);
+          const { id } = watched(await storeStream(segments, { name: '', type: bundleType, expires, owner }));
+          return { id, missing };
+        },
+        get: async ({ id, groups }) => {
+          await loaded;
+          locations.hint([id], groups);
+          const { header, objects } = await bundles.open(id);
+          return new WithBuffers({ header: 0, objects }, [header]);
+        },
+        delete: async ({ results }) => {
+          await loaded;
+          await admission.dropBundled(results);
           return {};
         },
       },
       puts: {
         create: async (settings) => {
           await loaded;
-          checkExpiry(settings.expires);
+          admission.checkExpiry(settings.expires);
           if (puts.size >= putsMax) throw new FaultError('overloaded', 'Too many objects are being stored at once.');
           puts.set(nextPut, new Put(placer, store, platform.coder, claims, settings, clock.now()));
           return { put: nextPut++ };
@@ -342,7 +292,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       segments: {
         get: async ({ object, segment, pin, lent }) => {
           await loaded;
-          const pieces = await gather.pieces(object, segment, pin ?? false);
+          const pieces = await bundles.pieces(object, segment, pin ?? false);
           // A reader that does not merely borrow the bytes gets a copy, because it may transfer them to a Worker.
           return new WithBuffers({ data: 0 }, lent === true ? pieces : [concatBytes(pieces)]);
         },
@@ -350,12 +300,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       abroad: {
         lookup: async ({ id }) => {
           await loaded;
-          return abroad.serve(async () => {
-            await gather.manifestHere(id);
-            const bytes = store.manifestBytes(id);
-            if (bytes === undefined) throw new FaultError('not-found', 'This tab has no room for that manifest.');
-            return new WithBuffers({ manifest: 0 }, [bytes]);
-          });
+          return abroad.serve(async () => new WithBuffers({ manifest: 0 }, [(await gather.manifestHere(id)).bytes]));
         },
         get: async ({ object, segment }) => {
           await loaded;
@@ -363,7 +308,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         },
         query: async ({ id }) => {
           await loaded;
-          const { k, n } = await abroad.serve(() => gather.manifestHere(id));
+          const { k, n } = (await abroad.serve(() => gather.manifestHere(id))).manifest;
           const { copies: _, ...health } = healthNow(id, k, n);
           return health;
         },
@@ -374,7 +319,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
           const bytes = bufferOf(call, manifest, segmentBytesMax);
           const parsed = parseManifest(bytes);
           if (parsed === undefined) throw new FaultError('malformed', 'That is no manifest.');
-          await keepShown(call, bytes, parsed);
+          await admission.keepShown(call, bytes, parsed);
           return {};
         },
         get: async ({ id }) => {
@@ -387,12 +332,12 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       slices: {
         insert: async (slice, call) => {
           await loaded;
-          await keepGiven(slice, call);
+          await admission.keepGiven(slice, call);
           return {};
         },
         create: async ({ slices }, call) => {
           await loaded;
-          const kept = await Promise.all(slices.map((slice) => keepGiven(slice, call).then(() => true, isFault)));
+          const kept = await Promise.all(slices.map((slice) => admission.keepGiven(slice, call, true).then(() => true, ignoreFault)));
           return { kept: slices.flatMap((_, i) => (kept[i] === true ? [i] : [])) };
         },
         get: async ({ hash }) => {
@@ -414,9 +359,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
           const parsed = parseRecoding(bytes);
           if (parsed === undefined || !(await platform.signer.verify(parsed.by, await recodingMessage(digest, bytes), signature)))
             throw new FaultError('malformed', 'That is no coding, or its author has not signed it.');
-          await within(manifestShares, call.identity, parsed.object, bytes.length, manifestsBytesMax * shareOfOne, async () =>
-            unwrap(await store.keepRecoding({ bytes, signature }, parsed)),
-          );
+          await admission.keepRecoding(call, { bytes, signature }, parsed);
           return {};
         },
         get: async ({ object, k }) => {
@@ -447,8 +390,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
           donating = state.donating;
           store.limit(state.limits.storageMiB * MiB);
         }),
-        context.watch(abuseContract, 'denied', ({ entries }) => void deny(new Denied(entries))),
-        abroad.watch(),
+        context.watch(abuseContract, 'denied', ({ entries }) => void admission.deny(new Denied(entries), loaded)),
+        locations.watch(),
         neighbours.watch(() => {
           if (!isLoaded) return;
           holdings.viewed();
@@ -482,15 +425,3 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     },
   };
 };
-
-/** False for a fault, which callers handle. Anything else is a bug of ours and is thrown again. */
-function isFault(error: unknown): false {
-  if (error instanceof FaultError) return false;
-  throw error;
-}
-
-/** Whether `hash` is among these 32-byte hashes, which stand one after the other. */
-function namesSlice(hashes: Uint8Array, hash: string): boolean {
-  for (let at = 0; at < hashes.length; at += 32) if (hexOf(hashes.subarray(at, at + 32)) === hash) return true;
-  return false;
-}

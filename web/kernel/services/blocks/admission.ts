@@ -1,0 +1,208 @@
+// What this store accepts from others: its owner's consent, the deny list, expiry, and each identity's share of the room.
+import { hexOf } from '../../lib/bytes.ts';
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { IdentityId, ObjectId } from '../../lib/ids.ts';
+import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { isResultType } from '../../lib/result-type.ts';
+import { afterLifeMs, bundleObjectsMax, jobLifeMsMax, segmentBytesMax } from '../../limits.ts';
+import type { Platform } from '../../platform.ts';
+import type { RequestOf } from '../../protocol/contract.ts';
+import type { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { nothingDenied, type Denied } from '../../protocol/deny-list.ts';
+import type { ObjectManifest } from '../../protocol/object.ts';
+import type { Call, Self } from '../../service.ts';
+import { isSmall } from './coding.ts';
+import { manifestsBytesMax, manifestsMax } from './eviction.ts';
+import { leafHash } from './leaf-hash.ts';
+import { idOfManifest, parseManifest, type EncodedManifest } from './manifest.ts';
+import type { Own } from './placer.ts';
+import { Shares } from './shares.ts';
+import type { NamedManifest, SliceStore } from './slice-store.ts';
+import type { Recoding, SignedRecoding } from './slots.ts';
+import { forEachConcurrently } from './tasks.ts';
+
+const segmentsCopiedAtOnce = 2;
+/** Members drop bundled results at slightly different times. For at least this long, repair by a late one cannot bring them back. */
+const tombstoneMs = 30_000;
+/** Results are kept for a day after their job expires, and people's clocks differ. */
+const expiryLeewayMs = 3 * afterLifeMs;
+/**
+ * The share of the room here that one other identity may fill. It is smaller while the person does not donate: then only their own data is
+ * kept.
+ */
+const shareOfOne = 3 / 4;
+const shareOfOneUndonated = 1 / 4;
+/** While the person does not donate: the share that all others together may fill, with results of the person's own jobs. */
+const shareUnasked = 1 / 2;
+/** How many objects of denied jobs are remembered, so that nobody stores them here again. */
+const unwantedMax = 10_000;
+/** Stands for everybody who stores something here that this tab did not offer to keep. */
+const unasked = 'unasked';
+
+type GivenSlice = RequestOf<typeof blocksContract, 'slices', 'insert'>;
+
+export type Admission = ReturnType<typeof createAdmission>;
+
+export const bufferOf = (call: Call, index: number, bytesMax: number): Uint8Array => {
+  const bytes = call.buffers[index];
+  if (bytes === undefined) throw new FaultError('malformed', 'The message points at a buffer it does not have.');
+  if (bytes.length > bytesMax) throw new FaultError('too-large', `The buffer exceeds the limit of ${bytesMax} bytes.`);
+  return bytes;
+};
+
+export function createAdmission({ clock, digest }: Platform, self: Self, store: SliceStore, own: Own) {
+  let denied = nothingDenied;
+  /** Objects that nobody is to keep, the latest last. */
+  const unwanted = new Set<ObjectId>();
+  /** When each result was dropped in favour of its bundle. */
+  const bundled = new Map<ObjectId, number>();
+  const sliceShares = new Shares<string>((hash) => store.has(hash), 2 * 1024);
+  const manifestShares = new Shares<ObjectId>((id) => store.manifestBytes(id) !== undefined, manifestsBytesMax / manifestsMax);
+
+  /** Drops what denied people have stored. The person's own data stays. */
+  const deny = async (list: Denied, loaded: Promise<void>) => {
+    denied = list;
+    await loaded;
+    const of = (id: ObjectId) => store.facts(id)?.by;
+    const gone = [...store.objects()].filter((id) => of(id) !== self.identity && denied.whyIdentity(of(id) ?? '') !== undefined);
+    await store.dropObjects(gone);
+  };
+
+  const ban = async (ids: readonly ObjectId[]) => {
+    for (const id of ids) {
+      unwanted.add(id);
+      forgetOldest(unwanted, unwantedMax);
+    }
+    await store.dropObjects(ids);
+  };
+
+  const dropBundled = async (results: readonly { id: ObjectId; by: IdentityId }[]) => {
+    const ids = results.flatMap(({ id, by }) => {
+      const manifest = store.manifest(id);
+      return manifest === undefined || (manifest.by === by && isResultType(manifest.type) && isSmall(manifest)) ? [id] : [];
+    });
+    for (const id of ids) bundled.set(id, clock.now());
+    forgetOldest(bundled, bundleObjectsMax);
+    await store.dropObjects(ids);
+  };
+
+  const checkExpiry = (expires: number) => {
+    const wall = clock.wall();
+    if (expires + afterLifeMs <= wall) throw new FaultError('refused', 'What is to be stored has already expired.');
+    if (expires > wall + jobLifeMsMax + expiryLeewayMs) throw new FaultError('refused', 'What is to be stored would be kept for too long.');
+  };
+
+  /** Runs `keep` if the share of `who` has room for these bytes. */
+  const within = async <K extends string>(
+    shares: Shares<K>,
+    who: string,
+    key: K,
+    bytes: number,
+    bytesMax: number,
+    keep: () => Promise<void>,
+  ) => {
+    if (!shares.hasRoom(who, bytes, bytesMax)) throw new FaultError('overloaded', 'This tab keeps as much of yours as it may.');
+    // Charged first, so that many at once cannot pass the limit together. What could not be kept drops out at the next count.
+    shares.charge(who, key, bytes);
+    await keep();
+  };
+
+  /** Own manifests, and those that are here already, are not charged. */
+  const withManifest = ({ identity }: { readonly identity: IdentityId }, [id, bytes]: NamedManifest, keep: () => Promise<void>) =>
+    identity === self.identity || store.facts(id) !== undefined
+      ? keep()
+      : within(manifestShares, identity, id, bytes.length, manifestsBytesMax * shareOfOne, keep);
+
+  /** @throws FaultError where the site's operator has denied the author, or the job that the object belonged to */
+  const checkDenied = (by: IdentityId | undefined, id: ObjectId | undefined) => {
+    const why = by === undefined ? undefined : denied.whyIdentity(by);
+    if (why !== undefined) throw new FaultError('refused', why);
+    if (id !== undefined && unwanted.has(id))
+      throw new FaultError('refused', 'Nobody keeps it any more: its job was denied, or its item is further now.');
+  };
+
+  const keepShown = async (call: Call, bytes: Uint8Array, manifest: ObjectManifest) => {
+    checkExpiry(manifest.expires);
+    const id = await idOfManifest(digest, bytes);
+    checkDenied(manifest.by, id);
+    await withManifest(call, [id, bytes], async () => unwrap(await store.keepManifest(id, bytes, manifest)));
+  };
+
+  /** Keeps a slice that a member has sent. It is durable when this resolves. */
+  const keepGiven = async (
+    { hash, expires, size, data, owner, object, manifest }: GivenSlice,
+    call: Call,
+    isRepair = false,
+  ): Promise<void> => {
+    const parsed = manifest === undefined ? undefined : parseManifest(manifest);
+    const asked = call.identity === self.identity || own.keeps();
+    if (own.store() === null) throw new FaultError('refused', 'This tab has no storage that lasts.');
+    if (!asked && owner !== self.identity && parsed?.by !== self.identity)
+      throw new FaultError('refused', 'This tab does not keep data for others.');
+    checkExpiry(expires);
+    const bytes = bufferOf(call, data, segmentBytesMax);
+    if (bytes.length !== size || (await leafHash(digest, bytes)) !== hash)
+      throw new FaultError('malformed', 'The bytes are not those that were named.');
+    if (manifest !== undefined && !parsed?.segments.some((segment) => segment.hash === hash || namesSlice(segment.slices, hash)))
+      throw new FaultError('malformed', 'The manifest does not name the slice.');
+    if (parsed !== undefined) checkExpiry(parsed.expires);
+    const named: NamedManifest | undefined = manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
+    checkDenied(parsed?.by ?? (object === undefined ? undefined : store.facts(object)?.by), named?.[0] ?? object);
+    if (isRepair && named !== undefined && bundled.has(named[0])) throw new FaultError('refused', 'That result has just been bundled.');
+    const known = object !== undefined && store.facts(object) !== undefined;
+    const options = { expires, orphan: named === undefined && !known, ...(known ? { object } : {}) };
+    const keep = async () => unwrap(await store.keep(hash, bytes, options, named));
+    const keepNamed = () => (named === undefined ? keep() : withManifest(call, named, keep));
+    const allowed = store.usage().allowedBytes;
+    const keepShared = () =>
+      within(sliceShares, call.identity, hash, size, allowed * (own.keeps() ? shareOfOne : shareOfOneUndonated), keepNamed);
+    if (call.identity === self.identity || store.has(hash)) await keepNamed();
+    else if (asked) await keepShared();
+    else await within(sliceShares, unasked, hash, size, allowed * shareUnasked, keepShared);
+  };
+
+  const keepRecoding = (call: Call, signed: SignedRecoding, parsed: Recoding) =>
+    within(manifestShares, call.identity, parsed.object, signed.bytes.length, manifestsBytesMax * shareOfOne, async () =>
+      unwrap(await store.keepRecoding(signed, parsed)),
+    );
+
+  /** Keeps a whole object, charged to `payer`. It is durable when this resolves. */
+  const keepCopy = async (
+    id: ObjectId,
+    { manifest, bytes }: EncodedManifest,
+    payer: IdentityId,
+    read: (segment: number) => Promise<Uint8Array>,
+  ) => {
+    const { by, expires, segments } = manifest;
+    checkDenied(by, id);
+    checkExpiry(expires);
+    const share = store.usage().allowedBytes * shareOfOne;
+    if (manifest.size > share)
+      throw new FaultError('storage', 'The object is larger than the share of this store that one person may fill.');
+    await within(manifestShares, payer, id, bytes.length, manifestsBytesMax * shareOfOne, async () =>
+      unwrap(await store.keepManifest(id, bytes, manifest)),
+    );
+    // Segments stay evictable until all are here, so that a failed copy blocks no room.
+    const options = { expires, object: id, pinned: segments.length > 1 };
+    await forEachConcurrently([...segments.entries()], segmentsCopiedAtOnce, async ([index, { hash }]) => {
+      if (store.keeps(hash)) return;
+      const data = await read(index);
+      await within(sliceShares, payer, hash, data.length, share, async () => unwrap(await store.keep(hash, data, options)));
+    });
+    if (!(await store.insist(id))) throw new FaultError('storage', 'This store has no room for the whole object.');
+  };
+
+  const sweep = () => {
+    sliceShares.prune();
+    manifestShares.prune();
+    for (const [id, at] of bundled) if (clock.now() - at >= tombstoneMs) bundled.delete(id);
+  };
+
+  return { deny, ban, dropBundled, checkExpiry, checkDenied, keepShown, keepGiven, keepRecoding, keepCopy, sweep };
+}
+
+/** Whether `hash` is among these 32-byte hashes, which stand one after the other. */
+function namesSlice(hashes: Uint8Array, hash: string): boolean {
+  for (let at = 0; at < hashes.length; at += 32) if (hexOf(hashes.subarray(at, at + 32)) === hash) return true;
+  return false;
+}

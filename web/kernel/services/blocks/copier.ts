@@ -1,0 +1,90 @@
+// Copies objects from wherever they are into this tab's store, bundles with all they reference. Repair then spreads them in the group.
+import type { GroupId, IdentityId, ObjectId } from '../../lib/ids.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import { Semaphore } from '../../lib/semaphore.ts';
+import { slowLineMsMax } from '../../limits.ts';
+import type { Platform } from '../../platform.ts';
+import { bundleType } from '../../protocol/bundle.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { Bus, Call } from '../../service.ts';
+import type { Admission } from './admission.ts';
+import { BundleReader } from './bundle-reader.ts';
+import type { Gather } from './gather.ts';
+import { healthOf } from './health.ts';
+import type { Locations } from './locations.ts';
+import type { Neighbours } from './neighbours.ts';
+import { placementOrder } from './placement.ts';
+import type { Own } from './placer.ts';
+import type { WhoHolds } from './slots.ts';
+import { forEachConcurrently } from './tasks.ts';
+
+const objectsAtOnce = 8;
+const referencesAtOnce = 2;
+const backupsAtOnce = 8;
+const backupsQueuedMax = 64;
+const delegatesMax = 3;
+
+export class Copier {
+  readonly #backups = new Semaphore(backupsAtOnce, backupsQueuedMax);
+
+  constructor(
+    private readonly platform: Platform,
+    private readonly bus: Bus,
+    private readonly gather: Gather,
+    private readonly admission: Admission,
+    private readonly locations: Locations,
+    private readonly neighbours: Neighbours,
+    private readonly holdings: WhoHolds,
+    private readonly own: Own,
+  ) {}
+
+  /** Each object counts against its author's share. */
+  copy(id: ObjectId): Promise<void> {
+    return this.#deeply(id, (each) => this.#store(each));
+  }
+
+  /** The objects count against the caller's share, because anybody can name any author in a manifest. */
+  async backUp(request: { ids: ObjectId[]; groups: GroupId[] }, call: Call): Promise<void> {
+    this.admission.checkDenied(call.identity, undefined);
+    const storeUnlessHeld = async (id: ObjectId) => {
+      const others = this.holdings.of(id).filter(({ peer }) => peer !== call.from);
+      const { online, k } = healthOf(others, 1);
+      if (online <= k) await this.#store(id, call.identity);
+    };
+    await this.#backups.run(() => {
+      if (!this.own.keeps()) return this.#delegate(request, call);
+      this.locations.hint(request.ids, request.groups);
+      return forEachConcurrently(request.ids, objectsAtOnce, (id) => this.#deeply(id, storeUnlessHeld));
+    });
+  }
+
+  async #delegate(request: { ids: ObjectId[]; groups: GroupId[] }, { from }: Call): Promise<void> {
+    const members = this.neighbours.members();
+    // A member's request is not passed on again, so that none goes round in circles.
+    const keepers = members.some(({ peer }) => peer === from) ? [] : placementOrder(request.ids[0] ?? '', members, new Set());
+    for (const { peer } of keepers.slice(0, delegatesMax)) {
+      const reply = await this.neighbours.while(peer, () =>
+        this.bus.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowLineMsMax }),
+      );
+      if (reply.ok) return;
+      const { code, message } = reply.fault;
+      if (code === 'malformed' || code === 'not-found') throw new FaultError(code, message);
+    }
+    throw new FaultError('refused', 'This tab stores no data for others, and found no member of its group to take the backup.');
+  }
+
+  async #deeply(id: ObjectId, store: (id: ObjectId) => Promise<void>): Promise<void> {
+    if ((await this.gather.manifest(id)).type !== bundleType) return store(id);
+    const bundle = await BundleReader.open(this.platform.digest, this.gather, id);
+    await store(id);
+    // A copy is relied on, so a forged member must show now and not when somebody reads it.
+    await forEachConcurrently([...bundle.inlined.keys()], objectsAtOnce, (member) => bundle.data(member, false));
+    this.locations.referencedBy(id, bundle.referenced);
+    await forEachConcurrently(bundle.referenced, referencesAtOnce, store);
+  }
+
+  async #store(id: ObjectId, payer?: IdentityId): Promise<void> {
+    const encoded = await this.gather.encodedManifest(id);
+    await this.admission.keepCopy(id, encoded, payer ?? encoded.manifest.by, (index) => this.gather.segment(id, index));
+  }
+}

@@ -1,0 +1,28 @@
+// Helpers for concurrent reads.
+import { FaultError } from '../../lib/outcome.ts';
+
+/** The work that is under way for `key`, or else a new one: all who ask in the meantime share it. */
+export function once<K, T>(running: Map<K, Promise<T>>, key: K, start: () => Promise<T>): Promise<T> {
+  const known = running.get(key);
+  if (known !== undefined) return known;
+  const work = start().finally(() => running.delete(key));
+  running.set(key, work);
+  return work;
+}
+
+/** For `catch`: an expected fault becomes undefined, a bug is rethrown. */
+export function ignoreFault(error: unknown): undefined {
+  if (error instanceof FaultError) return undefined;
+  throw error;
+}
+
+/** Runs `task` for each item, `width` at a time. After a failure no more are started; it is thrown once the running ones have ended. */
+export async function forEachConcurrently<T>(items: readonly T[], width: number, task: (item: T) => Promise<unknown>): Promise<void> {
+  const errors: unknown[] = [];
+  let next = 0;
+  const work = async () => {
+    while (next < items.length && errors.length === 0) await task(items[next++]!).catch((error: unknown) => errors.push(error));
+  };
+  await Promise.all(Array.from({ length: Math.min(width, items.length) }, work));
+  if (errors.length > 0) throw errors[0];
+}
