@@ -1,9 +1,10 @@
-// The group directory. It tells each tab which group it belongs to, who in that group is online and which groups are neighbours. It knows
-// peers and stores, but nothing about jobs or data.
+// The group directory. It tells each tab which group it belongs to, who in that group is online and which groups are neighbours. Its
+// sockets also carry the tracker's frames, for clients that ask for them.
 //
 //   socket: challenged --join, proven--> member --close--> gone (the group is told at once)
 //               \--anything else, or joinMs--> refused
 import { randomBytes } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
 import * as v from 'valibot';
 import {
   directoryBeatEveryMs,
@@ -14,15 +15,17 @@ import {
   type DirectoryJoinMessage,
   type DirectoryRefusal,
 } from '../web/kernel/protocol/directory.ts';
+import { trackerQueryString, trackerRequestSchema } from '../web/kernel/protocol/tracker.ts';
 import { forgetOldest } from '../web/kernel/lib/forget-oldest.ts';
 import { peerBelongsTo, type GroupId, type PeerId } from '../web/kernel/lib/ids.ts';
 import { Groups, type Member, type Regrouping } from './groups.ts';
 import type { GuardedSocket } from './guarded-socket.ts';
-import type { OtherServers, SharedMember, SharedPast, SharedRegrouping } from './other-servers.ts';
+import type { OtherServers, SharedAnnouncement, SharedMember, SharedPast, SharedRegrouping } from './other-servers.ts';
 import { provenBy } from './identity-proof.ts';
 import type { Limits } from './limits.ts';
 import type { Metrics } from './metrics.ts';
 import type { SocketDoor } from './socket-gate.ts';
+import { Tracker } from './tracker.ts';
 
 const sentences: Readonly<Record<DirectoryRefusal, string>> = {
   version: 'This page and the server speak different versions. Reload the page.',
@@ -32,6 +35,8 @@ const sentences: Readonly<Record<DirectoryRefusal, string>> = {
   overloaded: 'The server has no room for another group right now. Lull tries again by itself.',
   'too-late': 'This tab took too long to introduce itself. Lull tries again by itself.',
 };
+
+const trackerTextSchema = v.pipe(v.string(), v.parseJson(), trackerRequestSchema);
 
 /** Where the socket of a member ends. */
 interface Seat {
@@ -45,6 +50,7 @@ interface Seat {
 
 export class GroupDirectory implements SocketDoor {
   readonly endpoint = 'directory';
+  readonly tracker: Tracker;
   readonly #groups: Groups;
   readonly #seats = new Map<PeerId, Seat>();
   /** The surroundings that each group was last told, as JSON. The key is group and network. */
@@ -63,6 +69,19 @@ export class GroupDirectory implements SocketDoor {
     private readonly others?: OtherServers,
   ) {
     this.#groups = new Groups(limits);
+    this.tracker = new Tracker({
+      clock: { now: nowMs, after },
+      random: { fraction: Math.random },
+      limits,
+      roster: this.#groups,
+      send: (peer, frame) => {
+        if (frame.type === 'rejected') metrics.refused('tracker-keys');
+        // Deferred, because sending can cut a slow socket, which would re-enter the tracker in the middle of an update.
+        const socket = this.#seats.get(peer)?.socket;
+        queueMicrotask(() => socket?.send(JSON.stringify(frame)));
+      },
+      replicate: (peer, change) => others?.say({ kind: 'announced', peer, change }),
+    });
     this.#beats = setInterval(() => this.#beat(), directoryBeatEveryMs);
     this.#beats.unref();
     this.#regroups = setInterval(() => this.#regroup(), limits.regroupEveryMs);
@@ -78,19 +97,23 @@ export class GroupDirectory implements SocketDoor {
     clearInterval(this.#regroups);
   }
 
-  enter(socket: GuardedSocket): void {
+  enter(socket: GuardedSocket, request: IncomingMessage, address: string): void {
+    const usesTracker = request.url?.endsWith(trackerQueryString) === true;
     const nonce = randomBytes(32).toString('hex');
     let member: PeerId | undefined;
     const late = setTimeout(() => this.#refuse(socket, 'too-late'), this.limits.joinMs);
     late.unref();
     socket.listen(
       (text) => {
-        // A member has nothing more to say. What it sends anyway counts towards the socket's rate and is ignored.
-        if (member !== undefined) return;
+        if (member !== undefined) return this.#track(member, text);
         const join = parseJoin(text);
-        if (typeof join === 'string') this.#refuse(socket, join);
-        else member = this.#join(socket, join, nonce)?.peer;
-        if (member !== undefined) clearTimeout(late);
+        const joined = typeof join === 'string' ? this.#refuse(socket, join) : this.#join(socket, join, nonce);
+        if (joined === undefined) return;
+        member = joined.peer;
+        clearTimeout(late);
+        if (!usesTracker) return;
+        this.tracker.connect(joined, address);
+        this.others?.say({ kind: 'announced', peer: member, change: {}, reset: true });
       },
       () => {
         clearTimeout(late);
@@ -99,6 +122,15 @@ export class GroupDirectory implements SocketDoor {
     );
     socket.ping();
     say(socket, { type: 'challenge', nonce, siteVersion: this.siteVersion });
+    if (usesTracker) socket.send(JSON.stringify({ type: 'tracker' }));
+  }
+
+  /** Anything but a tracker request counts towards the socket's rate and is ignored: it may come from a newer release. */
+  #track(peer: PeerId, text: string): void {
+    const request = v.safeParse(trackerTextSchema, text);
+    if (!request.success) return;
+    this.metrics.count('lull_tracker_requests_total', { type: request.output.type });
+    this.tracker.receive(peer, request.output);
   }
 
   #join(socket: GuardedSocket, join: DirectoryJoinMessage, nonce: string): Member | undefined {
@@ -110,6 +142,7 @@ export class GroupDirectory implements SocketDoor {
     if (placement.kind === 'full') return this.#refuse(socket, 'overloaded');
     const { member, others, replaced } = placement;
     const before = this.#seats.get(member.peer);
+    this.tracker.disconnect(member.peer);
     if (replaced !== undefined) this.#replace(replaced, member);
     const seat: Seat = { socket, server: undefined, since: Math.max(Date.now(), (before?.since ?? 0) + 1) };
     this.#seats.set(member.peer, seat);
@@ -146,6 +179,7 @@ export class GroupDirectory implements SocketDoor {
 
   #leave(peer: PeerId): void {
     this.#seats.delete(peer);
+    this.tracker.disconnect(peer);
     const member = this.#groups.memberAt(peer);
     if (member !== undefined) this.#tell(this.#groups.leave(member, this.nowMs()), { type: 'left', peer });
   }
@@ -175,7 +209,16 @@ export class GroupDirectory implements SocketDoor {
     const { member, others, replaced } = this.#groups.joinedElsewhere(wish, group, this.nowMs());
     if (replaced !== undefined) this.#replace(replaced, member);
     this.#seats.set(member.peer, { socket: undefined, server, since });
+    if (seat?.server === server) this.tracker.move(member.peer, member.group);
+    else this.tracker.disconnect(member.peer);
     this.#tellJoined(member, others, replaced);
+  }
+
+  announcedElsewhere({ peer, change, reset }: SharedAnnouncement, server: string): void {
+    const member = this.#groups.memberAt(peer);
+    if (member === undefined || this.#seats.get(peer)?.server !== server) return;
+    if (reset) this.tracker.connect(member);
+    this.tracker.apply(peer, change);
   }
 
   leftElsewhere(peer: PeerId, server: string): void {
@@ -212,6 +255,7 @@ export class GroupDirectory implements SocketDoor {
     for (const member of moved) {
       const members = all.filter(({ peer }) => peer !== member.peer).map(entryOf);
       this.#tell([member], { type: 'moved', group: into, members, ...around });
+      this.tracker.move(member.peer, into);
     }
     const those = new Set(moved.map(({ peer }) => peer));
     const there = all.filter(({ peer }) => !those.has(peer));
@@ -246,6 +290,11 @@ export class GroupDirectory implements SocketDoor {
 const entryOf = ({ peer, store }: Member) => ({ peer, store });
 const toldKey = (network: string, group: GroupId) => `${group}/${network}`;
 const say = (socket: GuardedSocket, frame: DirectoryFrame) => socket.send(JSON.stringify(frame));
+
+function after(ms: number, run: () => void): () => void {
+  const timer = setTimeout(run, ms).unref();
+  return () => clearTimeout(timer);
+}
 
 /** The join message, or why it was refused. */
 function parseJoin(text: string): DirectoryJoinMessage | 'version' | 'malformed' {

@@ -136,6 +136,14 @@ export class Groups {
     return [...(this.#networks.get(network)?.groups.get(group)?.members.values() ?? [])];
   }
 
+  groupsOf(network: string): GroupId[] {
+    return [...(this.#networks.get(network)?.groups.keys() ?? [])];
+  }
+
+  successorOf(network: string, group: GroupId): GroupId | undefined {
+    return this.#absorbedBy.get(placeKey(network, group));
+  }
+
   aroundOf(network: string, group: GroupId): Around {
     const near = this.#neighboursOf(network, group);
     return {

@@ -26,8 +26,8 @@ describe('the limits', () => {
     const member = await join(server.wsUrl, testPeer());
     const other = await join(server.wsUrl, testPeer());
     // A member may say needless things, but not many.
-    for (let i = 0; i < 200; i++) member.client.send('{}');
-    for (let i = 0; i < 200; i++) flooder.send('x'.repeat(3_000));
+    for (let i = 0; i < 1_000; i++) member.client.send('{}');
+    for (let i = 0; i < 1_000; i++) flooder.send('x'.repeat(3_000));
     await within(Promise.all([flooder.closed, member.client.closed]), 4_000, 'the cut');
     await other.client.next('left');
     await join(server.wsUrl, testPeer());

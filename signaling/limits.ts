@@ -53,6 +53,12 @@ export interface Limits {
   readonly storesRememberedMax: number;
   readonly siteBytesMax: number;
 
+  /** Keys announced by this server's clients. A snapshot of them must fit Redis's default pub/sub buffer of 32 MB. */
+  readonly trackerKeysMax: number;
+  readonly trackerKeysPerAddressMax: number;
+  /** Every client may announce this many keys even when the two quotas above are used up. */
+  readonly trackerKeysGuaranteed: number;
+
   /**
    * STUN answers per address, and in total. An open link asks every ten seconds, and a school class behind one router shares one address.
    */
@@ -87,7 +93,7 @@ export const defaultLimits: Limits = {
   requestRate: { burst: 500, perSecond: 100 },
 
   directoryFrameBytesMax: 4 * 1024,
-  directoryFrameRate: { burst: 20, perSecond: 2 },
+  directoryFrameRate: { burst: 400, perSecond: 40 },
   introductionFrameBytesMax: 64 * 1024,
   introductionFrameRate: { burst: 1_000, perSecond: 100 },
   inboundByteRate: { burst: 4 * 1024 * 1024, perSecond: 512 * 1024 },
@@ -102,6 +108,10 @@ export const defaultLimits: Limits = {
   groupsPerNetworkMax: 4_096,
   storesRememberedMax: 100_000,
   siteBytesMax: 64 * 1024 * 1024,
+
+  trackerKeysMax: 400_000,
+  trackerKeysPerAddressMax: 32_768,
+  trackerKeysGuaranteed: 16,
 
   stunRate: { burst: 2_000, perSecond: 200 },
   stunRateOfAll: { burst: 20_000, perSecond: 10_000 },

@@ -24,6 +24,7 @@ export type RefusalReason =
   | 'overloaded'
   | 'too-late'
   | 'absent'
+  | 'tracker-keys'
   | 'reports'
   | 'stun';
 
@@ -33,6 +34,7 @@ const counters = {
   lull_joins_total: 'Joins welcomed into a group.',
   lull_merges_total: 'Groups that were merged into another.',
   lull_splits_total: 'Groups that were split.',
+  lull_tracker_requests_total: 'Requests to the tracker, by type.',
   lull_refusals_total: 'What was refused or cut, by reason.',
   lull_reports_total: 'Reports of donors that were written down.',
   lull_broker_losses_total: 'How often the broker between the servers of this site was lost.',

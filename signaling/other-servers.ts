@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import type { PeerId } from '../web/kernel/lib/ids.ts';
 import { groupIdSchema, identityIdSchema, peerIdSchema, storeIdSchema } from '../web/kernel/protocol/schemas.ts';
+import { announcementSchema } from '../web/kernel/protocol/tracker.ts';
 import type { Metrics } from './metrics.ts';
 
 /** Carries short texts between servers, in the order they were said by each. What is said while it is away is lost. */
@@ -44,7 +45,17 @@ const pairs = v.array(v.tuple([v.string(), groupIdSchema, groupIdSchema]));
 const pastSchema = v.object({ absorbed: pairs, halves: pairs });
 export type SharedPast = v.InferOutput<typeof pastSchema>;
 
-const allSchema = v.object({ members: v.array(memberSchema), reachable: v.array(peerIdSchema), past: pastSchema });
+/** With `reset`, the change replaces everything that the peer announced before. */
+const announcedSchema = v.object({ peer: peerIdSchema, change: announcementSchema, reset: v.optional(v.boolean()) });
+export type SharedAnnouncement = v.InferOutput<typeof announcedSchema>;
+
+const allSchema = v.object({
+  members: v.array(memberSchema),
+  reachable: v.array(peerIdSchema),
+  past: pastSchema,
+  /** Absent from servers that have no tracker. */
+  announced: v.optional(v.array(announcedSchema), []),
+});
 /** What one server knows at first hand. */
 export type AllOfServer = v.InferOutput<typeof allSchema>;
 
@@ -55,6 +66,7 @@ const changeSchema = v.variant('kind', [
   v.object({ kind: v.literal('reachable'), peer: peerIdSchema }),
   v.object({ kind: v.literal('unreachable'), peer: peerIdSchema }),
   v.object({ kind: v.literal('regrouped'), regrouping: regroupingSchema }),
+  v.object({ kind: v.literal('announced'), ...announcedSchema.entries }),
   v.object({ kind: v.literal('all'), all: allSchema }),
   v.object({ kind: v.literal('beat') }),
   /** A frame of an introduction, for a peer with a socket to the server that hears this. */
@@ -80,6 +92,7 @@ export interface OthersListener {
   reachable(peer: PeerId, server: string): void;
   unreachable(peer: PeerId, server: string): void;
   regrouped(regrouping: SharedRegrouping): void;
+  announced(announcement: SharedAnnouncement, server: string): void;
   past(past: SharedPast): void;
   frame(to: PeerId, text: string): void;
 }
@@ -224,6 +237,7 @@ export class OtherServers {
     for (const peer of other.reachable) if (!reachable.has(peer)) this.#apply(other, server, { kind: 'unreachable', peer });
     for (const member of all.members) this.#apply(other, server, { kind: 'joined', member });
     for (const peer of reachable) this.#apply(other, server, { kind: 'reachable', peer });
+    for (const announcement of all.announced) this.#apply(other, server, { kind: 'announced', ...announcement, reset: true });
   }
 
   #apply(other: Other, server: string, change: Exclude<Change, { kind: 'all' | 'frame' }>): void {
@@ -243,6 +257,8 @@ export class OtherServers {
         return listener.unreachable(change.peer, server);
       case 'regrouped':
         return listener.regrouped(change.regrouping);
+      case 'announced':
+        return listener.announced(change, server);
       case 'beat':
         return;
     }

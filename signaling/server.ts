@@ -126,6 +126,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         ['lull_networks', 'Networks with a peer online.', {}, networks],
         ['lull_groups', 'Groups with a peer online.', {}, groups],
         ['lull_peers', 'Peers online.', {}, peers],
+        ['lull_tracker_keys', 'Keys announced by the clients of this server.', {}, directory.tracker.keyCount],
         ...(others === undefined
           ? []
           : [
@@ -173,7 +174,13 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     await listen(server, options);
     if (options.stun) stun = await listenForStun(options.stun, server, { limits, metrics, nowMs, report: options.report });
     others?.start({
-      all: () => ({ members: directory.mine(), reachable: introductions.mine(), past: directory.past() }),
+      all: () => ({
+        members: directory.mine(),
+        reachable: introductions.mine(),
+        past: directory.past(),
+        announced: directory.tracker.snapshot(),
+      }),
+      announced: (announcement, by) => directory.announcedElsewhere(announcement, by),
       joined: (member, by) => directory.joinedElsewhere(member, by),
       left: (peer, by) => directory.leftElsewhere(peer, by),
       regrouped: (regrouping) => directory.regroupedElsewhere(regrouping),

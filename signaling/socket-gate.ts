@@ -22,7 +22,7 @@ const saidAgainMs = 600_000;
 
 export interface SocketDoor {
   readonly endpoint: Endpoint;
-  enter(socket: GuardedSocket, request: IncomingMessage): void;
+  enter(socket: GuardedSocket, request: IncomingMessage, address: string): void;
 }
 
 export class SocketGate {
@@ -71,7 +71,7 @@ export class SocketGate {
       socket.on('close', () => {
         if (this.#sockets.delete(guarded)) this.#perAddress.remove(address);
       });
-      door.enter(guarded, request);
+      door.enter(guarded, request, address);
     });
   }
 

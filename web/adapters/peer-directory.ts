@@ -7,17 +7,29 @@ import * as v from 'valibot';
 import { backOffMs } from '../kernel/lib/back-off.ts';
 import { hexOf } from '../kernel/lib/bytes.ts';
 import type { GroupId } from '../kernel/lib/ids.ts';
-import type { Cancel, Clock, Directory, DirectoryJoin, DirectoryListener, Neighbourhood, Random } from '../kernel/platform.ts';
+import type {
+  Cancel,
+  Clock,
+  Directory,
+  DirectoryJoin,
+  DirectoryListener,
+  Neighbourhood,
+  Random,
+  TrackerListener,
+  TrackerPort,
+} from '../kernel/platform.ts';
 import {
   directoryBeatEveryMs,
   directoryFrameCharsMax,
   directoryFrameSchema,
   directoryVersion,
   joinProofBytes,
-  type DirectoryFrame,
   type DirectoryJoinMessage,
 } from '../kernel/protocol/directory.ts';
+import { trackerConfirmationSchema, trackerFrameSchema, trackerQueryString, type TrackerRequest } from '../kernel/protocol/tracker.ts';
 import { unreachable } from '../kernel/lib/unreachable.ts';
+
+const frameSchema = v.variant('type', [directoryFrameSchema, trackerConfirmationSchema, trackerFrameSchema]);
 
 const welcomeMsMax = 10_000;
 const silenceMsMax = 3 * directoryBeatEveryMs;
@@ -49,6 +61,7 @@ export const directoryUrlOf = (page: URL) => `${page.protocol === 'https:' ? 'ws
 const openWebSocket = (url: string): DirectorySocket => new WebSocket(url) as DirectorySocket;
 
 export interface PeerDirectory extends Directory {
+  readonly tracker: TrackerPort;
   /** Resolves once its socket has been requested. Browsers open the sockets to one host one after the other, in that order. */
   readonly begun: Promise<void>;
 }
@@ -62,13 +75,15 @@ export function peerDirectory({
   onSite = () => undefined,
 }: PeerDirectoryOptions): PeerDirectory {
   let running: Connection | undefined;
+  let tracker: TrackerListener | undefined;
   let begin = () => {};
   const begun = new Promise<void>((resolve) => (begin = resolve));
   return {
     begun,
+    tracker: { listen: (listener) => void (tracker = listener), send: (request) => running?.sendToTracker(request) },
     start(join, listener) {
       running?.stop();
-      running = new Connection({ url, clock, random, openSocket, onSite }, join, listener);
+      running = new Connection({ url, clock, random, openSocket, onSite }, join, listener, () => tracker);
       running.open();
       begin();
     },
@@ -87,12 +102,15 @@ class Connection {
   /** What the listener was told last, so that it only hears of changes. */
   #told: string | undefined;
   #group: GroupId | null;
+  /** Whether the server confirmed the tracker on this socket. An older server does not. */
+  #hasTracker = false;
   #stopped = false;
 
   constructor(
     private readonly options: Required<PeerDirectoryOptions>,
     private readonly join: DirectoryJoin,
     private readonly listener: DirectoryListener,
+    private readonly tracker: () => TrackerListener | undefined,
   ) {
     this.#group = join.lastGroup;
   }
@@ -100,7 +118,7 @@ class Connection {
   open(): void {
     let socket: DirectorySocket;
     try {
-      socket = this.options.openSocket(this.options.url);
+      socket = this.options.openSocket(this.options.url + (this.tracker() === undefined ? '' : trackerQueryString));
     } catch {
       // The browser does not even try this address. It is tried again all the same, because the policy may change while the page is open.
       return this.#retry('The server cannot be reached from this page.');
@@ -122,6 +140,10 @@ class Connection {
     this.#drop();
   }
 
+  sendToTracker(request: TrackerRequest): void {
+    if (this.#hasTracker) this.#socket?.send(JSON.stringify(request));
+  }
+
   #receive(socket: DirectorySocket, data: unknown): void {
     const frame = parseFrame(data);
     if (frame === undefined) return this.#retry('The server said something that this page does not understand.');
@@ -138,7 +160,15 @@ class Connection {
         if (this.#stopped) return;
         this.options.onSite(frame.siteVersion);
         this.listener.welcome(frame.group, frame.members, frame.siteVersion, aroundOf(frame));
+        return this.tracker()?.state(this.#hasTracker);
+      case 'tracker':
+        this.#hasTracker = true;
         return;
+      case 'elected':
+      case 'rejected':
+      case 'demand':
+      case 'result':
+        return this.tracker()?.frame(frame);
       case 'moved':
         if (this.#upSince === undefined) return;
         this.#group = frame.group;
@@ -206,6 +236,8 @@ class Connection {
   #drop(): void {
     const socket = this.#socket;
     this.#socket = undefined;
+    this.#hasTracker = false;
+    this.tracker()?.state(false);
     if (socket === undefined) return;
     socket.onmessage = null;
     socket.onclose = null;
@@ -229,10 +261,10 @@ class Connection {
 
 const aroundOf = ({ absorbed, neighbours }: Neighbourhood): Neighbourhood => ({ absorbed, neighbours });
 
-function parseFrame(data: unknown): DirectoryFrame | undefined {
+function parseFrame(data: unknown): v.InferOutput<typeof frameSchema> | undefined {
   if (typeof data !== 'string' || data.length > directoryFrameCharsMax) return undefined;
   try {
-    const frame = v.safeParse(directoryFrameSchema, JSON.parse(data));
+    const frame = v.safeParse(frameSchema, JSON.parse(data));
     return frame.success ? frame.output : undefined;
   } catch {
     return undefined;

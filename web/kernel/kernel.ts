@@ -1,7 +1,7 @@
 // One tab's kernel: brings up what the boot document lists, in its order, and takes it down in the reverse.
 import { hexOf } from './lib/bytes.ts';
 import { groupId, identityId, isHex64, makePeerId, type GroupId } from './lib/ids.ts';
-import { networkIdOf } from './lib/network-key.ts';
+import { networkIdOf, trackerSaltOf } from './lib/network-key.ts';
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { serviceStartMsMax, serviceStopMsMax } from './limits.ts';
@@ -16,7 +16,7 @@ import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
 import { networkContract } from './protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
-import { serviceCatalogue, unlisted, type ServiceCatalogue } from './service-catalogue.ts';
+import { serviceCatalogue, startedFirst, unlisted, type ServiceCatalogue } from './service-catalogue.ts';
 import type { Bus, Self, Service } from './service.ts';
 
 export interface KernelOptions {
@@ -62,7 +62,8 @@ export async function startKernel(platform: Platform, options: KernelOptions): P
   // Under a private network's name a tab without its key would let anybody in.
   const due = networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
   if (due === undefined ? isHex64(network) : due !== network) return failure('refused', 'The key is not that of the network.');
-  return new Boot(platform, network, networkKey, catalogue, bindings).run(plan.value);
+  const trackerSalt = networkKey && (await trackerSaltOf(platform.digest.sha256, networkKey));
+  return new Boot(platform, network, networkKey, trackerSalt, catalogue, bindings).run(plan.value);
 }
 
 class Boot {
@@ -76,13 +77,14 @@ class Boot {
     private readonly platform: Platform,
     network: string,
     private readonly networkKey: Uint8Array | undefined,
+    trackerSalt: Uint8Array | undefined,
     private readonly catalogue: ServiceCatalogue,
     private readonly bindings: readonly Binding[],
   ) {
     // Until the directory places it, a tab is a group of its own.
     this.#group = groupId(hexOf(platform.random.bytes(16)));
     const { identity } = platform.signer;
-    this.#self = { identity, network, peer: makePeerId(identity, platform.random.bytes(8)), group: () => this.#group };
+    this.#self = { identity, network, trackerSalt, peer: makePeerId(identity, platform.random.bytes(8)), group: () => this.#group };
   }
 
   async run(plan: BootPlan): Promise<Outcome<Kernel>> {
@@ -96,7 +98,8 @@ class Boot {
     }
     const started: string[] = [];
     const more = unlisted.filter((name) => this.catalogue.has(name) && !plan.services.includes(name));
-    for (const name of [...plan.services, ...more]) {
+    const first = startedFirst.filter((name) => this.catalogue.has(name));
+    for (const name of new Set([...first, ...plan.services, ...more])) {
       const outcome = await this.#startService(name, dispatcher);
       if (!outcome.ok) {
         await this.#stop();

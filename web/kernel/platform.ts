@@ -8,6 +8,7 @@ import type { SignedDenyList, SignedReport } from './protocol/deny-list.ts';
 import type { ListKind } from './protocol/operator-lists.ts';
 import type { Layer } from './lib/layer.ts';
 import type { FileRange, ProbeReading, SavedPiece, SandboxEvent, SandboxJob, SandboxSpan } from './protocol/sandbox.ts';
+import type { TrackerFrame, TrackerRequest } from './protocol/tracker.ts';
 
 export type Cancel = () => void;
 
@@ -143,8 +144,23 @@ export interface DirectoryListener {
   state(state: 'up' | 'down' | 'refused', reason: string): void;
 }
 
+export interface TrackerListener {
+  /** Called after every attempt to connect, and on every loss. The tracker remembers nothing of an earlier connection. */
+  state(online: boolean): void;
+  frame(frame: TrackerFrame): void;
+}
+
+/** The tracker, over the directory's connection. */
+export interface TrackerPort {
+  /** Sets the only listener. A directory that is started without one does not use the tracker. */
+  listen(listener: TrackerListener | undefined): void;
+  /** Requests arrive in order, or are dropped while offline. */
+  send(request: TrackerRequest): void;
+}
+
 /** The signaling server's group directory. It reconnects by itself; without it everything that runs goes on. */
 export interface Directory {
+  readonly tracker?: TrackerPort;
   start(join: DirectoryJoin, listener: DirectoryListener): void;
   stop(): void;
 }

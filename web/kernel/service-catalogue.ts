@@ -12,6 +12,7 @@ import { namesService } from './services/names/service.ts';
 import { queueService } from './services/queue/service.ts';
 import { resourcesService } from './services/resources/service.ts';
 import { schedulerService } from './services/scheduler/service.ts';
+import { trackerService } from './services/tracker/service.ts';
 import { usageService } from './services/usage/service.ts';
 
 /** What every factory is to the loader: each is only ever given the context of its own contract, so that may be forgotten here. */
@@ -23,9 +24,12 @@ export type ServiceCatalogue = ReadonlyMap<string, AnyServiceFactory>;
  * Started behind those that the boot document lists. A page of the first release may be handed today's document, by a server that was just
  * restarted, and refuses one with a service that it does not know: so what came later is not in it.
  */
-export const unlisted: readonly string[] = ['names', 'apps', 'usage'];
+export const unlisted: readonly string[] = ['names', 'apps', 'usage', 'tracker'];
+/** Started before all others, which call them as they start. */
+export const startedFirst: readonly string[] = ['tracker'];
 
 export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFactory>([
+  ['tracker', trackerService],
   ['membership', membershipService],
   ['abuse', abuseService],
   ['groups', groupsService],

@@ -49,6 +49,8 @@ export interface Self {
   readonly identity: IdentityId;
   /** The network's name: 'public' unless an invite was followed. */
   readonly network: string;
+  /** In a private network, a secret derived from its key. It keeps the server from recognising the keys that it tracks. */
+  readonly trackerSalt?: Uint8Array | undefined;
   /** Changes when the directory places the tab; a lone tab is a group of its own. */
   group(): GroupId;
 }

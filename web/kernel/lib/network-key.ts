@@ -6,6 +6,8 @@ import { encodeWire } from './wire-codec.ts';
 
 export const publicNetwork = 'public';
 
+export const trackerSaltOf = (sha256: Sha256, key: Uint8Array) => sha256(encodeWire(['lull tracker v1', key]));
+
 /** 64 hex digits, so it can never equal the name of the public network. */
 export async function networkIdOf(sha256: Sha256, key: Uint8Array): Promise<string> {
   return hexOf(await sha256(encodeWire(['lull network v1', key])));

@@ -11,7 +11,7 @@ import { answersForMax, contactsMax, neighboursMax } from './contracts/groups.ts
 import { groupIdSchema, identityIdSchema, listOf, peerIdSchema, storeIdSchema, text } from './schemas.ts';
 
 export const directoryVersion = 1;
-/** A client sends only one message, and it is short. */
+/** A client's frames are short: its join, then only the tracker's requests (tracker.ts). */
 export const directoryJoinBytesMax = 4 * 1024;
 /** The longest frame that the server sends: the welcome into a full group. */
 export const directoryFrameCharsMax = 64 * 1024;

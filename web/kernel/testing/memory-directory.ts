@@ -1,11 +1,23 @@
 // The signaling server's group directory in memory: places tabs in groups, returns a store to its group, tells who comes and
 // goes and which groups are neighbours, merges and splits groups when told to, and can be taken down. Moves only when the clock does.
+import { defaultLimits } from '../../../signaling/limits.ts';
+import { Tracker, type TrackerHost } from '../../../signaling/tracker.ts';
 import { hexOf } from '../lib/bytes.ts';
 import { bridgeOrder, GroupRings } from '../lib/group-rings.ts';
 import { groupId, type GroupId, type PeerId, type StoreId } from '../lib/ids.ts';
 import { groupPeersMax } from '../limits.ts';
 import { contactsMax } from '../protocol/contracts/groups.ts';
-import type { Clock, Directory, DirectoryEntry, DirectoryJoin, DirectoryListener, Neighbourhood, Random } from '../platform.ts';
+import type {
+  Clock,
+  Directory,
+  DirectoryEntry,
+  DirectoryJoin,
+  DirectoryListener,
+  Neighbourhood,
+  Random,
+  TrackerListener,
+} from '../platform.ts';
+import { seededRandom } from './seeded-random.ts';
 
 export interface MemoryDirectoryOptions {
   readonly groupPeersMax?: number;
@@ -14,6 +26,7 @@ export interface MemoryDirectoryOptions {
   readonly siteVersion?: string;
   /** How long a change of the neighbourhood waits to be told with others. Default 1 000. */
   readonly neighboursEveryMs?: number;
+  readonly trackerLimits?: TrackerHost['limits'];
   /** Checks the proof of identity; accepts every proof when absent. */
   readonly verify?: (join: DirectoryJoin, challenge: Uint8Array, proof: Uint8Array) => Promise<boolean>;
 }
@@ -21,6 +34,7 @@ export interface MemoryDirectoryOptions {
 interface Session {
   readonly join: DirectoryJoin;
   readonly listener: DirectoryListener;
+  tracker: TrackerListener | undefined;
   /** What the tab was last told: it asks to be returned there. */
   group: GroupId | null;
   state: 'waiting' | 'up' | 'down' | 'stopped' | 'crashed';
@@ -33,6 +47,8 @@ interface Group {
 }
 
 export class MemoryDirectory {
+  readonly tracker: Tracker;
+  readonly #tracked = new Map<PeerId, Session>();
   readonly #options: Required<Omit<MemoryDirectoryOptions, 'verify'>> & Pick<MemoryDirectoryOptions, 'verify'>;
   readonly #groups = new Map<GroupId, Group>();
   readonly #groupOfStore = new Map<StoreId, GroupId>();
@@ -48,16 +64,46 @@ export class MemoryDirectory {
     private readonly random: Random,
     options: MemoryDirectoryOptions = {},
   ) {
-    this.#options = { groupPeersMax, delayMs: 1, siteVersion: 'test', neighboursEveryMs: 1_000, ...options };
+    this.#options = { groupPeersMax, delayMs: 1, siteVersion: 'test', neighboursEveryMs: 1_000, trackerLimits: defaultLimits, ...options };
+    const groupsOf = (network: string) => [...this.groups().keys()].filter((id) => this.#groups.get(id)!.network === network);
+    this.tracker = new Tracker({
+      clock,
+      random: seededRandom('tracker'),
+      limits: this.#options.trackerLimits,
+      roster: {
+        groupsOf,
+        membersOf: (network, id) => {
+          const group = this.#groups.get(id);
+          return group?.network === network ? Array.from(group.members.values(), entryOf) : [];
+        },
+        successorOf: (network, id) => [...this.#groups].find(([, group]) => group.network === network && group.absorbed.includes(id))?.[0],
+      },
+      send: (peer, frame) => {
+        const session = this.#tracked.get(peer)!;
+        this.#later(session, () => session.tracker?.frame(frame));
+      },
+    });
   }
 
   /** One tab's port. */
   directory(): Directory {
     let session: Session | undefined;
+    let tracker: TrackerListener | undefined;
     return {
+      tracker: {
+        listen: (listener) => {
+          tracker = listener;
+          if (session !== undefined) session.tracker = listener;
+        },
+        send: (request) => {
+          if (session?.state !== 'up') return;
+          const { peer } = session.join;
+          this.#later(session, () => this.tracker.receive(peer, request));
+        },
+      },
       start: (join, listener) => {
         if (session !== undefined) return;
-        session = { join, listener, group: join.lastGroup, state: 'waiting' };
+        session = { join, listener, tracker, group: join.lastGroup, state: 'waiting' };
         this.#sessions.add(session);
         this.#connect(session);
       },
@@ -75,6 +121,8 @@ export class MemoryDirectory {
     if (!this.#up) return;
     this.#up = false;
     for (const group of this.#groups.values()) group.members.clear();
+    for (const peer of this.#tracked.keys()) this.tracker.disconnect(peer);
+    this.#tracked.clear();
     this.#rings.clear();
     this.#told.clear();
     if (options.forget ?? true) {
@@ -84,7 +132,7 @@ export class MemoryDirectory {
     for (const session of this.#sessions) {
       if (session.state !== 'waiting' && session.state !== 'up') continue;
       session.state = 'down';
-      this.#later(session, () => session.listener.state('down', 'The meeting point is away; work goes on.'));
+      this.#reportDown(session, 'The meeting point is away; work goes on.');
     }
   }
 
@@ -148,6 +196,7 @@ export class MemoryDirectory {
     for (const session of going) {
       const members = [...target.members.values()].filter((other) => other !== session).map(entryOf);
       this.#later(session, () => session.listener.moved(into, members, around));
+      this.tracker.move(session.join.peer, into);
       for (const other of there) this.#later(other, () => other.listener.joined(entryOf(session)));
       for (const other of source.members.values()) this.#later(other, () => other.listener.left(session.join.peer));
     }
@@ -194,7 +243,7 @@ export class MemoryDirectory {
   #connect(session: Session): void {
     if (!this.#up) {
       session.state = 'down';
-      this.#later(session, () => session.listener.state('down', 'The meeting point cannot be reached.'));
+      this.#reportDown(session, 'The meeting point cannot be reached.');
       return;
     }
     const challenge = this.random.bytes(32);
@@ -208,6 +257,13 @@ export class MemoryDirectory {
           else session.listener.state('refused', 'The proof of identity does not fit.');
         });
       });
+    });
+  }
+
+  #reportDown(session: Session, reason: string): void {
+    this.#later(session, () => {
+      session.listener.state('down', reason);
+      session.tracker?.state(false);
     });
   }
 
@@ -225,7 +281,12 @@ export class MemoryDirectory {
     this.#later(session, () => {
       session.listener.state('up', '');
       session.listener.welcome(id, others.map(entryOf), this.#options.siteVersion, around);
+      session.tracker?.state(true);
     });
+    if (session.tracker !== undefined) {
+      this.#tracked.set(join.peer, session);
+      this.tracker.connect({ peer: join.peer, network: join.network, group: id }, join.identity);
+    }
     for (const other of others) this.#later(other, () => other.listener.joined(entryOf(session)));
   }
 
@@ -252,6 +313,8 @@ export class MemoryDirectory {
     for (const [id, group] of this.#groups) {
       if (group.members.get(session.join.peer) !== session) continue;
       group.members.delete(session.join.peer);
+      this.tracker.disconnect(session.join.peer);
+      this.#tracked.delete(session.join.peer);
       this.#changed(id);
       for (const other of group.members.values()) this.#later(other, () => other.listener.left(session.join.peer));
     }

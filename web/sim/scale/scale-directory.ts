@@ -3,8 +3,20 @@
 // said to all of them, and done by all at the same time in the same order.
 import { defaultLimits } from '../../../signaling/limits.ts';
 import { Groups, type JoinWish, type Member } from '../../../signaling/groups.ts';
+import { Tracker } from '../../../signaling/tracker.ts';
 import type { GroupId, PeerId, StoreId } from '../../kernel/lib/ids.ts';
-import type { Clock, Directory, DirectoryEntry, DirectoryJoin, DirectoryListener, Random, Signer } from '../../kernel/platform.ts';
+import type {
+  Clock,
+  Directory,
+  DirectoryEntry,
+  DirectoryJoin,
+  DirectoryListener,
+  Random,
+  Signer,
+  TrackerListener,
+} from '../../kernel/platform.ts';
+import type { TrackerRequest } from '../../kernel/protocol/tracker.ts';
+import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 
 export interface ScaleDirectoryOptions {
   readonly groupPeersMax: number;
@@ -13,22 +25,25 @@ export interface ScaleDirectoryOptions {
   readonly verify: Signer['verify'];
 }
 
-/** Somebody who is proven joins, or leaves, at so many milliseconds of the common clock. */
+/** Somebody who is proven joins, leaves or calls the tracker, at so many milliseconds of the common clock. */
 export type Change = { readonly at: number; readonly rank: number } & (
   | { readonly t: 'join'; readonly wish: JoinWish }
   | { readonly t: 'leave'; readonly peer: PeerId }
+  | { readonly t: 'track'; readonly peer: PeerId; readonly request: TrackerRequest }
 );
 
 interface Session {
   readonly join: DirectoryJoin;
   readonly listener: DirectoryListener;
   readonly rank: number;
+  tracker: TrackerListener | undefined;
   proven: boolean;
   over: boolean;
 }
 
 export class ScaleDirectory {
   readonly #groups: Groups;
+  readonly #tracker: Tracker;
   /** All who are placed. */
   readonly #members = new Map<PeerId, Member>();
   /** By when they are due. */
@@ -48,16 +63,37 @@ export class ScaleDirectory {
     private readonly shared = false,
   ) {
     this.#groups = new Groups({ ...defaultLimits, groupPeersMax: options.groupPeersMax, groupsPerNetworkMax: Infinity });
+    this.#tracker = new Tracker({
+      clock,
+      // Every shard of a run must draw the same samples.
+      random: seededRandom('tracker'),
+      limits: defaultLimits,
+      roster: this.#groups,
+      send: (peer, frame) => {
+        const session = this.#sessions.get(peer);
+        if (session !== undefined) this.#later(session, () => session.tracker?.frame(frame));
+      },
+    });
     this.#regroupLater();
   }
 
   /** Of those that come in the same millisecond the lower `rank` is first. */
   directory(rank: number): Directory {
     let session: Session | undefined;
+    let tracker: TrackerListener | undefined;
     return {
+      tracker: {
+        listen: (listener) => {
+          tracker = listener;
+          if (session !== undefined) session.tracker = listener;
+        },
+        send: (request) => {
+          if (session?.over === false) this.#say({ t: 'track', at: this.clock.now(), rank, peer: session.join.peer, request });
+        },
+      },
       start: (join, listener) => {
         if (session !== undefined) return;
-        session = { join, listener, rank, proven: false, over: false };
+        session = { join, listener, tracker, rank, proven: false, over: false };
         this.#sessions.set(join.peer, session);
         this.#challenge(session);
       },
@@ -149,6 +185,7 @@ export class ScaleDirectory {
     this.#changes.delete(at);
     for (const change of due.toSorted((a, b) => a.rank - b.rank)) {
       if (change.t === 'join') this.#join(change.wish);
+      else if (change.t === 'track') this.#tracker.receive(change.peer, change.request);
       else this.#leave(change.peer);
     }
   }
@@ -169,8 +206,10 @@ export class ScaleDirectory {
       this.#later(session, () => {
         session.listener.state('up', '');
         session.listener.welcome(member.group, entries, 'sim', around);
+        session.tracker?.state(true);
       });
     }
+    this.#tracker.connect(member, wish.identity);
     this.#tell(others, (listener) => listener.joined(entryOf(member)));
   }
 
@@ -178,6 +217,7 @@ export class ScaleDirectory {
     const member = this.#members.get(peer);
     if (member === undefined) return;
     this.#members.delete(peer);
+    this.#tracker.disconnect(peer);
     this.#tell(this.#groups.leave(member, this.clock.now()), (listener) => listener.left(peer));
   }
 
@@ -199,6 +239,7 @@ export class ScaleDirectory {
         this.#members.set(member.peer, member);
         const entries = all.filter(({ peer }) => peer !== member.peer).map(entryOf);
         this.#tell([member], (listener) => listener.moved(into, entries, around));
+        this.#tracker.move(member.peer, into);
       }
       const there = all.filter(({ peer }) => !those.has(peer));
       const behind = this.#groups.membersOf(network, from);

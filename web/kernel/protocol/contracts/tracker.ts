@@ -1,8 +1,10 @@
 // Which groups hold something, whom to dial in them, and which of them want workers. Answers are hints: signatures and hashes decide.
 import * as v from 'valibot';
+import { censusSchema } from '../census.ts';
 import { contract, operation } from '../contract.ts';
-import { empty, groupIdSchema, jobIdSchema, listOf, peerIdSchema, text } from '../schemas.ts';
-import { contactsMax } from './groups.ts';
+import { empty, groupIdSchema, jobIdSchema, listOf, natural, peerIdSchema, text } from '../schemas.ts';
+import { contactsMax, groupMembersMax } from './groups.ts';
+import { memberSchema } from './membership.ts';
 
 /** The most groups in a lookup's answer or in a demand list. */
 export const sampledGroupsMax = 8;
@@ -13,6 +15,16 @@ export type GroupContacts = v.InferOutput<typeof groupContactsSchema>;
 /** A group that wants workers. `version` changes when its set of jobs does. */
 export const groupDemandSchema = v.strictObject({ group: groupIdSchema, version: text(32) });
 export type GroupDemand = v.InferOutput<typeof groupDemandSchema>;
+
+export const statusJobsMax = 50;
+
+/** A group as one of its members sees it. `done` covers a whole job only at its `home`. */
+const groupStatusSchema = v.object({
+  group: groupIdSchema,
+  members: listOf(memberSchema, groupMembersMax),
+  jobs: listOf(v.object({ id: jobIdSchema, name: text(1_000), items: natural, done: natural, home: v.boolean() }), statusJobsMax),
+});
+export type GroupStatus = v.InferOutput<typeof groupStatusSchema>;
 
 export const trackerContract = contract({
   name: 'tracker',
@@ -49,6 +61,10 @@ export const trackerContract = contract({
       /** Whether this tab receives the `demand` publication. One subscriber per group is enough. */
       update: operation('local', v.strictObject({ subscribed: v.boolean() }), empty),
     },
+    /** Every group of the network; null while offline. */
+    census: { get: operation('local', empty, v.strictObject({ census: v.nullable(censusSchema) })) },
+    /** The members and running jobs of the group of the tab that is asked. */
+    status: { get: operation('member', empty, groupStatusSchema) },
   },
   publishes: {
     /** Other groups that want workers: all of them, or a rotating sample. Offline, the last list stays. */

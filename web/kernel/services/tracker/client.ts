@@ -1,0 +1,85 @@
+// Sends requests to the tracker within its rate limit, and matches results to queries.
+import { TokenBucket } from '../../lib/token-bucket.ts';
+import type { Cancel, Clock, TrackerPort } from '../../platform.ts';
+import { trackerRequestRate, type TrackerQuery, type TrackerRequest, type TrackerResult } from '../../protocol/tracker.ts';
+
+/** Shorter than the default timeout of a call, so that callers get the offline answer instead of a fault. */
+const queryTimeoutMs = 4_000;
+
+export class TrackerClient {
+  /** Queries made while the page is still connecting wait for the outcome. */
+  #state: 'connecting' | 'online' | 'offline';
+  readonly #outbox = new Set<TrackerRequest>();
+  readonly #pending = new Map<number, (result: TrackerResult) => void>();
+  readonly #inFlight = new Map<string, Promise<TrackerResult>>();
+  readonly #bucket: TokenBucket;
+  #cancelDrain: Cancel | undefined;
+  #nextId = 0;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly port: TrackerPort | undefined,
+  ) {
+    this.#state = port === undefined ? 'offline' : 'connecting';
+    this.#bucket = new TokenBucket(trackerRequestRate, () => clock.now());
+  }
+
+  get online(): boolean {
+    return this.#state === 'online';
+  }
+
+  setOnline(online: boolean): void {
+    this.#state = online ? 'online' : 'offline';
+    if (online) return this.#drain();
+    this.#cancelDrain?.();
+    this.#outbox.clear();
+    for (const settle of this.#pending.values()) settle({});
+  }
+
+  /** Dropped unless online: the caller sends its whole state again on connecting. */
+  send(request: TrackerRequest): void {
+    if (!this.online) return;
+    this.#outbox.add(request);
+    this.#drain();
+  }
+
+  /** The result is empty if the tracker does not respond. Identical concurrent queries share one request. */
+  query(query: TrackerQuery): Promise<TrackerResult> {
+    if (this.#state === 'offline') return Promise.resolve({});
+    const key = JSON.stringify(query);
+    const result = this.#inFlight.get(key) ?? this.#request(query).finally(() => this.#inFlight.delete(key));
+    this.#inFlight.set(key, result);
+    return result;
+  }
+
+  settle(id: number, result: TrackerResult): void {
+    this.#pending.get(id)?.(result);
+  }
+
+  #request(query: TrackerQuery): Promise<TrackerResult> {
+    const request = { type: 'query', id: this.#nextId++, query } as const;
+    return new Promise((resolve) => {
+      const cancelTimeout = this.clock.after(queryTimeoutMs, () => this.settle(request.id, {}));
+      this.#pending.set(request.id, (result) => {
+        cancelTimeout();
+        this.#pending.delete(request.id);
+        this.#outbox.delete(request);
+        resolve(result);
+      });
+      this.#outbox.add(request);
+      if (this.online) this.#drain();
+    });
+  }
+
+  #drain(): void {
+    this.#cancelDrain?.();
+    for (const request of this.#outbox) {
+      if (!this.#bucket.take()) {
+        this.#cancelDrain = this.clock.after(Math.ceil(1_000 / trackerRequestRate.perSecond), () => this.#drain());
+        return;
+      }
+      this.#outbox.delete(request);
+      this.port?.send(request);
+    }
+  }
+}
