@@ -4,6 +4,7 @@ import { WebSocket, type ClientOptions } from 'ws';
 import { hexOf } from '../../web/kernel/lib/bytes.ts';
 import { makePeerId, storeId, type GroupId, type IdentityId, type PeerId, type StoreId } from '../../web/kernel/lib/ids.ts';
 import { introductionProofBytes, introductionToken, joinProofBytes, type DirectoryFrame } from '../../web/kernel/protocol/directory.ts';
+import { trackerQueryString } from '../../web/kernel/protocol/tracker.ts';
 
 const waitMsMax = 4_000;
 
@@ -112,12 +113,13 @@ export interface JoinChanges {
   readonly store?: StoreId | null;
   /** Says who really signs. */
   readonly signedBy?: TestPeer;
+  readonly tracker?: boolean;
   readonly more?: object;
 }
 
 /** Connects, answers the challenge and leaves the answer to the test. */
 export async function introduce(wsUrl: string, peer: TestPeer, changes: JoinChanges = {}): Promise<Client> {
-  const client = await Client.open(`${wsUrl}/directory`);
+  const client = await Client.open(`${wsUrl}/directory${changes.tracker ? trackerQueryString : ''}`);
   const { nonce } = await client.next('challenge');
   const { network = 'public', lastGroup = null, store = peer.store, signedBy = peer, more = {} } = changes;
   const signature = signedBy.sign(joinProofBytes(nonce, { network, peer: peer.peer, store }));

@@ -125,6 +125,23 @@ describe('over a socket of our own', () => {
     expect(new Set(waits).size).toBe(waits.length);
   });
 
+  test('uses the tracker only on sockets where the server confirmed it', async () => {
+    const { directory, last, lose } = set();
+    const events: unknown[] = [];
+    directory.tracker.listen({ state: (online) => events.push(online), frame: (frame) => events.push(frame) });
+    const request = { type: 'subscribe', subscribed: true } as const;
+    last().say({ type: 'tracker' });
+    last().welcome();
+    last().say({ type: 'elected' });
+    directory.tracker.send(request);
+    expect(last().sent).toEqual([JSON.stringify(request)]);
+    await lose(1);
+    last().welcome();
+    directory.tracker.send(request);
+    expect(last()).toMatchObject({ sent: [], closed: false });
+    expect(events).toEqual([true, { type: 'elected' }, false, false]);
+  });
+
   test('tells of a move and of neighbours, and asks to be returned to where it was moved', async () => {
     const { time, last, listener, sockets } = set();
     const [there, near] = ['cd'.repeat(16), 'ef'.repeat(16)];

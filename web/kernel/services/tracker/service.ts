@@ -134,11 +134,11 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     group: neighbour.group,
     contacts: [...new Set([...neighbour.bridges.map(({ there }) => there), ...samplePeers(neighbour.members)])].slice(0, contactsMax),
   });
-  const knownNeighbours = () => view?.neighbours.filter((neighbour) => neighbour.members.length > 0) ?? [];
+  const liveNeighbours = () => view?.neighbours.filter(({ up }) => up) ?? [];
 
   const offlineContacts = (group: GroupId): GroupContacts => {
     if (view?.answersFor.includes(group)) return { group: view.group, contacts: samplePeers(members) };
-    const neighbour = knownNeighbours().find(({ answersFor }) => answersFor.includes(group));
+    const neighbour = liveNeighbours().find(({ answersFor }) => answersFor.includes(group));
     return neighbour === undefined ? (cachedContacts.get(group) ?? { group, contacts: [] }) : contactsOf(neighbour);
   };
 
@@ -155,7 +155,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
       groups: {
         lookup: async ({ key }) => {
           const { groups } = await client.query({ kind: 'lookup', key: hash(key) });
-          if (groups === undefined || !isConclusive(groups)) return { groups: knownNeighbours().map(contactsOf), online: false };
+          if (groups === undefined || !isConclusive(groups)) return { groups: liveNeighbours().map(contactsOf), online: false };
           for (const found of groups) cache(found.group, found);
           return { groups, online: true };
         },
