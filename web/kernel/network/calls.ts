@@ -199,9 +199,11 @@ export class Calls {
     for (const [key, { carrier }] of this.#serving) if (gone(carrier)) this.#forget(key);
   }
 
-  /** Whether anything is under way on `carrier`. */
+  /** Whether anything is under way on `carrier`, or relayed through it. */
   uses(carrier: Carrier): boolean {
-    return [...this.#pending.values(), ...this.#serving.values()].some((call) => call.carrier === carrier);
+    return [...this.#pending.values(), ...this.#serving.values()].some(
+      (call) => call.carrier === carrier || ('via' in call.carrier && call.carrier.via === carrier),
+    );
   }
 
   #pendingFrom(peer: PeerId, id: number): Pending | undefined {

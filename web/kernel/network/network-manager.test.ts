@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
 import type { PeerId } from '../lib/ids.ts';
+import { foreignLinkIdleMs, linksMax } from '../limits.ts';
 import { contract, operation } from '../protocol/contract.ts';
 import { networkContract } from '../protocol/contracts/network.ts';
 import { bufferIndex, empty, listOf, natural } from '../protocol/schemas.ts';
@@ -402,4 +403,67 @@ test("the name network is the kernel's, and its links are published on every cha
   const group = 'a'.repeat(32) as never;
   await ada.bus.ask(networkContract, 'group', 'replace', { group });
   expect(ada.self.group()).toBe(group);
+});
+
+/** A hub whose only pinned peer is `member`. */
+async function star(others: readonly string[]) {
+  const world = await tabs(['hub', 'member', ...others]);
+  const { kernels, clock, link } = world;
+  const peerOf = (name: string) => kernels[name]!.self.peer;
+  const hub = kernels['hub']!.bus;
+  await hub.ask(networkContract, 'links', 'update', { pinned: [peerOf('member')] });
+  await link('member', 'hub');
+  const call = (from: string, to = 'hub', timeoutMs = 5_000) =>
+    clock.finish(kernels[from]!.bus.ask(shelfContract, 'things', 'query', { text: 'ping' }, { peer: peerOf(to), timeoutMs }));
+  const callPending = (from: string) =>
+    void kernels[from]!.bus.ask(shelfContract, 'things', 'lookup', {}, { peer: peerOf('hub'), timeoutMs: 600_000 });
+  return { ...world, hub, peerOf, call, callPending };
+}
+
+test('an idle transient link is closed, but not one with a heartbeat or a pending call', async () => {
+  const { clock, hub, call, callPending, linksOf, peerOf } = await star(['idle', 'heartbeat', 'pending']);
+  callPending('pending');
+  await call('idle');
+  for (let ms = 0; ms < 3 * foreignLinkIdleMs; ms += 5_000) {
+    await call('heartbeat');
+    await clock.advance(5_000);
+    await hub.ask(networkContract, 'links', 'drop', {});
+    expect(await linksOf('hub')).toContain(peerOf('heartbeat'));
+  }
+  expect(await linksOf('hub')).toEqual(['member', 'pending', 'heartbeat'].map(peerOf));
+});
+
+test('a tab serves 400 callers by evicting its least recently used idle links', async () => {
+  const callers = Array.from({ length: 400 }, (_, i) => `caller ${i}`);
+  const { clock, call, callPending, linksOf, peerOf } = await star(['pending', ...callers]);
+  callPending('pending');
+  for (const caller of callers) {
+    await clock.advance(20);
+    expect(await call(caller)).toMatchObject({ ok: true });
+  }
+  expect(await linksOf('hub')).toEqual(['member', 'pending', ...callers.slice(2 - linksMax)].map(peerOf));
+  expect(await call('hub', callers[0])).toMatchObject({ ok: true });
+}, 30_000);
+
+test('a tab whose links are all busy refuses more, even when they arrive together', async () => {
+  const callers = Array.from({ length: linksMax + 10 }, (_, i) => `caller ${i}`);
+  const { clock, call, callPending, linksOf } = await star(['late', ...callers]);
+  for (const wave of [callers.slice(0, 50), callers.slice(50)]) {
+    for (const caller of wave) callPending(caller);
+    await clock.advance(2_000);
+  }
+  expect(await linksOf('hub')).toHaveLength(linksMax);
+  expect(await call('late')).toMatchObject({ ok: false });
+}, 30_000);
+
+test('transient peers dial each other instead of relaying, and long calls take a direct link', async () => {
+  const { kernels, call, link, linksOf, peerOf } = await star(['ada', 'bob']);
+  await kernels['bob']!.bus.ask(networkContract, 'links', 'update', { pinned: [] });
+  await link('ada', 'hub');
+  await link('bob', 'hub');
+  await call('bob', 'ada');
+  expect(await call('bob', 'member')).toMatchObject({ ok: true });
+  expect(await linksOf('bob')).toEqual(['hub', 'ada'].map(peerOf));
+  await call('bob', 'member', foreignLinkIdleMs);
+  expect(await linksOf('bob')).toContain(peerOf('member'));
 });

@@ -3,7 +3,16 @@
 import type { Caller, Remote } from '../dispatcher.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
-import { byeGraceMs, callTimeoutMsMax, handshakesMax, inboundBytesMax, linksMax, redialAfterMs, relayFirstBytesMax } from '../limits.ts';
+import {
+  byeGraceMs,
+  callTimeoutMsMax,
+  foreignLinkIdleMs,
+  handshakesMax,
+  inboundBytesMax,
+  linksMax,
+  redialAfterMs,
+  relayFirstBytesMax,
+} from '../limits.ts';
 import type { Link, Platform } from '../platform.ts';
 import type { ReplyOf } from '../protocol/contract.ts';
 import type { LinkInfo, networkContract } from '../protocol/contracts/network.ts';
@@ -55,6 +64,11 @@ const hopsTold = 3;
  */
 const tellRestAfterMs = 15_000;
 
+/** A link is not evicted sooner than this after its last use, so that a new one gets to carry its first calls. */
+const evictAfterMs = 1_000;
+/** After a failed dial, long calls to that peer use a relay for this long instead of dialling again. */
+const preferRelayMs = 300_000;
+
 /** The reply to a message that nobody waits for. */
 const untold = Promise.resolve(success({ body: undefined, buffers: [] }));
 const alone = (why: string) => failure('unreachable', why);
@@ -71,6 +85,8 @@ export class NetworkManager implements Remote {
   readonly #opened = new Map<PeerId, (outcome: Outcome<Session>) => void>();
   /** When the last dial to each peer failed. */
   readonly #failedAt = new Map<PeerId, number>();
+  /** Members and the far ends of bridges. All other links are transient. Until it is set, none is. */
+  #pinned: ReadonlySet<PeerId> | undefined;
   #handshakes = 0;
   #telling = false;
   #tellingRest = false;
@@ -151,6 +167,35 @@ export class NetworkManager implements Remote {
     this.#sessions.get(peer)?.close('leaving', 'The other tab needs this link no more.');
   }
 
+  pin(peers: readonly PeerId[]): void {
+    this.#pinned = new Set(peers);
+    this.#advertiseLater();
+  }
+
+  closeIdle(): void {
+    for (const session of this.#unusedFor(foreignLinkIdleMs)) if (!session.busy) this.shut(session.peer);
+  }
+
+  #isTransient(peer: PeerId): boolean {
+    return this.#pinned?.has(peer) === false;
+  }
+
+  /** Transient links, least recently used first. */
+  #unusedFor(ms: number): Session[] {
+    const now = this.options.platform.clock.now();
+    return [...this.#sessions.values()]
+      .filter(({ peer, usedAt }) => this.#isTransient(peer) && now - usedAt >= ms)
+      .toSorted((a, b) => a.usedAt - b.usedAt);
+  }
+
+  #evictable(): Session | undefined {
+    return this.#unusedFor(evictAfterMs).find((session) => !session.busy);
+  }
+
+  #isFull(): boolean {
+    return this.#all.size >= linksMax && this.#evictable() === undefined;
+  }
+
   neighbours(): PeerId[] {
     return [...this.#sessions.keys()];
   }
@@ -171,7 +216,7 @@ export class NetworkManager implements Remote {
     if (this.#state !== 'running') return alone('This tab has left the network.');
 
     const small = sizeOf(message.header.buffers.map(({ bytes }) => bytes)) <= relayFirstBytesMax;
-    const hop = small ? this.#hopTo(peer) : undefined;
+    const hop = small && !this.#needsDirectLink(peer, waitMs) ? this.#hopTo(peer) : undefined;
     if (hop !== undefined) return this.#calls.request(hop, message, waitMs);
 
     const dialled = await this.#dialWithin(peer, waitMs);
@@ -180,6 +225,13 @@ export class NetworkManager implements Remote {
     if (carrier === undefined) return dialled.ok ? alone('The link closed again.') : dialled;
     if (leftMs <= 0) return failure('too-late', `No link to that tab came up within ${Math.round(waitMs)} ms.`);
     return this.#calls.request(carrier, message, leftMs);
+  }
+
+  /** A relay cannot see that a call is pending, and would close its transient link under a long one. */
+  #needsDirectLink(peer: PeerId, waitMs: number): boolean {
+    const { clock, transport } = this.options.platform;
+    const failedRecently = clock.now() - (this.#failedAt.get(peer) ?? -Infinity) < preferRelayMs;
+    return waitMs >= foreignLinkIdleMs && this.#isTransient(peer) && transport.introduces() && !failedRecently;
   }
 
   #tell(peer: PeerId, message: Message): Promise<Reply> {
@@ -219,8 +271,7 @@ export class NetworkManager implements Remote {
     if (this.#state !== 'running') return Promise.resolve(alone('This tab has left the network.'));
     const under = this.#dials.get(peer);
     if (under !== undefined) return under;
-    if (this.#all.size + this.#handshakes >= linksMax)
-      return Promise.resolve(failure('overloaded', `This tab already has ${this.#all.size} links.`));
+    if (this.#isFull()) return Promise.resolve(failure('overloaded', `This tab already has ${this.#all.size} links.`));
     const dial = new Promise<Outcome<Session>>((resolve) => {
       const settle = (outcome: Outcome<Session>) => {
         if (!this.#dials.has(peer)) return;
@@ -266,10 +317,11 @@ export class NetworkManager implements Remote {
       link.close();
       return alone('This tab has left the network.');
     }
-    if (this.#handshakes >= handshakesMax || this.#all.size >= linksMax) {
+    const refuse = () => {
       sayBye(link, platform, 'overloaded', 'This tab already has as many links as it can keep.');
       return failure('overloaded', `This tab already has ${this.#all.size} links.`);
-    }
+    };
+    if (this.#handshakes >= handshakesMax || this.#isFull()) return refuse();
     this.#handshakes++;
     const proven = await handshake(link, platform, self, {
       bindings: bindings.map(({ name }) => name),
@@ -286,7 +338,9 @@ export class NetworkManager implements Remote {
       link.close();
       return alone('This tab has left the network.');
     }
-    return success(this.#adopt(link, proven.value));
+    // Only a proven peer may evict another.
+    if (this.#all.size >= linksMax) this.#evictable()?.close('leaving', 'The other tab closed this idle link to make room for another.');
+    return this.#all.size >= linksMax ? refuse() : success(this.#adopt(link, proven.value));
   }
 
   #stopped(): boolean {
@@ -311,7 +365,7 @@ export class NetworkManager implements Remote {
     session.listen(proven);
     this.#opened.get(proven.peer)?.(success(this.#sessions.get(proven.peer) ?? session));
     platform.clock.after(tellFirstAfterMs, () => {
-      if (this.#sessions.get(session.peer) === session) session.tellNeighbours(new Set(this.#sessions.keys()));
+      if (this.#sessions.get(session.peer) === session) this.#advertise([session]);
     });
     this.#changed();
     if (old === undefined) this.options.linked(proven.peer);
@@ -337,6 +391,18 @@ export class NetworkManager implements Remote {
 
   #changed(): void {
     this.options.changed(this.links());
+    this.#advertiseLater();
+  }
+
+  /** Transient peers are not told about each other, or a tab that many groups call would become their relay. */
+  #advertise(sessions: Iterable<Session>, onlyIfNeeded = false): void {
+    const all = new Set(this.#sessions.keys());
+    const pinned = new Set([...all].filter((peer) => !this.#isTransient(peer)));
+    for (const session of sessions)
+      session.tellNeighbours(pinned.has(session.peer) ? all : pinned, onlyIfNeeded ? (peer) => this.#needs(session, peer) : undefined);
+  }
+
+  #advertiseLater(): void {
     if (this.#state !== 'running') return;
     const { clock } = this.options.platform;
     if (!this.#telling) {
@@ -346,16 +412,14 @@ export class NetworkManager implements Remote {
       clock.after(this.#tellAfterMs, () => {
         this.#telling = false;
         this.#toldAt = clock.now();
-        const all = new Set(this.#sessions.keys());
-        for (const session of this.#sessions.values()) session.tellNeighbours(all, (peer) => this.#needs(session, peer));
+        this.#advertise(this.#sessions.values(), true);
       });
     }
     if (this.#tellingRest) return;
     this.#tellingRest = true;
     clock.after(tellRestAfterMs, () => {
       this.#tellingRest = false;
-      const all = new Set(this.#sessions.keys());
-      for (const session of this.#sessions.values()) session.tellNeighbours(all);
+      this.#advertise(this.#sessions.values());
     });
   }
 

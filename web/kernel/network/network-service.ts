@@ -22,6 +22,14 @@ export function networkService(
           manager.shut(peer);
           return {};
         },
+        update: ({ pinned }) => {
+          manager.pin(pinned);
+          return {};
+        },
+        drop: () => {
+          manager.closeIdle();
+          return {};
+        },
         query: () => ({ links: manager.links() }),
       },
       routes: { query: () => manager.routes() },

@@ -74,6 +74,7 @@ export class Session implements Carrier {
   /** When the other side's page last said anything, and when data last came, by this tab's clock. */
   #heardAt: number;
   #dataAt = -Infinity;
+  #usedAt: number;
   readonly moved: Moved = {
     given: () => this.#dataOut,
     gone: () => this.#dataOut - this.link.data.bufferedBytes(),
@@ -103,7 +104,7 @@ export class Session implements Carrier {
     this.identity = proven.identity;
     this.store = proven.store;
     this.binding = codec.name;
-    this.openedAt = this.#heardAt = clock.now();
+    this.openedAt = this.#heardAt = this.#usedAt = clock.now();
     this.openedAtWall = clock.wall();
     const nowMs = () => clock.now();
     this.#frames = new TokenBucket({ perSecond: framesPerLinkPerSecondMax, burst: framesPerLinkBurstMax }, nowMs);
@@ -141,6 +142,18 @@ export class Session implements Carrier {
     // A browser goes on sending what is in its channel even if the page is frozen.
     const isHeard = heardMsAgo <= dataIsLifeMs;
     return { heardMsAgo: isHeard ? Math.min(heardMsAgo, dataMsAgo) : heardMsAgo, dataMsAgo: dataMsAgo === Infinity ? null : dataMsAgo };
+  }
+
+  /** When the link last carried anything but routing updates. */
+  get usedAt(): number {
+    return Math.max(this.#usedAt, this.#dataAt);
+  }
+
+  /** Whether closing the link would interrupt a call or a transfer. */
+  get busy(): boolean {
+    return (
+      this.host.calls.uses(this) || this.#outboundMade?.idle === false || this.#incoming.size > 0 || this.link.data.bufferedBytes() > 0
+    );
   }
 
   get open(): boolean {
@@ -181,6 +194,7 @@ export class Session implements Carrier {
     const sent = this.#control.send(bytes);
     if (!sent.ok) return sent.fault;
     this.bytesOut += bytes.length;
+    if (frame.t !== 'neighbours') this.#usedAt = this.host.platform.clock.now();
     return undefined;
   }
 
@@ -211,6 +225,7 @@ export class Session implements Carrier {
       (bytes) => {
         this.bytesOut += bytes;
         this.#dataOut += bytes;
+        this.#usedAt = clock.now();
       },
     );
     return this.#outboundMade;
@@ -236,8 +251,7 @@ export class Session implements Carrier {
       if (this.#state !== 'retiring') return;
       if (moved() - seen >= retireEveryMs * movingBytesPerMsMin) endsAt = clock.now() + retireMsMax;
       seen = moved();
-      const busy = this.host.calls.uses(this) || this.#outboundMade?.idle === false || this.#incoming.size > 0;
-      if (busy && clock.now() < endsAt) clock.after(retireEveryMs, look);
+      if (this.busy && clock.now() < endsAt) clock.after(retireEveryMs, look);
       else this.close('duplicate', 'Another link to the same tab is kept.');
     };
     clock.after(retireEveryMs, look);
@@ -284,6 +298,7 @@ export class Session implements Carrier {
       });
     }
     const frame = parsed.output;
+    if (frame.t !== 'neighbours') this.#usedAt = this.#heardAt;
     switch (frame.t) {
       case 'request':
       case 'answer':

@@ -34,6 +34,10 @@ export const networkContract = contract({
       /** Dials a peer and checks who it is. Answers once the link can be used, at once if there is one already. */
       insert: operation('local', v.strictObject({ peer: peerIdSchema }), linkSchema),
       delete: operation('local', v.strictObject({ peer: peerIdSchema }), empty),
+      /** Links to all other peers are transient: at `linksMax`, the least recently used idle one makes room for a new link. */
+      update: operation('local', v.strictObject({ pinned: v.array(peerIdSchema) }), empty),
+      /** Closes the transient links that have been idle for `foreignLinkIdleMs`. */
+      drop: operation('local', empty, empty),
       query: operation('local', empty, v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) })),
     },
     routes: {

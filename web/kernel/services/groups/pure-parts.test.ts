@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { bridgeOrder } from '../../lib/group-rings.ts';
 import { groupId, makePeerId, type GroupId, type PeerId } from '../../lib/ids.ts';
-import { bridgeGraceMs, bridgeLostMs, foreignLinkIdleMs, neighbourForgottenMs, neighbourNewsEveryMs } from '../../limits.ts';
+import { bridgeGraceMs, bridgeLostMs, neighbourForgottenMs, neighbourNewsEveryMs } from '../../limits.ts';
 import {
   detailsOfAnother,
   groupMembersMax,
@@ -13,7 +13,6 @@ import {
 import { testSigner } from '../../testing/test-crypto.ts';
 import { AnswersFor, hearsayLastsMs } from './answers-for.ts';
 import { chooseThere, Expectations } from './bridges.ts';
-import { IdleLinks } from './idle-links.ts';
 import { loadOf } from './load.ts';
 import { adoptAfterMs, NeighbourBook, versionOf } from './neighbour-book.ts';
 
@@ -291,20 +290,4 @@ it('spare workers are those that a living member would let run and has nothing f
     { status: 'alive', offer: { ...offer, sandbox: { ...sandbox, workersAllowed: 1 } } },
   ] as const;
   expect(loadOf(members, 7)).toEqual({ spareWorkers: 2, waitingFunctions: 7 });
-});
-
-it('a link to another group is closed when nothing but small talk went over it for a while', () => {
-  const idle = new IdleLinks();
-  const [quiet, busy] = there as [PeerId, PeerId];
-  const at = (now: number, bytes: number) =>
-    idle.look(
-      [
-        { peer: quiet, bytesIn: 100 + now / 100, bytesOut: 0 },
-        { peer: busy, bytesIn: bytes, bytesOut: 0 },
-      ],
-      now,
-    );
-  expect(at(0, 0)).toEqual([]);
-  expect(at(foreignLinkIdleMs / 2, 10_000)).toEqual([]);
-  expect(at(foreignLinkIdleMs, 10_000)).toEqual([quiet]);
 });

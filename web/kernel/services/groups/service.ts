@@ -24,7 +24,6 @@ import type { PublicationOf } from '../../protocol/contract.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { AnswersFor } from './answers-for.ts';
 import { chooseThere } from './bridges.ts';
-import { IdleLinks } from './idle-links.ts';
 import { NeighbourBook, versionOf, type Entry } from './neighbour-book.ts';
 import { loadOf, roughly, statesText } from './load.ts';
 
@@ -77,7 +76,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   let nearby: { readonly of: GroupDetails['neighbours']; readonly at: number } = { of: [], at: -Infinity };
   const answersFor = new AnswersFor(group);
   let book = new NeighbourBook(self.peer, group);
-  const idle = new IdleLinks();
+  let lastPinned: readonly PeerId[] = [];
   /** By neighbour, where this tab should be a bridge and is not one yet. */
   const diallings = new Map<GroupId, Dialling>();
   const failures = new Map<PeerId, { readonly times: number; readonly until: number }>();
@@ -311,16 +310,21 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
     for (const entry of book.entries.values()) seek(entry);
     beat();
     tell();
+    pinLinks();
     // Silences and loads change without any message.
     if (now - publishedAt >= bridgeBeatMs || gist(now) !== publishedGist) changed();
   };
 
-  const closeIdle = async () => {
-    cancelIdle = clock.after(idleLookEveryMs, () => void closeIdle());
-    const open = await context.ask(networkContract, 'links', 'query', {});
-    if (!running || !open.ok) return;
-    const foreign = open.value.body.links.filter(({ peer }) => !isMember(peer) && !book.hears(peer, clock.now()));
-    for (const peer of idle.look(foreign, clock.now())) void context.ask(networkContract, 'links', 'delete', { peer });
+  const pinLinks = () => {
+    const pinned = [...memberPeers, ...[...book.talks.keys()].filter((peer) => book.hears(peer, clock.now()))];
+    if (pinned.length === lastPinned.length && pinned.every((peer, i) => peer === lastPinned[i])) return;
+    lastPinned = pinned;
+    void context.ask(networkContract, 'links', 'update', { pinned });
+  };
+
+  const closeIdle = () => {
+    cancelIdle = clock.after(idleLookEveryMs, closeIdle);
+    void context.ask(networkContract, 'links', 'drop', {});
   };
 
   const remember = () => {
@@ -344,6 +348,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
     ({ group, members } = next);
     const alive = members.filter(({ status }) => status === 'alive');
     memberPeers = new Set(members.map(({ peer }) => peer));
+    pinLinks();
     const isNew = book.within(
       group,
       memberPeers,
@@ -413,7 +418,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
         }),
         context.watch(queueContract, 'changed', ({ waiting }) => (waitingFunctions = waiting)),
       );
-      cancelIdle = clock.after(idleLookEveryMs, () => void closeIdle());
+      cancelIdle = clock.after(idleLookEveryMs, closeIdle);
       tick();
       publish();
     },

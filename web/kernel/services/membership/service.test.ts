@@ -60,6 +60,8 @@ class Group {
         contract: networkContract,
         handlers: {
           links: {
+            update: () => ({}),
+            drop: () => ({}),
             insert: async ({ peer }) => {
               if (!mine.has(peer)) this.dials.push(`${tab.name} ${peer}`);
               await new Promise<void>((resolve) => void this.clock.after(50, resolve));
