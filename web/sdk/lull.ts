@@ -28,6 +28,7 @@ import { OutdatedDonors } from './outdated-donors.ts';
 import { checkPrograms } from './program-check.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
 import { checkedExpiry, checkSpec, savesItems } from './spec-checks.ts';
+import { StorageWaits } from './storage-waits.ts';
 import { heldBack } from './standing.ts';
 import type { Inputs, Job, JobSpec, Lull, Metrics, ObjectRef } from './types.ts';
 import { storedFiles } from './shared-files.ts';
@@ -98,9 +99,11 @@ export function createLull(host: KernelHost): Lull {
   let published = false;
   const bus = () => host.bus();
   const updateHandles = () => {
-    for (const summary of summaries.values()) handles.get(summary.id)?.update(outdated.explain(summary));
+    for (const summary of summaries.values()) handles.get(summary.id)?.update(explain(summary));
   };
   const outdated = new OutdatedDonors(bus, updateHandles);
+  const storageWaits = new StorageWaits(bus, updateHandles);
+  const explain = (summary: JobSummary) => storageWaits.explain(outdated.explain(summary));
   const jobHost = {
     bus,
     runsCode: host.runsCode !== false,
@@ -126,7 +129,7 @@ export function createLull(host: KernelHost): Lull {
     if (known !== undefined) return known;
     const handle = new JobHandle(jobHost, summary.id, name, createdAt);
     handles.set(summary.id, handle);
-    handle.update(outdated.explain(summary));
+    handle.update(explain(summary));
     // It is in this tab's ledger, so it has been handed over before, here or elsewhere.
     handle.handedOver();
     return handle;
@@ -179,6 +182,7 @@ export function createLull(host: KernelHost): Lull {
     }
     const watched = [...handles.keys()].flatMap((id) => summaries.get(id) ?? []);
     void outdated.refresh(watched, view?.members ?? []);
+    void storageWaits.refresh(watched, host.clock.now());
     host.clock.after(500, refresh);
   };
   refresh();
@@ -230,7 +234,7 @@ export function createLull(host: KernelHost): Lull {
       // The ledger publishes it within a moment, and whoever awaits `ready` reads its state right after that.
       for (let tries = 0; tries < 3 && !summaries.has(job); tries++) await jobHost.nextChange(2 * jobsPublishEveryMs);
       const summary = summaries.get(job);
-      if (summary !== undefined) handle.update(outdated.explain(summary));
+      if (summary !== undefined) handle.update(explain(summary));
       return acknowledged > 0 && acknowledgedCopies > 0;
     } finally {
       underWay.delete(manifest.nonce);

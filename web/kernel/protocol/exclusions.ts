@@ -15,6 +15,7 @@ const said = {
     there: 'It cannot get data of the job from those who are here: whoever has it may have to come back.',
     many: 'unable to get its data from those who are here',
   },
+  'no-storage': { there: 'It has results of the job that no store has room for.', many: 'waiting for storage for its results' },
   broken: { there: 'A part of the job went wrong there: it tries again in a while.', many: 'tried it in vain just now' },
   'other-jobs': { there: 'It works on other jobs.', many: 'at work on other jobs' },
   'none-free': { there: 'No part of the job is free for it.', many: 'idle, and no part is free' },
@@ -27,6 +28,9 @@ const said = {
 } as const;
 
 export type ExclusionCode = keyof typeof said;
+
+export const noStorageReason =
+  'Waiting for storage: no donor has room for the results. The job continues when a donor joins or raises its storage limit.';
 
 const isOurs = (code: string): code is ExclusionCode => Object.hasOwn(said, code);
 

@@ -6,13 +6,14 @@ import { slicePacked, type Packed } from '../../lib/packed.ts';
 import { hashOfPacked } from '../../lib/packed-hash.ts';
 import { closeDefault, rounded } from '../../lib/rounded.ts';
 import { decodeResultBlob } from '../../lib/result-blob.ts';
-import type { Outcome } from '../../lib/outcome.ts';
+import { success, type Outcome } from '../../lib/outcome.ts';
 import { afterLifeMs, goneAfterMs, segmentBytes, segmentBytesMax } from '../../limits.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { lendingContract } from '../../protocol/contracts/lending.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import type { EventBody } from '../../protocol/event.ts';
+import { noStorageReason } from '../../protocol/exclusions.ts';
 import { checkingOf, isChecked, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -20,6 +21,7 @@ import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { planEvents, type PlannedEvent, type RoundPiece } from './commit-plan.ts';
 import { resultType } from '../../lib/result-type.ts';
 import type { Used } from '../../lib/used.ts';
+import type { Resting } from './resting.ts';
 
 const retryAfterMs = 500;
 const storeTimeoutMs = 60_000;
@@ -28,6 +30,8 @@ const storeTimeoutMs = 60_000;
  * sooner.
  */
 const storeBytesPerMs = 10;
+/** The longest pause before a small result is offered to full stores again. A large one waits longer, since each attempt uploads it. */
+const fullRetryMsMax = 15_000;
 const segmentsPerPut = 64;
 /** A member that has not answered for this long is gone, and no longer waited for. */
 const elsewhereMsMax = goneAfterMs + 5_000;
@@ -61,7 +65,12 @@ export class Committer {
   /** The same for a home group that is out of reach. */
   #homeInVainUntil = -Infinity;
 
-  constructor(private readonly context: ServiceContext<typeof schedulerContract>) {}
+  constructor(
+    private readonly context: ServiceContext<typeof schedulerContract>,
+    private readonly resting: Resting,
+    /** Whether results of this job are still of use. */
+    private readonly isWanted: (job: JobId) => boolean,
+  ) {}
 
   /** Stores a result blob, and announces what of it lies in `pieces`. False if that was not possible; then only time is lost. */
   async commit(
@@ -95,7 +104,7 @@ export class Committer {
 
   /** Stores the run's result blob, and announces these answers. */
   async name(job: JobId, manifest: JobManifest, record: RecordId | null, run: FinishedRun, answers: readonly Answered[]): Promise<boolean> {
-    const result = await this.#store(manifest, run);
+    const result = await this.#storeWhenPossible(job, manifest, run);
     if (result === undefined) return false;
     await this.#sendHome(job, result);
     const items = run.range[1] - run.range[0];
@@ -151,7 +160,23 @@ export class Committer {
     return done?.body.event;
   }
 
-  async #store(manifest: JobManifest, run: FinishedRun): Promise<ObjectId | undefined> {
+  /** While the stores are full, the result waits in memory and no more of its job is claimed: computing it again would not help. */
+  async #storeWhenPossible(job: JobId, manifest: JobManifest, run: FinishedRun): Promise<ObjectId | undefined> {
+    let stored = await this.#store(manifest, run);
+    if (stored !== 'full') return stored;
+    const { platform } = this.context;
+    platform.report('warning', 'A result is waiting for storage: no store has room for it.');
+    for (let tries = 1; stored === 'full' && this.isWanted(job); tries++) {
+      const pauseMs = backOffMs(tries, retryAfterMs, fullRetryMsMax + run.bytes.length / storeBytesPerMs);
+      this.resting.leaveFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageReason);
+      await new Promise<void>((resolve) => void platform.clock.after(pauseMs, resolve));
+      if (this.isWanted(job)) stored = await this.#store(manifest, run);
+    }
+    this.resting.end(job);
+    return stored === 'full' ? undefined : stored;
+  }
+
+  async #store(manifest: JobManifest, run: FinishedRun): Promise<ObjectId | 'full' | undefined> {
     const step = run.bytes.length > segmentsPerPut * segmentBytes ? segmentBytesMax : segmentBytes;
     const buffers: Uint8Array[] = [];
     for (let at = 0; at < run.bytes.length; at += step) buffers.push(run.bytes.subarray(at, at + step));
@@ -163,10 +188,15 @@ export class Committer {
       segments: buffers.map((_, i) => i),
     };
     const timeoutMs = storeTimeoutMs + run.bytes.length / storeBytesPerMs;
-    const stored = await this.#insist(() => this.context.ask(blocksContract, 'objects', 'insert', request, { buffers, timeoutMs }));
+    const stored = await this.#insist(async () => {
+      const reply = await this.context.ask(blocksContract, 'objects', 'insert', request, { buffers, timeoutMs });
+      const isFull = !reply.ok && (reply.fault.code === 'storage' || reply.fault.code === 'overloaded');
+      return reply.ok || isFull ? success(reply) : reply;
+    });
     if (stored === undefined) return undefined;
-    const { id, copies } = stored.body;
-    return copies > 1 || (await this.#isHeld(id, manifest.submitter)) ? id : undefined;
+    if (!stored.ok) return 'full';
+    const { id, copies } = stored.value.body;
+    return copies > 1 || (await this.#isHeld(id, manifest.submitter)) ? id : 'full';
   }
 
   /**
@@ -195,7 +225,6 @@ export class Committer {
         continue;
       }
       this.#inVainUntil = clock.now() + inVainMs;
-      if (held < k) platform.report('warning', 'A result could not be committed: no store that lasts has it.');
       return held >= k;
     }
   }

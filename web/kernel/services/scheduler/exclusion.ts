@@ -7,7 +7,7 @@ import type { ReasonCode } from '../../protocol/reasons.ts';
 import { excluded, sameChoice } from './choice.ts';
 
 /** Why a job is left alone for a while. */
-export type LeftAlone = Extract<ExclusionCode, 'unloadable' | 'no-engine' | 'no-data' | 'broken'>;
+export type LeftAlone = Extract<ExclusionCode, 'unloadable' | 'no-engine' | 'no-data' | 'no-storage' | 'broken'>;
 
 /** The person uses the machine, and only one job of their own goes on. */
 export const givesWay = (job: JobId, resources: Pick<ResourceState, 'anyway'> | undefined): boolean =>

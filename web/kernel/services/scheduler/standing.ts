@@ -26,7 +26,9 @@ export async function standingHere(
   const mine = running.filter((run) => run.job === job);
   const runs = mine.slice(0, standingRunsMax).map(({ range, items, finished, phase }) => ({ range, items, finished, phase }));
   const claimed = claims.filter((claim) => claim.job === job).length;
-  return { known, allocated, claimed, runs, excludedBy: runs.length > 0 || claimed > 0 ? '' : excludedBy() };
+  const code = runs.length > 0 ? '' : excludedBy();
+  // A part stays claimed while its results wait for storage.
+  return { known, allocated, claimed, runs, excludedBy: claimed > 0 && code !== 'no-storage' ? '' : code };
 }
 
 /** Asks every member. For those that do not answer in time, `standing` is null. @throws FaultError 'not-found' */

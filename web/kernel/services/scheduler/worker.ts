@@ -92,7 +92,8 @@ export class Worker {
     private readonly changed: () => void,
     private readonly words: Pick<Words, 'allocated'>,
   ) {
-    this.#committer = new Committer(context);
+    this.#resting = new Resting(context.platform.clock);
+    this.#committer = new Committer(context, this.#resting, (id) => this.#running && this.#jobs.has(id) && !this.#hasEnded(id));
     this.#checking = new Checking(context, this.#committer, {
       mayRun: (id) => this.#allowed() > 0 && this.#jobs.has(id) && isOpen(this.#jobs.get(id)!) && !this.declines(id),
       ran: (job, { ended, workerMs }) => {
@@ -102,7 +103,6 @@ export class Worker {
     });
     const { clock, storage, report } = context.platform;
     this.#passingOver = new PassingOver(context.self, clock, () => this.#members);
-    this.#resting = new Resting(clock);
     this.#unloadable = new Unloadable(clock, context, this.#committer, this.#resting);
     this.#pace = new ClaimPace(clock, () => this.#pump());
     this.#firstPart = new FirstPart(clock, context);
