@@ -232,7 +232,7 @@ const recorded = {
   hashes: {
     apps: '3cda0dba9f3a559b',
     abuse: 'a3b4f32f71d6bb1f',
-    blocks: '347a819ff799157a',
+    blocks: '7fdc24a27dcf7091',
     directory: 'b6fb30d74ef16752',
     executor: '4ff37233669519d5',
     frame: '8c93e7250dfad2cb',

@@ -1,4 +1,5 @@
 // Turns what the submitter has into the manifest's `input`. Values are packed into pages; texts and files are used as they are.
+import { itemsType } from '../kernel/protocol/object.ts';
 import type { Bus } from '../kernel/service.ts';
 import type { ObjectId } from '../kernel/lib/ids.ts';
 import { textStart, type LineCount, type TextSoFar } from '../kernel/lib/line-count.ts';
@@ -138,7 +139,7 @@ async function uploadPages(upload: Upload, pages: AsyncIterable<Page> | Iterable
   }
   const stored = await putSegments(upload.bus, segments(), {
     name: 'input',
-    type: 'application/x-lull-items',
+    type: itemsType,
     expires: upload.expires,
     signal: upload.signal,
   });

@@ -4,6 +4,9 @@ import * as v from 'valibot';
 import { objectHoldersMax, objectSegmentsMax, segmentBytesMax, slicesPerSegmentMax } from '../limits.ts';
 import { amount, bytes, hashSchema, identityIdSchema, listOf, natural, objectIdSchema, positive, storeIdSchema, text } from './schemas.ts';
 
+/** The media type of a job's input items. */
+export const itemsType = 'application/x-lull-items';
+
 /** 32 bytes for each slice, in order; empty for k = 1, because then every slice is the segment itself. */
 const sliceHashes = bytes(32 * slicesPerSegmentMax);
 

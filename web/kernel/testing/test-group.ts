@@ -51,6 +51,7 @@ export interface StartOptions {
   readonly script?: GroupOptions['script'];
   /** In place of the one that follows the script. */
   readonly sandbox?: Platform['sandbox'];
+  readonly transport?: (plain: Platform['transport']) => Platform['transport'];
   /** What its store is like in this life. */
   readonly storage?: (kept: Storage) => Storage;
 }
@@ -80,6 +81,7 @@ export class TestGroup {
     const storage = this.#storages.get(name) ?? memoryStorage(random, { durable: true });
     this.#storages.set(name, storage);
     const bugs: string[] = [];
+    const transport = this.network.transport();
     const platform: Platform = {
       clock: this.clock,
       random,
@@ -87,7 +89,7 @@ export class TestGroup {
       coder: testCoder,
       signer: testSigner(`${this.options.seed} ${options.identityOf ?? name}`),
       storage: options.storage?.(storage) ?? storage,
-      transport: this.network.transport(),
+      transport: options.transport?.(transport) ?? transport,
       directory: this.directory.directory(),
       sandbox: options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
       ...(options.operator !== undefined && { operator: options.operator }),

@@ -14,6 +14,7 @@ import {
   listOf,
   natural,
   objectIdSchema,
+  peerIdSchema,
   positive,
   storeIdSchema,
   text,
@@ -70,6 +71,13 @@ const putSettings = {
   owner: v.optional(identityIdSchema),
 };
 
+/** In which role a tab is asked for a segment: as any member of its group, as the group's gateway, or because it was sent the segment. */
+const swarmRole = v.picklist(['contact', 'gateway', 'relay']);
+const referralSchema = v.strictObject({ peer: peerIdSchema, role: swarmRole });
+export type Referral = v.InferOutput<typeof referralSchema>;
+/** Many donors read the object, so it enters each group once and is passed on from tab to tab. */
+const shared = v.optional(v.boolean());
+
 export const blocksContract = contract({
   name: 'blocks',
   resources: {
@@ -83,7 +91,7 @@ export const blocksContract = contract({
         v.strictObject({ ...putSettings, segments: listOf(bufferIndex, 64), coded: v.optional(v.boolean()) }),
         objectRefSchema,
       ),
-      get: operation('local', v.strictObject({ id: objectIdSchema }), v.strictObject({ manifest: objectManifestSchema })),
+      get: operation('local', v.strictObject({ id: objectIdSchema, shared }), v.strictObject({ manifest: objectManifestSchema })),
       /**
        * How well it is held in this group. With `abroad`, if too few hold it here, how well another group holds it that can read it.
        * For a member of an open bundle, how well the bundle is held.
@@ -191,7 +199,7 @@ export const blocksContract = contract({
     segments: {
       get: operation(
         'local',
-        v.strictObject({ object: objectIdSchema, segment: natural, pin: v.optional(v.boolean()), lent: v.optional(v.boolean()) }),
+        v.strictObject({ object: objectIdSchema, segment: natural, pin: v.optional(v.boolean()), lent: v.optional(v.boolean()), shared }),
         v.strictObject({ data: bufferIndex }),
       ),
     },
@@ -200,6 +208,17 @@ export const blocksContract = contract({
       lookup: operation('member', v.strictObject({ id: objectIdSchema }), v.strictObject({ manifest: bufferIndex })),
       get: operation('member', v.strictObject({ object: objectIdSchema, segment: natural }), v.strictObject({ data: bufferIndex })),
       query: operation('member', v.strictObject({ id: objectIdSchema }), v.strictObject(health)),
+    },
+    /** Code and shared files (services/blocks/swarm.ts). `groups` are the caller's location hints. */
+    swarm: {
+      /** From a member to its gateway. */
+      lookup: operation('member', v.strictObject({ id: objectIdSchema, groups }), v.strictObject({ manifest: bufferIndex })),
+      /** Without a referral, the buffers of the reply make up the segment. `failed`: the last referral did not deliver. */
+      get: operation(
+        'member',
+        v.strictObject({ object: objectIdSchema, segment: natural, groups, role: swarmRole, failed: v.optional(peerIdSchema) }),
+        v.strictObject({ referral: v.nullable(referralSchema) }),
+      ),
     },
     /** Between members. */
     manifests: {

@@ -4,6 +4,7 @@ import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { isResultType } from '../../lib/result-type.ts';
+import { forEachConcurrently } from '../../lib/tasks.ts';
 import { afterLifeMs, bundleObjectsMax, jobLifeMsMax, segmentBytesMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import type { RequestOf } from '../../protocol/contract.ts';
@@ -19,7 +20,6 @@ import type { Own } from './placer.ts';
 import { Shares } from './shares.ts';
 import type { NamedManifest, SliceStore } from './slice-store.ts';
 import type { Recoding, SignedRecoding } from './slots.ts';
-import { forEachConcurrently } from './tasks.ts';
 
 const segmentsCopiedAtOnce = 2;
 /** Members drop bundled results at slightly different times. For at least this long, repair by a late one cannot bring them back. */

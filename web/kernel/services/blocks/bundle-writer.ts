@@ -2,11 +2,11 @@
 import { bytesOfHex, concatBytes } from '../../lib/bytes.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { encodeLarge } from '../../lib/wire-codec.ts';
+import { ignoreFault } from '../../lib/tasks.ts';
 import { segmentBytes, smallBytesMax } from '../../limits.ts';
 import { bundleTrailerBytes, inlinedManifestBytesMax, type BundleIndex } from '../../protocol/bundle.ts';
 import { isSmall } from './coding.ts';
 import type { Bundles } from './bundles.ts';
-import { ignoreFault } from './tasks.ts';
 
 /** Objects fetched at once: at most 8 MiB. */
 const batchSize = 128;

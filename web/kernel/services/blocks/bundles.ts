@@ -2,6 +2,7 @@
 import type { ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { joined, type Pieces } from '../../lib/pieces.ts';
+import { ignoreFault, once } from '../../lib/tasks.ts';
 import { bundleObjectsMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import { BundleReader } from './bundle-reader.ts';
@@ -10,7 +11,6 @@ import type { Gather } from './gather.ts';
 import type { Locations } from './locations.ts';
 import type { EncodedManifest } from './manifest.ts';
 import type { SliceStore } from './slice-store.ts';
-import { ignoreFault, once } from './tasks.ts';
 
 /** Whole bundles are evicted, so at least the last 100 000 objects stay. */
 const indexedMax = 100_000 + bundleObjectsMax;

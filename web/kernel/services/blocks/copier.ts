@@ -2,6 +2,7 @@
 import type { GroupId, IdentityId, ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { Semaphore } from '../../lib/semaphore.ts';
+import { forEachConcurrently } from '../../lib/tasks.ts';
 import { slowLineMsMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import { bundleType } from '../../protocol/bundle.ts';
@@ -16,7 +17,6 @@ import type { Neighbours } from './neighbours.ts';
 import { placementOrder } from './placement.ts';
 import type { Own } from './placer.ts';
 import type { WhoHolds } from './slots.ts';
-import { forEachConcurrently } from './tasks.ts';
 
 const objectsAtOnce = 8;
 const referencesAtOnce = 2;

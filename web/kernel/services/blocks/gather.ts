@@ -7,6 +7,7 @@ import { FaultError } from '../../lib/outcome.ts';
 import { sliceBytes } from '../../lib/erasure/slices.ts';
 import { headOf, joined, lengthOf, type Pieces } from '../../lib/pieces.ts';
 import { isResultType } from '../../lib/result-type.ts';
+import { once } from '../../lib/tasks.ts';
 import { afterLifeMs } from '../../limits.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
@@ -17,14 +18,14 @@ import type { Abroad } from './abroad.ts';
 import { ByteCache } from './byte-cache.ts';
 import { indexesOf, isSmall, layoutOf, type Layout } from './coding.ts';
 import { leafHash } from './leaf-hash.ts';
-import { idOfManifest, manifestBytesMax, parseManifest, parseRecoding, recodingMessage, type EncodedManifest } from './manifest.ts';
+import { idOfManifest, manifestBytesMax, parseManifest, verifyRecoding, type EncodedManifest } from './manifest.ts';
 import { transferMs, type Neighbours } from './neighbours.ts';
 import { readingOrder } from './placement.ts';
 import { firstDistinct, firstOf } from './race.ts';
 import { nMaxOf } from './redundancy.ts';
+import type { Scattered } from './scattered.ts';
 import type { SliceStore } from './slice-store.ts';
 import type { WhoHolds } from './slots.ts';
-import { once } from './tasks.ts';
 
 /** When a holder has not answered for this long, somebody else is asked too. */
 export const readHedgeMs = 1_500;
@@ -33,6 +34,7 @@ const askAllHedgeMs = 60;
 const recodingRetryMs = 5_000;
 const unstoredBytesMax = 4 * 1024 * 1024;
 const tamperedMax = 256;
+const scatteredMax = 256;
 
 interface Source {
   readonly member: Member;
@@ -55,6 +57,8 @@ export class Gather {
   readonly #recodingAskedAt = new Map<string, number>();
   /** Objects of which somebody has sent wrong bytes, so that a read that fails can say so. */
   readonly #tampered = new Set<ObjectId>();
+  /** Objects last restored from several groups. Their next segments skip the search for one group that has enough. */
+  readonly #knownScattered = new Set<ObjectId>();
 
   constructor(
     private readonly platform: Platform,
@@ -63,6 +67,8 @@ export class Gather {
     private readonly neighbours: Neighbours,
     private readonly holdings: Whereabouts,
     private readonly abroad: Abroad,
+    private readonly scattered: Scattered,
+    private readonly pinned: (id: ObjectId) => void,
   ) {}
 
   /** @throws FaultError 'not-found' */
@@ -126,6 +132,7 @@ export class Gather {
     await once(this.#pinning, hash, async () => {
       const segment = joined(pieces ?? (await this.pieces(id, index, false)));
       await this.store.keep(hash, segment, { expires: manifest.expires, pinned: true, object: id });
+      this.pinned(id);
     });
   }
 
@@ -180,19 +187,32 @@ export class Gather {
       return undefined;
     };
     const far = async () => {
-      const bytes = abroad ? await this.abroad.segment(id, index, manifest.segments[index]!) : undefined;
+      const bytes = await this.abroad.segment(id, index, manifest.segments[index]!);
       if (bytes !== undefined) await this.store.remember(manifest.segments[index]!.hash, [bytes]);
       return bytes && [bytes];
     };
-    const found = this.abroad.isHinted(id) ? ((await far()) ?? (await near())) : ((await near()) ?? (await far()));
-    if (found === undefined)
-      throw new FaultError(
-        'not-found',
-        this.#tampered.has(id)
-          ? 'A piece of it did not match its hash and was refused: it was damaged or tampered with. Nobody here has a good copy now.'
-          : 'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
-      );
-    return found;
+    const everywhere = async () => {
+      for await (const [layout, slices] of this.scattered.slices(id, manifest, index)) {
+        const segment = await this.#restore(id, manifest, index, layout, slices);
+        if (segment === undefined) continue;
+        forgetOldest(this.#knownScattered.add(id), scatteredMax);
+        return segment;
+      }
+      this.#knownScattered.delete(id);
+      return undefined;
+    };
+    const byGroup = this.abroad.isHinted(id) ? [far, near] : [near, far];
+    const searches = this.#knownScattered.has(id) ? [everywhere, ...byGroup] : [...byGroup, everywhere];
+    for (const search of abroad ? searches : [near]) {
+      const found = await search();
+      if (found !== undefined) return found;
+    }
+    throw new FaultError(
+      'not-found',
+      this.#tampered.has(id)
+        ? 'A piece of it did not match its hash and was refused: it was damaged or tampered with. Nobody here has a good copy now.'
+        : 'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
+    );
   }
 
   /** The coding with the most slices to spare. Slices in this tab's own store count too. */
@@ -377,10 +397,8 @@ export class Gather {
         const bytes = answer.ok ? answer.value.buffers[answer.value.body.recoding] : undefined;
         if (!answer.ok || bytes === undefined) return undefined;
         const signed = { bytes, signature: answer.value.body.signature };
-        const recoding = parseRecoding(bytes);
-        const fits = recoding?.object === id && recoding.k === k;
-        const { signer, digest } = this.platform;
-        if (fits && (await signer.verify(recoding.by, await recodingMessage(digest, bytes), signed.signature))) return { signed, recoding };
+        const recoding = await verifyRecoding(this.platform, signed);
+        if (recoding?.object === id && recoding.k === k) return { signed, recoding };
         this.#forged(identity, `the coding ${k} of object ${id}`);
         return undefined;
       });

@@ -2,12 +2,12 @@
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { GroupId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
+import { once } from '../../lib/tasks.ts';
 import type { Cancel, Clock } from '../../platform.ts';
 import { hintedGroupsMax } from '../../protocol/contracts/blocks.ts';
 import { groupsContract, type GroupsView, type Neighbour } from '../../protocol/contracts/groups.ts';
 import { trackerContract, type GroupContacts } from '../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../service.ts';
-import { once } from './tasks.ts';
 
 const hintsMax = 100_000;
 const cachedGroupsMax = 1_024;
@@ -15,7 +15,9 @@ const cachedGroupsMax = 1_024;
 const contactsIdleMs = 20_000;
 const contactsPerNeighbour = 3;
 
-export const trackerKey = (id: ObjectId) => `object ${id}`;
+/** Caches may be partial and are many. They have their own key, so that they cannot crowd the holders out of the tracker's sample. */
+type KeyKind = 'object' | 'cached';
+export const trackerKey = (kind: KeyKind, id: ObjectId) => `${kind} ${id}`;
 
 export class Locations {
   readonly #hints = new Map<ObjectId, readonly GroupId[]>();
@@ -23,7 +25,7 @@ export class Locations {
   readonly #bundles = new Map<ObjectId, ObjectId>();
   readonly #contacts = new Map<GroupId, { readonly contacts: PeerId[]; readonly until: number }>();
   readonly #resolving = new Map<GroupId, Promise<GroupContacts>>();
-  readonly #lookups = new Map<ObjectId, Promise<GroupContacts[]>>();
+  readonly #lookups = new Map<string, Promise<GroupContacts[]>>();
   #view: GroupsView | undefined;
 
   constructor(
@@ -77,13 +79,13 @@ export class Locations {
     return Promise.all(this.hintsOf(id).map((group) => once(this.#resolving, group, () => this.#resolve(group))));
   }
 
-  async announced(id: ObjectId): Promise<GroupContacts[]> {
-    const lookUp = (each: ObjectId) =>
-      once(this.#lookups, each, async () => {
-        const reply = await this.bus.ask(trackerContract, 'groups', 'lookup', { key: trackerKey(each) });
+  async announced(kind: KeyKind, id: ObjectId): Promise<GroupContacts[]> {
+    const lookUp = (key: string) =>
+      once(this.#lookups, key, async () => {
+        const reply = await this.bus.ask(trackerContract, 'groups', 'lookup', { key });
         return reply.ok && reply.value.body.online ? reply.value.body.groups : [];
       });
-    return (await Promise.all(this.#withBundle(id).map(lookUp))).flat();
+    return (await Promise.all(this.#withBundle(id).map((each) => lookUp(trackerKey(kind, each))))).flat();
   }
 
   /** The neighbouring groups that are in reach. */

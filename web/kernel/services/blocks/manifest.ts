@@ -4,8 +4,9 @@ import { hexOf } from '../../lib/bytes.ts';
 import { objectId, type ObjectId } from '../../lib/ids.ts';
 import { parse } from '../../lib/parse.ts';
 import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
-import type { Digest } from '../../platform.ts';
+import type { Digest, Platform } from '../../platform.ts';
 import { objectManifestSchema, recodingSchema, type ObjectManifest, type Recoding } from '../../protocol/object.ts';
+import type { SignedRecoding } from './slots.ts';
 
 /** 4 096 segments with the hashes of 16 slices each are 2.4 MiB. */
 export const manifestBytesMax = 3 * 1024 * 1024;
@@ -49,4 +50,10 @@ export async function idOfManifest(digest: Digest, bytes: Uint8Array): Promise<O
 /** What the author of a re-coding signs. */
 export async function recodingMessage(digest: Digest, bytes: Uint8Array): Promise<Uint8Array> {
   return encodeWire(['lull recoding 1', await digest.sha256(bytes)]);
+}
+
+/** Undefined unless the bytes are a re-coding that its author has signed. */
+export async function verifyRecoding({ signer, digest }: Platform, { bytes, signature }: SignedRecoding): Promise<Recoding | undefined> {
+  const recoding = parseRecoding(bytes);
+  return recoding && (await signer.verify(recoding.by, await recodingMessage(digest, bytes), signature)) ? recoding : undefined;
 }

@@ -1,8 +1,8 @@
 // Stores one object in pieces: each segment is coded, and its slices go to this tab's store and to the holders. A few segments are under
 // way at a time, so that the link is never idle and memory holds no more than those.
-import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { failure, success, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { joined } from '../../lib/pieces.ts';
-import { objectSegmentsMax, putSegmentsInFlightMax, segmentBytesMax } from '../../limits.ts';
+import { objectSegmentsMax, putSegmentsInFlightMax, segmentBytesMax, smallBytesMax } from '../../limits.ts';
 import type { ObjectManifest } from '../../protocol/object.ts';
 import type { Coder } from '../../platform.ts';
 import { hashesOf, type Given, type Placed, type Placer, type Plan, type PutSettings, type Slice } from './placer.ts';
@@ -103,6 +103,28 @@ export class Put {
     const placed = await this.placer.placeManifest(this.settings, plan, segments, holders, given, this.#whole);
     await Promise.all([this.#segmentsHere, this.#slicesHere].map((hashes) => this.#leave(hashes)));
     return placed;
+  }
+
+  /** Adds segments as they are produced, and finishes. A small object is copied, not coded. @throws FaultError */
+  async storeAll(segments: AsyncIterable<Uint8Array>): Promise<Placed> {
+    const adding: Promise<Outcome<void>>[] = [];
+    // One segment is held back until it is known whether it is the only one.
+    let last: Uint8Array | undefined;
+    try {
+      for await (const segment of segments) {
+        if (last !== undefined) adding.push(this.add(last));
+        last = segment;
+        if (adding.length >= putSegmentsInFlightMax) unwrap(await adding.shift()!);
+      }
+      if (last !== undefined && adding.length === 0 && last.length <= smallBytesMax)
+        return unwrap(await this.placer.placeSmall(last, this.settings));
+      if (last !== undefined) adding.push(this.add(last));
+      for (const added of await Promise.all(adding)) unwrap(added);
+      return unwrap(await this.finish());
+    } catch (error) {
+      await this.giveUp();
+      throw error;
+    }
   }
 
   /** Gives the object up, and frees what it has taken in this tab's store. */

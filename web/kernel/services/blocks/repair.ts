@@ -103,6 +103,8 @@ export class Repair {
     private readonly changed: () => void,
     /** Called when somebody has signed something false. */
     lied: (identity: IdentityId, what: string) => void,
+    /** Whether a copy here is only a cache of what another group looks after. */
+    private readonly isForeign: (id: ObjectId) => boolean,
   ) {
     this.#throttle = new Throttle(platform.clock, repairBytesPerSecond, repairBurstBytes);
     this.#releases = new Releases(platform, store, gather, this.#throttle, lied, (facts) => {
@@ -236,7 +238,7 @@ export class Repair {
 
   /** Whether this tab holds something of an object, and so helps to look after it. */
   #holds(id: ObjectId): boolean {
-    return this.holdings.ownSlots(id).length > 0 || this.store.wholeHere(id);
+    return this.holdings.ownSlots(id).length > 0 || (this.store.wholeHere(id) && !this.isForeign(id));
   }
 
   #lookIn(id: ObjectId, ms: number): void {

@@ -1,14 +1,14 @@
 // Blocks: objects named by their hash. They are cut into segments, and coded into slices on several stores; any k slices restore a segment.
 import { atMost } from '../../lib/at-most.ts';
 import { concatBytes } from '../../lib/bytes.ts';
-import type { ObjectId } from '../../lib/ids.ts';
-import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
+import type { IdentityId, ObjectId } from '../../lib/ids.ts';
+import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { cutPieces } from '../../lib/pieces.ts';
+import { ignoreFault } from '../../lib/tasks.ts';
 import {
   buffersPerMessageMax,
   bundleHeaderBytesMax,
   dataChunkBytes,
-  putSegmentsInFlightMax,
   segmentBytesMax,
   smallBytesMax,
   storeReadMsMax,
@@ -22,23 +22,26 @@ import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { Abroad } from './abroad.ts';
 import { bufferOf, createAdmission } from './admission.ts';
+import { Announcer } from './announcer.ts';
 import { packBundle } from './bundle-writer.ts';
 import { Bundles } from './bundles.ts';
 import { Copier } from './copier.ts';
 import { Gather } from './gather.ts';
+import { Handover } from './handover.ts';
 import { copiesOf, healthOf, heldOf, lossEstimate } from './health.ts';
 import { Holdings } from './holdings.ts';
 import { Locations } from './locations.ts';
-import { parseManifest, parseRecoding, recodingMessage } from './manifest.ts';
+import { parseManifest, verifyRecoding } from './manifest.ts';
 import { Neighbours } from './neighbours.ts';
-import { Placer, type Placed, type PutSettings } from './placer.ts';
+import { Placer, type Placed } from './placer.ts';
 import { Put } from './put.ts';
 import { PutClaims } from './put-claims.ts';
 import { nMaxOf } from './redundancy.ts';
 import { Repair } from './repair.ts';
+import { Scattered } from './scattered.ts';
 import { SliceStore } from './slice-store.ts';
 import { spareBy } from './spare.ts';
-import { ignoreFault } from './tasks.ts';
+import { Swarm } from './swarm.ts';
 
 export const putsMax = 64;
 /** A put that nobody has touched for this long is given up. */
@@ -48,7 +51,7 @@ const MiB = 1024 * 1024;
 
 export const blocksService: ServiceFactory<typeof blocksContract> = (context) => {
   const { platform, self } = context;
-  const { clock, digest, storage } = platform;
+  const { clock, storage } = platform;
   /** Others can look for a store by name only if it outlives the page and this tab speaks for it. */
   const ownStore = storage.durable && platform.profileRole !== 'second' ? storage.store : null;
 
@@ -84,12 +87,17 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const admission = createAdmission(platform, self, store, own);
   const locations = new Locations(clock, context);
   const abroad = new Abroad(platform, context, neighbours, locations);
-  const gather = new Gather(platform, context, store, neighbours, holdings, abroad);
+  const announcer = new Announcer(clock, context, store, holdings);
+  const scattered = new Scattered(platform, context, locations, holdings);
+  const gather = new Gather(platform, context, store, neighbours, holdings, abroad, scattered, (id) => announcer.pinned(id));
+  const swarm = new Swarm(platform, context, store, neighbours, holdings, locations, abroad, gather);
+  const handover = new Handover(context, store, neighbours, holdings, locations);
   const bundles = new Bundles(platform, store, gather, locations);
   const copier = new Copier(platform, context, gather, admission, locations, neighbours, holdings, own);
-  const repair = new Repair(platform, context, store, neighbours, holdings, gather, placer, own.store, publishSoon, (identity, what) =>
-    neighbours.forged(identity, what, clock.wall()),
-  );
+  const lied = (identity: IdentityId, what: string) => neighbours.forged(identity, what, clock.wall());
+  const isForeign = (id: ObjectId) =>
+    locations.neighbours().length > 0 && holdings.of(id).length === 0 && store.facts(id)?.by !== self.identity;
+  const repair = new Repair(platform, context, store, neighbours, holdings, gather, placer, own.store, publishSoon, lied, isForeign);
   store.spare = spareBy((id) => holdings.of(id), ownStore);
 
   const sweep = () => {
@@ -98,6 +106,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     admission.sweep();
     gather.sweep();
     bundles.sweep();
+    announcer.refresh();
     for (const [number, put] of puts) if (clock.now() - put.touchedAt > putIdleMs) giveUp(number, put);
   };
 
@@ -110,6 +119,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const watched = ({ id, size, k, given, copies, short }: Placed) => {
     for (const { to, index } of given) holdings.assume(to.peer, { object: id, k, index });
     repair.put(id, short);
+    announcer.uploaded(id);
     return { id, size, copies };
   };
 
@@ -138,28 +148,6 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     return put;
   };
 
-  /** Stores segments as they are produced. */
-  const storeStream = async (segments: AsyncIterable<Uint8Array>, settings: PutSettings): Promise<Placed> => {
-    const put = new Put(placer, store, platform.coder, claims, settings, clock.now());
-    const adding: Promise<Outcome<void>>[] = [];
-    // One segment is held back until it is known whether it is the only one.
-    let last: Uint8Array | undefined;
-    try {
-      for await (const segment of segments) {
-        if (last !== undefined) adding.push(put.add(last));
-        last = segment;
-        if (adding.length >= putSegmentsInFlightMax) unwrap(await adding.shift()!);
-      }
-      if (last !== undefined && adding.length === 0 && last.length <= smallBytesMax) return unwrap(await placer.placeSmall(last, settings));
-      if (last !== undefined) adding.push(put.add(last));
-      for (const added of await Promise.all(adding)) unwrap(added);
-      return unwrap(await put.finish());
-    } catch (error) {
-      await put.giveUp();
-      throw error;
-    }
-  };
-
   /** Announcements may be late, so an object that seems lost is probed. */
   const isAvailable = async (id: ObjectId) => {
     const { online, k } = healthOf(holdings.of(id), 1);
@@ -185,9 +173,9 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
           if (refused !== undefined) await put.giveUp();
           return watched(unwrap(refused?.ok === false ? refused : await put.finish()));
         },
-        get: async ({ id }) => {
+        get: async ({ id, shared }) => {
           await loaded;
-          return { manifest: (await bundles.encodedManifest(id)).manifest };
+          return { manifest: shared ? await swarm.manifest(id) : (await bundles.encodedManifest(id)).manifest };
         },
         lookup: async ({ id: member, abroad: beyond = false }) => {
           await loaded;
@@ -250,7 +238,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
           admission.checkExpiry(expires);
           const missing: ObjectId[] = [];
           const segments = packBundle(bundles, isAvailable, objects, bufferOf(call, header, bundleHeaderBytesMax), missing);
-          const { id } = watched(await storeStream(segments, { name: '', type: bundleType, expires, owner }));
+          const put = new Put(placer, store, platform.coder, claims, { name: '', type: bundleType, expires, owner }, clock.now());
+          const { id } = watched(await put.storeAll(segments));
           return { id, missing };
         },
         get: async ({ id, groups }) => {
@@ -290,9 +279,9 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         },
       },
       segments: {
-        get: async ({ object, segment, pin, lent }) => {
+        get: async ({ object, segment, pin, lent, shared }) => {
           await loaded;
-          const pieces = await bundles.pieces(object, segment, pin ?? false);
+          const pieces = await (shared ? swarm : bundles).pieces(object, segment, pin ?? false);
           // A reader that does not merely borrow the bytes gets a copy, because it may transfer them to a Worker.
           return new WithBuffers({ data: 0 }, lent === true ? pieces : [concatBytes(pieces)]);
         },
@@ -311,6 +300,19 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
           const { k, n } = (await abroad.serve(() => gather.manifestHere(id))).manifest;
           const { copies: _, ...health } = healthNow(id, k, n);
           return health;
+        },
+      },
+      swarm: {
+        lookup: async ({ id, groups }, { from }) => {
+          await loaded;
+          return new WithBuffers({ manifest: 0 }, [await swarm.serveManifest(id, groups, from)]);
+        },
+        get: async (request, { from }) => {
+          await loaded;
+          const served = await swarm.serve(request, from);
+          return 'peer' in served
+            ? { referral: served }
+            : new WithBuffers({ referral: null }, cutPieces(served, dataChunkBytes, buffersPerMessageMax));
         },
       },
       manifests: {
@@ -356,9 +358,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         insert: async ({ recoding, signature }, call) => {
           await loaded;
           const bytes = bufferOf(call, recoding, segmentBytesMax);
-          const parsed = parseRecoding(bytes);
-          if (parsed === undefined || !(await platform.signer.verify(parsed.by, await recodingMessage(digest, bytes), signature)))
-            throw new FaultError('malformed', 'That is no coding, or its author has not signed it.');
+          const parsed = await verifyRecoding(platform, { bytes, signature });
+          if (parsed === undefined) throw new FaultError('malformed', 'That is no coding, or its author has not signed it.');
           await admission.keepRecoding(call, { bytes, signature }, parsed);
           return {};
         },
@@ -404,6 +405,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         isLoaded = true;
         holdings.start();
         repair.start();
+        announcer.start();
+        handover.start();
         publishSoon();
       };
       const begun = loaded.then(begin);
@@ -414,6 +417,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     stop() {
       running = false;
       isLoaded = false;
+      handover.stop();
+      announcer.stop();
       repair.stop();
       holdings.stop();
       for (const cancel of cancels) cancel();

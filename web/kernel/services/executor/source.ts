@@ -4,13 +4,14 @@ import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { slowLineMsMax, stateBytesMax } from '../../limits.ts';
 import { parse } from '../../lib/parse.ts';
+import { hash53 } from '../../lib/rendezvous.ts';
+import { forEachConcurrently } from '../../lib/tasks.ts';
 import { decodeWire } from '../../lib/wire-codec.ts';
-import type { executorContract } from '../../protocol/contracts/executor.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { jobManifestSchema, type InputBatch, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { ObjectManifest } from '../../protocol/object.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { Bus } from '../../service.ts';
 import { BoundedCache } from './bounded-cache.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { SegmentReader } from './inputs.ts';
@@ -33,7 +34,7 @@ export class Source {
   /** Shared files that were fetched ahead. */
   readonly #ahead = new BoundedCache<ObjectId, true>(1_000, () => 1);
 
-  constructor(private readonly context: ServiceContext<typeof executorContract>) {}
+  constructor(private readonly context: Bus) {}
 
   /** @throws FaultError */
   job(job: JobId): Promise<JobManifest> {
@@ -59,11 +60,11 @@ export class Source {
   /** The UTF-8 of a module. @throws FaultError, also where it is not the one that the job names: that is what receipts, reports and the deny list go by */
   code({ code: object, codeHash }: Pick<JobManifest, 'code' | 'codeHash'>): Promise<Uint8Array> {
     return this.#codes.get(`${object} ${codeHash}`, async () => {
-      const { size, segments } = await this.#object(object);
+      const { size, segments } = await this.#object(object, true);
       if (segments[0]?.hash !== codeHash) throw new FaultError('refused', 'The code is not the one that the job names, so it is not run.');
       if (size > codeBytesMax) throw new FaultError('too-large', `The code is larger than ${codeBytesMax / 2 ** 20} MiB.`);
       const parts: Uint8Array[] = [];
-      for (let i = 0; i < segments.length; i++) parts.push(await this.#fetchSegment(object, i));
+      for (let i = 0; i < segments.length; i++) parts.push(await this.#fetchSegment(object, i, true));
       return concatBytes(parts);
     });
   }
@@ -85,9 +86,9 @@ export class Source {
 
   /** A shared file: every sandbox of the job reads it, so a copy stays in this browser while there is room. */
   shared(object: ObjectId): SharedObject {
-    const body = { object, pin: true, lent: true };
+    const body = { object, pin: true, lent: true, shared: true };
     return {
-      sizes: this.reader(object).sizes,
+      sizes: async () => (await this.#object(object, true)).segments.map((segment) => segment.size),
       parts: async (segment) =>
         unwrap(await this.context.ask(blocksContract, 'segments', 'get', { ...body, segment }, { timeoutMs: slowLineMsMax })).buffers,
     };
@@ -99,8 +100,10 @@ export class Source {
       await this.#ahead.get(object, async () => {
         const { sizes, parts } = this.shared(object);
         const count = (await sizes()).length;
-        for (let i = 0; i < count; i += segmentsAtOnce)
-          await Promise.all(Array.from({ length: Math.min(segmentsAtOnce, count - i) }, (_, at) => parts(i + at)));
+        // Donors start at different segments, so that each soon has some to pass on.
+        const first = hash53(this.context.self.peer) % count;
+        const order = Array.from({ length: count }, (_, i) => (first + i) % count);
+        await forEachConcurrently(order, segmentsAtOnce, parts);
         return true;
       });
   }
@@ -111,15 +114,17 @@ export class Source {
     this.#segments.clear();
   }
 
-  #object(object: ObjectId): Promise<ObjectManifest> {
+  #object(object: ObjectId, shared = false): Promise<ObjectManifest> {
     return this.#objects.get(object, async () => {
-      const answer = unwrap(await this.context.ask(blocksContract, 'objects', 'get', { id: object }, { timeoutMs: slowLineMsMax }));
+      const answer = unwrap(await this.context.ask(blocksContract, 'objects', 'get', { id: object, shared }, { timeoutMs: slowLineMsMax }));
       return answer.body.manifest;
     });
   }
 
-  async #fetchSegment(object: ObjectId, segment: number): Promise<Uint8Array> {
-    const answer = unwrap(await this.context.ask(blocksContract, 'segments', 'get', { object, segment }, { timeoutMs: slowLineMsMax }));
+  async #fetchSegment(object: ObjectId, segment: number, shared = false): Promise<Uint8Array> {
+    const answer = unwrap(
+      await this.context.ask(blocksContract, 'segments', 'get', { object, segment, shared }, { timeoutMs: slowLineMsMax }),
+    );
     const bytes = answer.buffers[answer.body.data];
     if (bytes === undefined) throw new FaultError('malformed', 'The segment came without its bytes.');
     return bytes;

@@ -1,5 +1,5 @@
-// Helpers for concurrent reads.
-import { FaultError } from '../../lib/outcome.ts';
+// Helpers for concurrent tasks.
+import { FaultError } from './outcome.ts';
 
 /** The work that is under way for `key`, or else a new one: all who ask in the meantime share it. */
 export function once<K, T>(running: Map<K, Promise<T>>, key: K, start: () => Promise<T>): Promise<T> {
