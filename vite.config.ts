@@ -15,7 +15,7 @@ const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.
 
 const sources = '{web,worker,signaling,e2e}';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
-const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/{dispersal,groups,lending}.test.ts'];
+const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/{dispersal,groups}.test.ts'];
 
 /** A fresh clone knows nothing of how long each file takes: the simulator's, which take longest, are not to be the last, each alone on one core. */
 class LongestFirst extends BaseSequencer {

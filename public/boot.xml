@@ -20,6 +20,5 @@
     <service name="queue" needs="membership blocks ledger"/>
     <service name="executor" needs="resources blocks ledger"/>
     <service name="scheduler" needs="resources ledger queue executor"/>
-    <service name="lending" needs="groups blocks ledger queue"/>
   </services>
 </lull>

@@ -9,7 +9,7 @@ import { abuseContract } from './kernel/protocol/contracts/abuse.ts';
 import { blocksContract } from './kernel/protocol/contracts/blocks.ts';
 import { executorContract } from './kernel/protocol/contracts/executor.ts';
 import { groupsContract } from './kernel/protocol/contracts/groups.ts';
-import { lendingContract } from './kernel/protocol/contracts/lending.ts';
+import { shardsContract } from './kernel/protocol/contracts/shards.ts';
 import { ledgerContract } from './kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from './kernel/protocol/contracts/membership.ts';
 import { appsContract } from './kernel/protocol/contracts/apps.ts';
@@ -75,7 +75,7 @@ const rooms: readonly {
 }[] = [
   { room: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
   { room: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
-  { room: 'platform', files: /^web\/kernel\/(platform|service)\.ts$/, uses: ['lib', 'protocol'] },
+  { room: 'platform', files: /^web\/kernel\/(platform|service|group-caller|outdated-tab)\.ts$/, uses: ['lib', 'protocol'] },
   { room: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
   {
     room: 'managers',
@@ -238,15 +238,15 @@ const recorded = {
     frame: '8c93e7250dfad2cb',
     groups: '177ad5f4628c8c33',
     hello: '6a5894b741da523d',
-    ledger: '4dd0504cbb0dfa91',
-    lending: '9a92c66d10ab326d',
+    ledger: 'a6da77033a236e09',
+    shards: 'c5a538bde1220dc3',
     membership: '75eee461507335fd',
     names: 'f74c82aefbbfbe8d',
     network: 'c36fda607a2a732e',
     queue: 'e72c7ff2e457497f',
     resources: '774f5484fac3f9ac',
     scheduler: '53a4949b014cc815',
-    signed: '9a1087e481bbd0c7',
+    signed: '425d2328d2574b1e',
   },
 };
 
@@ -263,7 +263,7 @@ test('what is on the wire has not changed without its version', () => {
     abuseContract,
     executorContract,
     groupsContract,
-    lendingContract,
+    shardsContract,
     namesContract,
     appsContract,
     resourcesContract,

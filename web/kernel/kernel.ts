@@ -16,7 +16,7 @@ import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
 import { networkContract } from './protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
-import { serviceCatalogue, startedFirst, unlisted, type ServiceCatalogue } from './service-catalogue.ts';
+import { retired, serviceCatalogue, startedFirst, unlisted, type ServiceCatalogue } from './service-catalogue.ts';
 import type { Bus, Self, Service } from './service.ts';
 
 export interface KernelOptions {
@@ -55,7 +55,7 @@ export async function startKernel(platform: Platform, options: KernelOptions): P
   const plan = parseBootDocument(options.bootDocument, {
     drivers,
     bindings: bindings.map(({ name }) => name),
-    services: [...catalogue.keys()],
+    services: [...catalogue.keys(), ...retired],
   });
   if (!plan.ok) return plan;
   const { network, networkKey } = options;
@@ -99,7 +99,7 @@ class Boot {
     const started: string[] = [];
     const more = unlisted.filter((name) => this.catalogue.has(name) && !plan.services.includes(name));
     const first = startedFirst.filter((name) => this.catalogue.has(name));
-    for (const name of new Set([...first, ...plan.services, ...more])) {
+    for (const name of new Set([...first, ...plan.services.filter((listed) => !retired.includes(listed)), ...more])) {
       const outcome = await this.#startService(name, dispatcher);
       if (!outcome.ok) {
         await this.#stop();

@@ -132,6 +132,9 @@ export const copiesMax = 6;
 export const bundleObjectsMax = 20_000;
 export const bundleHeaderBytesMax = 32 * 1024 * 1024;
 
+/** Objects that one store knows. */
+export const manifestsMax = 50_000;
+
 // Holdings, repair and re-coding
 /** How many slots others remember for one identity, for all identities together, and how many are reserved for each. */
 export const holdingsPerIdentityMax = 100_000;
@@ -155,10 +158,6 @@ export const leaseOwnerShare = 0.8;
 export const leaseRenewEveryMs = 2_500;
 export const holdersLostMs = 5_000;
 export const claimRetryMsMax = 120;
-/** How long lent work counts as queued after the last sign of the group that borrowed it. */
-export const exportLeaseMs = 30_000;
-/** When the submitter's tab gives a job a new home group, after the last sign of the old one. */
-export const homelessAfterMs = 60_000;
 export const recordsPerJobMax = 100_000;
 export const recordItemsMax = 1_000_000;
 /** What a part is sized for. */
@@ -173,11 +172,6 @@ export const jobManifestBytesMax = 128 * 1024;
 export const eventBytesMax = 64 * 1024;
 export const eventsPerExchangeMax = 512;
 export const clockExchangeEveryMs = 2_000;
-/** How long a group may look for a job in other groups, for each hop. */
-export const findTimeoutMs = 2_000;
-export const findHopsMax = 4;
-/** How often two bridges may tell each other what changed. */
-export const bridgeTellEveryMs = 500;
 /** Events, manifests and clocks in one message of the ledger. */
 export const exchangeBytesMax = 192 * 1024;
 export const eventsPerJobMax = 200_000;
@@ -225,6 +219,17 @@ export const purposeCharsMax = 300;
 export const seedCharsMax = 200;
 /** The highest priority of a job among its submitter's own, and the lowest below 0. */
 export const priorityMax = 100;
+
+// Shards (rule 13)
+/** Beyond these, a job is sharded even in a single group, so that its root ledger never fills up. */
+export const directEventsMax = Math.min(eventsPerJobMax / 20, manifestsMax / 5);
+export const directActorsMax = actorsPerJobMax / 4;
+/** What a part of a sharded job is sized for. Longer parts would make small jobs wait. */
+export const shardPartTargetMs = 5_000;
+/** A group loses its leases after this long without a heartbeat. */
+export const heartbeatTimeoutMs = 30_000;
+/** The first standby takes over after this long without an answer from home, the second after twice as long, then the submitter. */
+export const takeoverAfterMs = 20_000;
 
 // Execution
 export const itemAttemptsMax = 3;

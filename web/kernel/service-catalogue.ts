@@ -6,12 +6,12 @@ import { blocksService } from './services/blocks/service.ts';
 import { executorService } from './services/executor/service.ts';
 import { groupsService } from './services/groups/service.ts';
 import { ledgerService } from './services/ledger/service.ts';
-import { lendingService } from './services/lending/service.ts';
 import { membershipService } from './services/membership/service.ts';
 import { namesService } from './services/names/service.ts';
 import { queueService } from './services/queue/service.ts';
 import { resourcesService } from './services/resources/service.ts';
 import { schedulerService } from './services/scheduler/service.ts';
+import { shardsService } from './services/shards/service.ts';
 import { trackerService } from './services/tracker/service.ts';
 import { usageService } from './services/usage/service.ts';
 
@@ -24,7 +24,9 @@ export type ServiceCatalogue = ReadonlyMap<string, AnyServiceFactory>;
  * Started behind those that the boot document lists. A page of the first release may be handed today's document, by a server that was just
  * restarted, and refuses one with a service that it does not know: so what came later is not in it.
  */
-export const unlisted: readonly string[] = ['names', 'apps', 'usage', 'tracker'];
+export const unlisted: readonly string[] = ['names', 'apps', 'usage', 'tracker', 'shards'];
+/** An older boot document may still name these, which is ignored. */
+export const retired: readonly string[] = ['lending'];
 /** Started before all others, which call them as they start. */
 export const startedFirst: readonly string[] = ['tracker'];
 
@@ -39,7 +41,7 @@ export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFact
   ['queue', queueService],
   ['executor', executorService],
   ['scheduler', schedulerService],
-  ['lending', lendingService],
+  ['shards', shardsService],
   ['names', namesService],
   ['apps', appsService],
   ['usage', usageService],

@@ -63,6 +63,7 @@ class World extends MadeUpResults {
     };
     const host = {
       bus: () => bus,
+      now: () => 0,
       runsCode,
       nextChange: () => new Promise<void>((resolve) => void this.#waiting.push(resolve)),
       identityOf: () => '' as const,

@@ -6,12 +6,11 @@ import type { TableCell } from '../kernel/lib/table-cell.ts';
 import { cellsOf } from '../kernel/lib/table-row.ts';
 import { decodeItemForPython } from '../kernel/lib/python/item.ts';
 import { decodeForPython, decodeValue } from '../kernel/lib/value-codec.ts';
-import { itemAttemptsMax, jobsPublishEveryMs } from '../kernel/limits.ts';
-import { executorContract } from '../kernel/protocol/contracts/executor.ts';
-import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
+import { jobsPublishEveryMs } from '../kernel/limits.ts';
+import { ledgerContract, type DecidedSpan, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import { queueContract } from '../kernel/protocol/contracts/queue.ts';
 import { failedRangesMax, type EventBody } from '../kernel/protocol/event.ts';
-import { reduceSemanticsOf, semanticsOf } from '../kernel/protocol/job-semantics.ts';
+import { reduceSemanticsOf } from '../kernel/protocol/job-semantics.ts';
 import type { Range } from '../kernel/protocol/schemas.ts';
 import type { Bus } from '../kernel/service.ts';
 import { Appends } from './appends.ts';
@@ -22,6 +21,8 @@ import { allResults, allValues, foldValues, orItsReason, refuseStopped } from '.
 import type { UploadedInput } from './inputs.ts';
 import { itemInput, type Decode, type Pages } from './item-input.ts';
 import { Listeners } from './listeners.ts';
+import { LoadCheck } from './load-check.ts';
+import { LostResults } from './lost-results.ts';
 import { bytesOfObject } from './objects.ts';
 import { moveItem } from './move-item.ts';
 import { overviewOf } from './overview.ts';
@@ -31,19 +32,17 @@ import { ResultReader } from './results.ts';
 import { Readings } from './readings.ts';
 import { checkLayers } from './layers-check.ts';
 import { checkIndices, checkPriority, checkStretch } from './spec-checks.ts';
-import { ownProgram, reduceProgram } from './shared-files.ts';
+import { reduceProgram } from './shared-files.ts';
 import { standingOf } from './standing.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from './types.ts';
 import type { Finding } from './usage-types.ts';
 
 const refetchAfterMs = 1_000;
-/** How long the trial may run the code. Only loading is of interest, and that has a time limit of its own in the sandbox. */
-const confirmMs = 100;
-/** How the message of a trial begins if the code could not be loaded (executor/trials.ts). */
-const cannotLoad = 'The code cannot be loaded. ';
+const awaitsHoldersReason = 'Some results cannot be read until the browsers that store them are back online.';
 
 export interface JobHost {
   bus(): Bus;
+  now(): number;
   /** Resolves after the next change of the ledger's jobs, when `sooner` does, or after `ms`. */
   nextChange(ms: number, sooner?: Promise<void>): Promise<void>;
   identityOf(peer: string): IdentityId | '';
@@ -61,8 +60,12 @@ export class JobHandle implements Job {
   #said = '';
   #closable = false;
   #checking = false;
-  /** Tried only once, because code that cannot be loaded here cannot be loaded the second time. */
-  #confirming = false;
+  readonly #loadCheck = new LoadCheck();
+  readonly #lost = new LostResults(
+    () => this.host.bus(),
+    () => this.host.now(),
+  );
+  #awaitsHolders = false;
   /** The members have changed since it was last checked who holds the job. */
   #stale = true;
   #claimed = 0;
@@ -117,7 +120,7 @@ export class JobHandle implements Job {
 
   get reason(): string {
     if (this.#tooLate) return 'Input appended here was too late: another tab closed the job meanwhile.';
-    return this.#refusal || this.#summary?.reason || this.#said;
+    return this.#refusal || this.#summary?.reason || (this.#awaitsHolders ? awaitsHoldersReason : this.#said);
   }
 
   get open(): boolean {
@@ -376,34 +379,8 @@ export class JobHandle implements Job {
     this.#changed();
   }
 
-  /**
-   * If somebody could not load the code of our own job and nothing has been computed yet, this tab tries to load it too, and reports it if
-   * it cannot. One stranger's word does not end a job, and with a single donor nobody else would say anything. A page that cannot run code
-   * believes that donor, once it has tried as often as any item is tried.
-   */
   async confirmUnloadable(): Promise<void> {
-    const summary = this.#summary;
-    const bus = this.host.bus();
-    if (this.#confirming || summary === undefined || summary.state !== 'queued' || summary.manifest.submitter !== bus.self.identity) return;
-    const detail = await bus.ask(ledgerContract, 'decisions', 'get', { job: summary.id });
-    if (!detail.ok || detail.value.body.unloadable === 0 || this.#confirming) return;
-    if (!this.host.runsCode && detail.value.body.unloadable < itemAttemptsMax) return;
-    this.#confirming = true;
-    // If it could not be tried or reported now, for example because the tab is busy with other trials, it is asked again later.
-    this.#confirming = await this.#saidOrLoads(bus, summary, detail.value.body.unloadableWhy).catch(() => false);
-  }
-
-  /** Whether everything is said: this tab has reported that the code cannot be loaded, or was able to load it. */
-  async #saidOrLoads(bus: Bus, { id, manifest }: JobSummary, theirs: string): Promise<boolean> {
-    const say = async (message: string) =>
-      (await bus.ask(ledgerContract, 'events', 'create', { job: id, body: { kind: 'unloadable', message } })).ok;
-    if (!this.host.runsCode) return say(theirs);
-    const code = new TextDecoder().decode(await bytesOfObject(bus, manifest.code));
-    const request = { ...ownProgram(manifest, code), semantics: semanticsOf(id, manifest), values: [], itemMs: confirmMs };
-    const tried = await bus.ask(executorContract, 'evaluations', 'submit', request, { timeoutMs: 60_000 });
-    if (!tried.ok) return false;
-    const { message } = tried.value.body;
-    return !message.startsWith(cannotLoad) || say(message.slice(cannotLoad.length));
+    if (this.#summary !== undefined) await this.#loadCheck.confirm(this.host.bus(), this.#summary, this.host.runsCode);
   }
 
   /** Those who held the job may have left, so it is checked again whether this tab may be closed. */
@@ -460,10 +437,18 @@ export class JobHandle implements Job {
         id,
         this.#summary!.manifest,
         () => hasEnded(this.#summary!),
+        (unreadable) => this.#afterRead(unreadable),
       );
       this.#readers.set(id, reader);
     }
     return reader;
+  }
+
+  #afterRead(unreadable: readonly DecidedSpan[]): Promise<void> {
+    const before = this.#awaitsHolders;
+    this.#awaitsHolders = unreadable.length > 0;
+    if (this.#awaitsHolders !== before) this.#changed();
+    return this.#lost.recompute(this.#summary!, unreadable);
   }
 
   async #set(change: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>): Promise<void> {

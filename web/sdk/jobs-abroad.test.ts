@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { decodeValue } from '../kernel/lib/value-codec.ts';
-import { seededRandom } from '../kernel/testing/seeded-random.ts';
 import { TestGroup, type TestPeer } from '../kernel/testing/test-group.ts';
 import { followJobsAbroad } from './jobs-abroad.ts';
 
@@ -23,7 +22,7 @@ async function placedElsewhere(seed: string) {
   await group.ended(submitter, job, 60_000);
   await group.crash(submitter);
   const knows = async (peer: TestPeer) => (await group.summary(peer, job)) !== undefined;
-  const follow = ({ kernel, name }: TestPeer) => followJobsAbroad(kernel.bus, group.clock, seededRandom(name));
+  const follow = ({ kernel }: TestPeer) => followJobsAbroad(kernel.bus, group.clock);
   return { group, job, far, elsewhere, knows, follow };
 }
 

@@ -1,10 +1,7 @@
 // Finds jobs of this identity that only other groups know. Somebody who comes back after days, or from another machine, may be placed in
-// another group than their jobs. The ledger then looks for these from group to group, and keeps what it finds in step with the group it
-// came from.
-import { hexOf } from '../kernel/lib/bytes.ts';
+// another group than their jobs. The ledger then asks the tracker for them, and keeps them in step with their homes.
 import type { GroupId } from '../kernel/lib/ids.ts';
-import { findHopsMax } from '../kernel/limits.ts';
-import type { Cancel, Clock, Random } from '../kernel/platform.ts';
+import type { Cancel, Clock } from '../kernel/platform.ts';
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../kernel/service.ts';
@@ -13,14 +10,13 @@ import type { Bus } from '../kernel/service.ts';
 const againMs = 120_000;
 
 /** Looks whenever a neighbouring group is new, and now and then. */
-export function followJobsAbroad(bus: Bus, clock: Clock, random: Random): Cancel {
+export function followJobsAbroad(bus: Bus, clock: Clock): Cancel {
   let asked = new Set<GroupId>();
   let nextAt = 0;
   let looking = false;
   const look = async (): Promise<void> => {
     looking = true;
-    const request = hexOf(random.bytes(16));
-    await bus.ask(ledgerContract, 'finds', 'query', { submitter: bus.self.identity, hops: findHopsMax, request }, { timeoutMs: 20_000 });
+    await bus.ask(ledgerContract, 'finds', 'query', { submitter: bus.self.identity }, { timeoutMs: 20_000 });
     looking = false;
   };
   return bus.watch(groupsContract, 'view', ({ neighbours }) => {

@@ -6,6 +6,7 @@ import type { Bus } from '../kernel/service.ts';
 import { TestGroup, type TestPeer } from '../kernel/testing/test-group.ts';
 import { moduleOf } from './module-of.ts';
 import { lullOf } from './testing/lull-of.ts';
+import { withOutdatedPeer } from './testing/outdated-peer.ts';
 
 async function groupOf(seed: string, donors: number, delayMs = 1) {
   const group = new TestGroup({ seed, network: { delayMs }, script: (index) => ({ ms: 20, value: index * 2 }) });
@@ -67,8 +68,9 @@ describe('the public API', () => {
     expect([...seen]).toEqual([job]);
   });
 
-  it('writes a job as tabs of the last release know it, unless it needs more', async () => {
-    const { group, submitter, lull } = await groupOf('versions', 1);
+  it('writes the lowest manifest version that fits while the only group has an older tab', async () => {
+    const { group, submitter, donors } = await groupOf('versions', 1);
+    const lull = lullOf(group, submitter, withOutdatedPeer(submitter.kernel.bus, donors[0]!.kernel.self.peer));
     const manifestOf = async (id: string) => (await group.summary(submitter, id as never))!.manifest;
     const plain = await manifestOf((await group.clock.finish(lull.submit(spec))).id);
     const fields =

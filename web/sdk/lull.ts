@@ -4,7 +4,7 @@ import { hexOf } from '../kernel/lib/bytes.ts';
 import { isHex64, jobId, type JobId, type PeerId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { encodeWithFiles } from '../kernel/lib/value-codec.ts';
-import { findHopsMax, findTimeoutMs, itemMsDefault, jobItemsMax, jobsPublishEveryMs } from '../kernel/limits.ts';
+import { itemMsDefault, jobItemsMax, jobsPublishEveryMs } from '../kernel/limits.ts';
 import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
 import { groupsContract, type GroupsView } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
@@ -66,6 +66,7 @@ const closableLookMs = 100;
 const heardMsMax = 4_000;
 /** For how long after loading a page expects to meet members that may know a job. */
 const meetMsMax = 6_000;
+const findTimeoutMs = 60_000;
 const meetEveryMs = 200;
 const codeBytesMax = 4 * 1024 * 1024;
 const argsBytesMax = 64 * 1024;
@@ -106,6 +107,7 @@ export function createLull(host: KernelHost): Lull {
   const explain = (summary: JobSummary) => storageWaits.explain(outdated.explain(summary));
   const jobHost = {
     bus,
+    now: () => host.clock.now(),
     runsCode: host.runsCode !== false,
     nextChange: (ms: number, sooner?: Promise<void>) =>
       new Promise<void>((resolve) => {
@@ -181,6 +183,8 @@ export function createLull(host: KernelHost): Lull {
       void handle.confirmUnloadable();
     }
     const watched = [...handles.keys()].flatMap((id) => summaries.get(id) ?? []);
+    // After a move to another group, or a restart of the kernel, a job that somebody holds must be followed anew.
+    for (const { id, partial } of watched) if (partial) void bus().ask(ledgerContract, 'finds', 'lookup', { job: id });
     void outdated.refresh(watched, view?.members ?? []);
     void storageWaits.refresh(watched, host.clock.now());
     host.clock.after(500, refresh);
@@ -275,6 +279,8 @@ export function createLull(host: KernelHost): Lull {
     const expires = checkedExpiry(spec, now);
     const name = spec.name.trim();
     const open = spec.open === true;
+    // Older tabs compute only the versions that they know, but only version 3 spreads over several groups.
+    const suitsOlderTabs = (around?.neighbours.length ?? 0) === 0 && outdated.anyAmong(view?.members ?? []);
     // All are stored at the same time. If one fails, the others are stopped.
     const storing = new AbortController();
     const signal = spec.signal === undefined ? storing.signal : AbortSignal.any([spec.signal, storing.signal]);
@@ -325,9 +331,8 @@ export function createLull(host: KernelHost): Lull {
     const version3Fields = {
       ...(spec.seed !== undefined && { seed: String(spec.seed) }),
     };
-    // Older tabs compute only the versions that they know, so a job gets the lowest that can express it.
     const manifest: JobManifest =
-      runtime !== 'js' || Object.keys(version3Fields).length > 0
+      runtime !== 'js' || Object.keys(version3Fields).length > 0 || !(await suitsOlderTabs)
         ? { v: 3, ...described, ...needed, ...version3Fields }
         : redundancy === 1 && Object.keys(needed).length === 0
           ? { v: 1, ...described, runtime, redundancy }
@@ -378,6 +383,10 @@ export function createLull(host: KernelHost): Lull {
       }
       return job;
     };
+    const findAbroad = () => bus().ask(ledgerContract, 'finds', 'lookup', { job: wanted }, { timeoutMs: findTimeoutMs });
+    // The ledger publishes what it has fetched a moment later.
+    const isAway = summaries.get(wanted)?.away ?? (lull.job(id) === undefined && (around?.neighbours.length ?? 0) > 0);
+    if (isAway && (await findAbroad()).ok) await new Promise<void>((resolve) => void host.clock.after(2 * jobsPublishEveryMs, resolve));
     const known = lull.job(id);
     if (known !== undefined) return isNew() ? upToDate(known) : known;
     const asked = new Set<PeerId>([bus().self.peer]);
@@ -402,16 +411,7 @@ export function createLull(host: KernelHost): Lull {
       const job = lull.job(id);
       if (job !== undefined) return upToDate(job, peer);
     }
-    // Another group may know it. This tab's ledger then keeps the job, and the bridges bring what becomes of it.
-    const request = hexOf(host.random.bytes(16));
-    const timeoutMs = findTimeoutMs * (findHopsMax + 2);
-    const far = await bus().ask(
-      ledgerContract,
-      'finds',
-      'lookup',
-      { job: wanted, hops: findHopsMax, request, atHome: false },
-      { timeoutMs },
-    );
+    const far = await findAbroad();
     for (let tries = 0; far.ok && tries < 10 && lull.job(id) === undefined; tries++) await jobHost.nextChange(200);
     const job = lull.job(id);
     if (job !== undefined) return job;
@@ -447,7 +447,7 @@ export function createLull(host: KernelHost): Lull {
       if (!isHex64(id)) return undefined;
       // A job that has just been handed over may not be published by the ledger yet.
       const summary = summaries.get(jobId(id));
-      return summary === undefined ? handles.get(jobId(id)) : handleOf(summary);
+      return summary === undefined || summary.partial ? handles.get(jobId(id)) : handleOf(summary);
     },
     find: (id) => finds.run(() => find(id)),
     async put(data, options) {

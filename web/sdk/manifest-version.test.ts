@@ -1,13 +1,12 @@
 // Manifest version 3 over whole kernels: what the sandbox is told, and what a submitter is told about older tabs.
 import { expect, test } from 'vitest';
-import { failure } from '../kernel/lib/outcome.ts';
 import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
 import { reduceSemanticsOf, semanticsOf } from '../kernel/protocol/job-semantics.ts';
-import type { Bus } from '../kernel/service.ts';
 import { scriptedSandbox } from '../kernel/testing/scripted-sandbox.ts';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { checkSpec } from './spec-checks.ts';
 import { lullOf } from './testing/lull-of.ts';
+import { withOutdatedPeer } from './testing/outdated-peer.ts';
 import type { JobSpec } from './types.ts';
 
 const spec: JobSpec = { name: 'job', code: 'export default (n) => n', inputs: { range: [0, 1] } };
@@ -33,7 +32,7 @@ test('the seed alone determines the random numbers and the clock', async () => {
   expect(seeded).toMatchObject({ version: 3, seeded: true });
   expect(await opened({ seed: '0' })).toEqual(seeded);
   expect((await opened({ seed: 1 })).seed).not.toBe(seeded.seed);
-  expect(await opened({})).not.toHaveProperty('version');
+  expect(await opened({})).not.toHaveProperty('seeded');
   // Virtual time does not wait for the SDK's dynamic import.
   await import('./python-packages.ts');
   const python = await opened({ runtime: 'python', code: 'def run(item, task): return item' });
@@ -61,12 +60,7 @@ test.each([1.5, 2 ** 53, Number.NaN, '', 'x'.repeat(201), null, true])('refuses 
 
 test('a job says so while every donor rejects its manifest, until a current one joins', async () => {
   const { group, submitter, donor } = await groupOf(50_000);
-  const { bus } = submitter.kernel;
-  const ask: Bus['ask'] = async (contract, resource, verb, request, options) =>
-    resource === 'jobs' && verb === 'insert' && options?.peer === donor.kernel.self.peer
-      ? failure('malformed', 'That is not a job.')
-      : bus.ask(contract, resource, verb, request, options);
-  const lull = lullOf(group, submitter, { ...bus, ask });
+  const lull = lullOf(group, submitter, withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer));
   const [plain, seeded] = await group.clock.finish(Promise.all([lull.submit(spec), lull.submit({ ...spec, seed: 1 })]));
   await group.clock.advance(2_000);
   expect([plain.reason, seeded.reason]).toEqual(['', outdatedDonorsReason]);

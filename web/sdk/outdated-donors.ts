@@ -1,20 +1,13 @@
 // Detects donors whose tab predates manifest version 3. They ignore such jobs and cannot say why, so this tab says it for them.
-import type { JobId, PeerId } from '../kernel/lib/ids.ts';
+import type { PeerId } from '../kernel/lib/ids.ts';
 import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
-import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
+import { isOutdatedTab } from '../kernel/outdated-tab.ts';
+import type { JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../kernel/protocol/contracts/membership.ts';
 import type { Bus } from '../kernel/service.ts';
 
-/** Offers the member the job's manifest, which an older tab rejects as malformed. Undefined if the outcome is inconclusive. */
-export async function isTooOldFor(bus: Bus, peer: PeerId, job: JobId): Promise<boolean | undefined> {
-  const signed = await bus.ask(ledgerContract, 'jobs', 'get', { job });
-  if (!signed.ok) return undefined;
-  const reply = await bus.ask(ledgerContract, 'jobs', 'insert', signed.value.body, { peer, timeoutMs: 2_000 });
-  if (reply.ok) return false;
-  return reply.fault.code === 'malformed' ? true : undefined;
-}
-
-const needsCurrentDonor = ({ manifest, state }: JobSummary) => manifest.v === 3 && (state === 'queued' || state === 'running');
+const needsCurrentDonor = ({ manifest, state, away, sharding }: JobSummary) =>
+  manifest.v === 3 && !away && !sharding?.active && (state === 'queued' || state === 'running');
 
 export class OutdatedDonors {
   /** A reloaded tab has a new peer id, so one conclusive probe per peer is enough. */
@@ -33,14 +26,22 @@ export class OutdatedDonors {
     return isBlocked ? { ...job, reason: outdatedDonorsReason } : job;
   }
 
+  /** Whether a member that answers is outdated. */
+  async anyAmong(members: readonly Member[]): Promise<boolean> {
+    await this.#probe(members);
+    return [...this.#isOutdated.values()].includes(true);
+  }
+
+  async #probe(members: readonly Member[]): Promise<void> {
+    const probe = async ({ peer }: Member) => [peer, this.#isOutdated.get(peer) ?? (await isOutdatedTab(this.bus(), peer))] as const;
+    this.#isOutdated = new Map(await Promise.all(members.filter(({ status }) => status === 'alive').map(probe)));
+  }
+
   async refresh(jobs: readonly JobSummary[], members: readonly Member[]): Promise<void> {
-    if (this.#isProbing) return;
-    const job = jobs.find(needsCurrentDonor);
-    const donors = members.filter(({ status, offer }) => status === 'alive' && offer !== null && offer.state !== 'off');
-    const probe = async ({ peer }: Member) =>
-      [peer, this.#isOutdated.get(peer) ?? (job && (await isTooOldFor(this.bus(), peer, job.id)))] as const;
+    if (this.#isProbing || !jobs.some(needsCurrentDonor)) return;
     this.#isProbing = true;
-    this.#isOutdated = new Map(await Promise.all(donors.map(probe)).finally(() => (this.#isProbing = false)));
+    await this.#probe(members).finally(() => (this.#isProbing = false));
+    const donors = members.filter(({ status, offer }) => status === 'alive' && offer !== null && offer.state !== 'off');
     const current = donors.filter(({ peer }) => this.#isOutdated.get(peer) !== true);
     const blocksJobs = current.length < donors.length && current.every(({ offer }) => offer?.sandbox.workersAllowed === 0);
     if (blocksJobs === this.#blocksJobs) return;

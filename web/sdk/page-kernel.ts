@@ -70,7 +70,7 @@ export class PageKernel implements KernelHost {
       bus.watch(membershipContract, 'view', (view) => {
         if (view.signaling !== 'down') this.#started.resolve();
       });
-      followJobsAbroad(bus, this.clock, this.random);
+      followJobsAbroad(bus, this.clock);
       for (const listener of this.#listeners) listener(bus);
       this.#running.resolve(success(bus));
       return true;

@@ -14,7 +14,7 @@ import { ledgerContract, type DecidedSpan } from '../kernel/protocol/contracts/l
 import { acceptedSpansMax } from '../kernel/protocol/event.ts';
 import { checkingOf, type JobManifest } from '../kernel/protocol/job-manifest.ts';
 import type { Bus } from '../kernel/service.ts';
-import { valueOf } from './errors.ts';
+import { LullError, valueOf } from './errors.ts';
 import { itemInput } from './item-input.ts';
 import { manifestOf } from './objects.ts';
 import type { Result } from './types.ts';
@@ -41,14 +41,26 @@ export class ResultReader {
     private readonly job: JobId,
     private readonly manifest: JobManifest,
     private readonly hasEnded: () => boolean = () => true,
+    /** Hears after each reading of final results which of them could not be fetched. */
+    private readonly onRead?: (unreadable: readonly DecidedSpan[]) => Promise<void>,
   ) {}
 
-  /** Decided spans that touch [from, end), in ascending order and clipped to it. */
-  async spans(from: number, end: number): Promise<DecidedSpan[]> {
+  /** Decided spans that touch [from, end), in ascending order and clipped to it. A delivery of a shard is one span. */
+  spans(from: number, end: number): Promise<DecidedSpan[]> {
+    return this.#spans(from, end, 'root');
+  }
+
+  async #spans(from: number, end: number, view?: 'root'): Promise<DecidedSpan[]> {
     const found: DecidedSpan[] = [];
     for (let at = from; at < end;) {
       const answer = valueOf(
-        await this.bus().ask(ledgerContract, 'decisions', 'query', { job: this.job, from: at, max: spansPerQuery }),
+        await this.bus().ask(
+          ledgerContract,
+          'decisions',
+          'query',
+          { job: this.job, from: at, end, max: spansPerQuery, view },
+          { timeoutMs: slowLineMsMax },
+        ),
         'The ledger did not answer',
       );
       const { spans } = answer.body;
@@ -76,16 +88,18 @@ export class ResultReader {
   ): Promise<{ results: Result[]; missing: string | null }> {
     const results: Result[] = [];
     const taken: DecidedSpan[] = [];
+    const unreadable: DecidedSpan[] = [];
     let missing: string | null = null;
     const isWanted = ({ checked, accepted }: DecidedSpan) => which === 'all' || accepted || checked?.provisional !== true;
-    const shown = this.#shown((await this.spans(from, end)).filter(isWanted), from, end).filter(isWanted);
+    const shown = this.#shown((await this.#spans(from, end)).filter(isWanted), from, end).filter(isWanted);
     for (const [i, span] of shown.entries()) {
-      for (const { result } of shown.slice(i, i + blobsAhead)) void this.#blob(result);
+      for (const { result, shard } of shown.slice(i, i + blobsAhead)) if (shard?.problem === undefined) void this.#blob(result);
       let blob: ResultBlob | undefined;
       try {
         blob = await this.#blobFor(span);
       } catch (error) {
         missing = error instanceof Error ? error.message : String(error);
+        unreadable.push(span);
         continue;
       }
       for (let index = span.range[0]; index < span.range[1]; index++) {
@@ -100,6 +114,7 @@ export class ResultReader {
     }
     await this.#accept(taken);
     for (const { range } of shown) this.#showing.delete(...range);
+    if (which === 'final') await this.onRead?.(unreadable);
     return { results, missing };
   }
 
@@ -145,7 +160,8 @@ export class ResultReader {
    * over.
    */
   async #blobFor(span: DecidedSpan): Promise<ResultBlob | undefined> {
-    const { result, resultHash, checked } = span;
+    const { result, resultHash, checked, shard } = span;
+    if (shard?.problem !== undefined) throw new LullError('not-found', `The bundle with these results is ${shard.problem}.`);
     if (checked === undefined || checked.unsteady) return this.#blob(result);
     const { close } = checkingOf(this.manifest);
     let missing: unknown;
@@ -202,8 +218,8 @@ export class ResultReader {
   }
 
   /** Whoever said this alone may still be caught while the job runs. */
-  #mayChange({ checked }: DecidedSpan): boolean {
-    if (checked === undefined || checked.unsteady) return false;
+  #mayChange({ checked, shard }: DecidedSpan): boolean {
+    if (shard !== undefined || checked === undefined || checked.unsteady) return false;
     // The span may have been replaced, and the job have ended, while its blob was fetched.
     return checked.provisional || (checked.how !== 'agreed' && !this.hasEnded());
   }
@@ -212,7 +228,11 @@ export class ResultReader {
   async #accept(spans: readonly DecidedSpan[]): Promise<void> {
     const bus = this.bus();
     if (bus.self.identity !== this.manifest.submitter) return;
-    const fresh = spans.filter((span) => !span.accepted && !this.#mayChange(span) && !this.#accepting.has(acceptanceKey(span)));
+    // A delivery is accepted as a whole, or a large job would fill its root ledger.
+    const coalesced = new Map(spans.map((span) => ({ ...span, ...span.shard })).map((span) => [acceptanceKey(span), span]));
+    const fresh = [...coalesced.values()].filter(
+      (span) => !span.accepted && !this.#mayChange(span) && !this.#accepting.has(acceptanceKey(span)),
+    );
     for (let at = 0; at < fresh.length; at += acceptedSpansMax) {
       const some = fresh.slice(at, at + acceptedSpansMax);
       for (const span of some) this.#accepting.add(acceptanceKey(span));

@@ -8,9 +8,9 @@ import { queueContract } from '../kernel/protocol/contracts/queue.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import { constraintsOf, constraintSentence, exclusionThere, type ExclusionCode } from '../kernel/protocol/exclusions.ts';
 import type { Bus } from '../kernel/service.ts';
+import { isOutdatedTab } from '../kernel/outdated-tab.ts';
 import { valueOf } from './errors.ts';
 import { journeysOf } from './journeys.ts';
-import { isTooOldFor } from './outdated-donors.ts';
 import type { Journey, Metrics, MemberStanding, Standing } from './types.ts';
 
 type Told = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
@@ -23,7 +23,7 @@ export async function standingOf(bus: Bus, job: JobId): Promise<Standing> {
     claimed,
     lentItems,
   } = valueOf(await bus.ask(schedulerContract, 'standings', 'query', { job }), 'The members could not be asked').body;
-  const members = await Promise.all(replies.map((member) => markedIfOutdated(bus, job, member)));
+  const members = await Promise.all(replies.map((member) => markedIfOutdated(bus, member)));
   const saved = await bus.ask(queueContract, 'checkpoints', 'query', { job, range: [0, jobItemsMax] });
   const journeys = await withPresent(bus, job, journeysOf(saved.ok ? saved.value.body.checkpoints : []), members);
   const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
@@ -39,9 +39,9 @@ export async function standingOf(bus: Bus, job: JobId): Promise<Standing> {
 }
 
 /** A tab that is too old to read the manifest reports only that it does not know the job. */
-async function markedIfOutdated(bus: Bus, job: JobId, member: Told): Promise<Told> {
+async function markedIfOutdated(bus: Bus, member: Told): Promise<Told> {
   const { peer, standing } = member;
-  if (standing?.known !== false || (await isTooOldFor(bus, peer, job)) !== true) return member;
+  if (standing?.known !== false || (await isOutdatedTab(bus, peer)) !== true) return member;
   return { ...member, standing: { ...standing, excludedBy: 'outdated' satisfies ExclusionCode } };
 }
 

@@ -50,7 +50,7 @@ export function keepingSource(bus: () => Bus): KeepingSource {
     const job = jobId(text);
     const results = new Set<ObjectId>();
     for (let from = 0; ;) {
-      const answer = await bus().ask(ledgerContract, 'decisions', 'query', { job, from, max: spansPerAsk });
+      const answer = await bus().ask(ledgerContract, 'decisions', 'query', { job, from, max: spansPerAsk, view: 'root' });
       if (!answer.ok) throw new Error(answer.fault.message);
       const { spans } = answer.value.body;
       for (const { result } of spans) results.add(result);

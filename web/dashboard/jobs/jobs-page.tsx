@@ -13,7 +13,7 @@ export function JobsPage() {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const mine = jobs?.filter((job) => job.manifest.submitter === own) ?? [];
-  const others = jobs?.filter((job) => job.manifest.submitter !== own) ?? [];
+  const others = jobs?.filter((job) => job.manifest.submitter !== own && !job.partial) ?? [];
   // Those that another browser of the same person knows come with the first members.
   const reading = useSnapshot((snapshot) => snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0));
   const groups = useSnapshot((snapshot) => snapshot.groups?.value);

@@ -29,11 +29,12 @@ import {
 } from './schemas.ts';
 import { jobInputSchema } from './job-manifest.ts';
 import { layerSchema, layersMax } from './layers.ts';
+import { deliverySchema, gapsSchema, homesSchema, leaseFields, shardRangesSchema } from './shard.ts';
 
 /** How many ranges of failed items a computed event may list. With more, several events are written. */
 export const failedRangesMax = 512;
 /** How many ranges of items a loan may have. */
-export const lentRangesMax = 64;
+const lentRangesMax = 64;
 /** How many ranges one accepted event may take. With more, several events are written, each shorter than `eventBytesMax`. */
 export const acceptedSpansMax = 512;
 
@@ -76,6 +77,8 @@ export const eventBodySchema = v.variant('kind', [
     opens: v.optional(v.strictObject({ salt: bytes(sealSaltBytes), seals: listOf(eventIdSchema, sealsNamedMax) })),
     /** With 'intervals': the author went on from states of somebody else, and has checked only samples of them. */
     resumed: v.optional(v.literal(true)),
+    /** Makes it a delivery (rule 13): `result` is a bundle whose signed events decide `range`, except for `gaps`. */
+    shard: v.optional(v.strictObject({ lease: eventIdSchema, gaps: gapsSchema, groups: deliverySchema.entries.groups })),
   }),
   /**
    * The author has computed these items, and keeps the answer until enough others have as well. So nobody can copy it. `seal`: lib/seal.ts.
@@ -111,10 +114,12 @@ export const eventBodySchema = v.variant('kind', [
     kind: v.literal('accepted'),
     spans: listOf(v.strictObject({ range: rangeSchema, event: eventIdSchema }), acceptedSpansMax),
   }),
-  /**
-   * Written by a member of the job's home group: the neighbour `to` is to run these items. It decides nothing, but keeps two groups from
-   * doing the same work (rule 13).
-   */
+  /** The home group leases a shard, or takes items of it back (rule 13). */
+  v.strictObject({ kind: v.literal('leased'), ...leaseFields }),
+  v.strictObject({ kind: v.literal('revoked'), lease: eventIdSchema, ranges: shardRangesSchema }),
+  /** Names the acting home and its standbys. The highest (term, event id) counts. */
+  v.strictObject({ kind: v.literal('homed'), term: positive, groups: homesSchema }),
+  /** Formats 1 and 2 lent items to neighbours. Such events are kept so that clocks agree, and have no effect. */
   v.strictObject({
     kind: v.literal('lent'),
     /** In ascending order, without overlaps. */

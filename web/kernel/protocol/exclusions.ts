@@ -17,6 +17,7 @@ const said = {
   },
   'no-storage': { there: 'It has results of the job that no store has room for.', many: 'waiting for storage for its results' },
   broken: { there: 'A part of the job went wrong there: it tries again in a while.', many: 'tried it in vain just now' },
+  'ledger-full': { there: 'Its share of the ledger is full, so it cannot record results.', many: 'no room in the ledger' },
   'other-jobs': { there: 'It works on other jobs.', many: 'at work on other jobs' },
   'none-free': { there: 'No part of the job is free for it.', many: 'idle, and no part is free' },
   'about-to': { there: 'It is about to take a part.', many: 'about to take a part' },

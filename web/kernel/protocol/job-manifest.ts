@@ -94,7 +94,7 @@ const fieldsWith = <R extends v.GenericSchema<unknown, string>, N extends v.Gene
 ) => ({
   network: text(128),
   submitter: identityIdSchema,
-  /** The group in which it was submitted. That group makes sure that everything is run; others run what it lends them (rule 13). */
+  /** The group in which it was submitted. That group makes sure that everything is run; others run the shards that it leases to them (rule 13). */
   home: groupIdSchema,
   /** 32 random hex digits, so that submitting the same thing twice makes two jobs. */
   nonce: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
@@ -160,6 +160,9 @@ export const jobManifestSchema = v.variant('v', [
   }),
 ]);
 export type JobManifest = v.InferOutput<typeof jobManifestSchema>;
+
+/** Older tabs refuse the events of shards, so the jobs that they can read stay in their home group. */
+export const isShardable = (manifest: JobManifest): boolean => manifest.v >= 3;
 
 export const sharedFilesOf = (manifest: JobManifest): readonly SharedFile[] => (manifest.v !== 1 ? (manifest.shared ?? []) : []);
 

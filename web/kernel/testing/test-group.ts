@@ -132,7 +132,7 @@ export class TestGroup {
     items: number,
     parts?: [number, number][],
     keptElsewhere = true,
-    changes: Partial<Extract<JobManifest, { v: 1 }>> | Partial<Extract<JobManifest, { v: 2 }>> = {},
+    changes: Partial<JobManifest> = {},
   ): Promise<JobId> {
     const { bus, self } = peer.kernel;
     const wall = this.clock.wall();
@@ -206,7 +206,8 @@ export class TestGroup {
   async results(peer: TestPeer, job: JobId): Promise<(Uint8Array | string)[]> {
     const { bus } = peer.kernel;
     const items: (Uint8Array | string)[] = [];
-    const { spans } = unwrap(await bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 })).body;
+    const query = bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 }, { timeoutMs: 120_000 });
+    const { spans } = unwrap(await this.clock.finish(query)).body;
     for (const { range, result, outcome } of spans) {
       const answer = unwrap(
         await this.clock.finish(bus.ask(blocksContract, 'segments', 'get', { object: result, segment: 0 }, { timeoutMs: 30_000 })),

@@ -1,14 +1,6 @@
 // The signed events of each job, replicated to every member, and the fold that gives the job's state (rules 1, 6, 9, 10, 12).
 import * as v from 'valibot';
-import {
-  actorsPerJobMax,
-  appendsPerJobMax,
-  eventsPerExchangeMax,
-  exchangeBytesMax,
-  findHopsMax,
-  jobsMax,
-  knownPeopleMax,
-} from '../../limits.ts';
+import { actorsPerJobMax, appendsPerJobMax, eventsPerExchangeMax, exchangeBytesMax, jobsMax, knownPeopleMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { aboutPart, clockSchema, eventBodySchema, signedEventSchema } from '../event.ts';
 import { layerSchema, layersMax } from '../layers.ts';
@@ -41,6 +33,9 @@ import {
   saidMax,
   saidSchema,
 } from '../votes.ts';
+import { deliverySchema } from '../shard.ts';
+import { answersForMax } from './groups.ts';
+import { shardResources } from './ledger-shards.ts';
 
 /** How many event numbers one search for forks compares. */
 export const forkNumbersMax = 1_024;
@@ -67,8 +62,16 @@ export const jobSummarySchema = v.strictObject({
   committed: natural,
   failed: natural,
   priority: v.number(),
-  /** The group that makes sure that everything is run: the one in the manifest, or the one that the submitter has moved the job to. */
+  /** The group that makes sure that everything is run: the one in the manifest, or one that has taken over. */
   home: groupIdSchema,
+  /** The job is not at home in this group. */
+  away: v.optional(v.literal(true)),
+  /** This copy is not kept up to date, so its state and counts mean little. `finds lookup` completes it. */
+  partial: v.optional(v.literal(true)),
+  /** `active`: all work is handed out by leases. `here` counts this group's shards, and `version` changes with any lease. */
+  sharding: v.optional(v.strictObject({ active: v.boolean(), here: natural, version: natural })),
+  /** This tab has used up its share of the ledger, so it must not compute the job. */
+  unwritable: v.optional(v.literal(true)),
   /** Only of a job that was submitted with a list of them. */
   layers: v.optional(listOf(layerSchema, layersMax)),
   /** Items per second over the last seconds, as they arrived here. */
@@ -81,6 +84,9 @@ export const jobSummarySchema = v.strictObject({
 });
 export type JobSummary = v.InferOutput<typeof jobSummarySchema>;
 
+/** Another group's job, of which this one has no shard. */
+export const isDormant = ({ away, sharding }: JobSummary): boolean => away === true && (sharding?.here ?? 0) === 0;
+
 export const decidedSpanSchema = v.strictObject({
   range: rangeSchema,
   outcome: v.picklist(['ok', 'failed']),
@@ -91,6 +97,15 @@ export const decidedSpanSchema = v.strictObject({
   actor: peerIdSchema,
   tookMs: amount,
   accepted: v.boolean(),
+  /** The delivery that the span belongs to. The submitter accepts this event and range. With `problem`, the bundle could not be read. */
+  shard: v.optional(
+    v.strictObject({
+      event: eventIdSchema,
+      range: rangeSchema,
+      groups: deliverySchema.entries.groups,
+      problem: v.optional(v.picklist(['unreachable', 'invalid'])),
+    }),
+  ),
   /** Only in jobs whose answers are checked. */
   checked: v.optional(
     v.strictObject({
@@ -152,7 +167,7 @@ export const partsPerAnswerMax = 512;
 
 export const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
 
-/** How what is known of a job here compares with what a neighbouring group knows, as far as the bridge has heard. */
+/** How what is known of a job here compares with what another group knows. */
 export const relationSchema = v.strictObject({
   group: groupIdSchema,
   job: jobIdSchema,
@@ -160,7 +175,7 @@ export const relationSchema = v.strictObject({
   /** How many events are held here, and how many there. */
   ours: natural,
   theirs: natural,
-  /** How many events came over this bridge, and when the last one did, by the wall clock here. */
+  /** How many events came from there, and when the last one did, by the wall clock here. */
   mergedEvents: natural,
   lastMergeAt: v.nullable(amount),
   /**
@@ -171,21 +186,10 @@ export const relationSchema = v.strictObject({
 });
 export type ClockRelationOfJob = v.InferOutput<typeof relationSchema>;
 export const relationsMax = 512;
-/** How many jobs' clocks go over a bridge in one message. */
-export const sharesPerMessageMax = 64;
 
-/** How many loans, and how many undecided ranges of one loan, an answer may have. */
-export const loansMax = 1_024;
-export const loanRunsMax = 256;
-export const loanSchema = v.strictObject({
-  event: eventIdSchema,
-  /** The member who lent the items. */
-  actor: peerIdSchema,
-  to: groupIdSchema,
-  round: natural,
-  /** The undecided items of the loan, in ascending order, without overlaps. */
-  open: listOf(rangeSchema, loanRunsMax),
-});
+/** Which undecided items are meant: all of the job's, the same without regard to this group's shards, those that this group may run, or those that it should queue. */
+const lookupScopes = ['job', 'root', 'runnable', 'queueable'] as const;
+export type LookupScope = (typeof lookupScopes)[number];
 
 export const foundJobsMax = 64;
 /** How many dropped jobs one message may name. */
@@ -194,9 +198,11 @@ export const overMax = 256;
 export const nodeChildren = 16;
 /** How many bytes of SHA-256 are used. To find two sets of jobs with the same hash takes about 2^64 tries. */
 export const hashBytesOfNode = 16;
+/** Sent by older tabs, and ignored. */
 const findFields = {
-  hops: v.pipe(natural, v.maxValue(findHopsMax)),
-  request: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
+  hops: v.optional(natural),
+  request: v.optional(text(32)),
+  atHome: v.optional(v.boolean()),
 };
 
 /**
@@ -223,6 +229,8 @@ export const ledgerContract = contract({
       insert: operation('member', signedJobSchema, v.strictObject({ job: jobIdSchema })),
       query: operation('local', empty, v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) })),
       get: operation('member', v.strictObject({ job: jobIdSchema }), signedJobSchema),
+      /** The jobs of a submitter that are held here, the newest first. */
+      lookup: operation('member', v.strictObject({ submitter: identityIdSchema }), v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) })),
       /** Signs a manifest and announces it. Like `events create`, it answers with how many other identities have acknowledged. */
       create: operation(
         'local',
@@ -232,10 +240,19 @@ export const ledgerContract = contract({
     },
     /** The details of the fold. */
     decisions: {
-      /** Decided ranges from item `from` on, in ascending order, at most `max`. `by` says who ran what. */
+      /**
+       * Decided ranges from item `from` on, in ascending order, at most `max`. `by` says who ran what. For a sharded job the default
+       * fetches the bundles up to `end`; `view` 'root' gives whole deliveries instead, and 'local' only parts whose events are held here.
+       */
       query: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, from: natural, max: positive }),
+        v.strictObject({
+          job: jobIdSchema,
+          from: natural,
+          end: v.optional(natural),
+          max: positive,
+          view: v.optional(v.picklist(['root', 'local'])),
+        }),
         v.strictObject({ spans: listOf(decidedSpanSchema, 10_000) }),
       ),
       /**
@@ -244,7 +261,13 @@ export const ledgerContract = contract({
        */
       lookup: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, from: natural, end: v.optional(natural), max: positive }),
+        v.strictObject({
+          job: jobIdSchema,
+          from: natural,
+          end: v.optional(natural),
+          max: positive,
+          scope: v.optional(v.picklist(lookupScopes)),
+        }),
         v.strictObject({
           undecided: listOf(
             v.strictObject({
@@ -253,11 +276,15 @@ export const ledgerContract = contract({
               failedBy: listOf(identityIdSchema, 16),
               /** Then the range is a part that somebody has computed, and answers about exactly this range are compared. */
               said: v.optional(saidSchema),
+              /** The lease under which this group computes the range. No event may span two. */
+              shard: v.optional(eventIdSchema),
             }),
             10_000,
           ),
           /** Of the items from `from` to `end`, in ascending order. */
           long: listOf(longItemSchema, longItemsPerAnswerMax),
+          /** With scope 'queueable': smaller parts would fill the ledger before the job ends. */
+          partItemsMin: v.optional(positive),
         }),
       ),
       /** `settingVersion` and `round` are the highest so far. */
@@ -288,7 +315,11 @@ export const ledgerContract = contract({
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({ people: listOf(personSchema, peopleMax), findings: v.nullable(findingsSchema) }),
       ),
-      get: operation('local', v.strictObject({ job: jobIdSchema, identity: identityIdSchema }), personSchema),
+      get: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, identity: identityIdSchema, at: v.optional(v.strictObject(aboutPart)) }),
+        personSchema,
+      ),
       /** Whom this tab's own jobs have shown to be reliable, for as long as those are kept: the most reliable first. */
       lookup: operation('local', empty, v.strictObject({ known: listOf(identityIdSchema, knownPeopleMax) })),
     },
@@ -319,10 +350,7 @@ export const ledgerContract = contract({
     },
     /** What was given in the name of teams, to all jobs known here. */
     teams: { query: operation('local', empty, v.strictObject({ gifts: listOf(teamGiftSchema, teamGiftsMax) })) },
-    /** The undecided items of a job that groups have lent to each other (rule 13). */
-    loans: {
-      query: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ loans: listOf(loanSchema, loansMax) })),
-    },
+    ...shardResources,
     /** Where the values of a job's items are. */
     batches: {
       /** The batches that touch [from, end), in ascending order, at most `batchesPerAnswerMax`. */
@@ -350,10 +378,11 @@ export const ledgerContract = contract({
        * this one counts), or after `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the highest so far,
        * and a new round gets its number here. An append or a close that does not go behind the last append is 'refused'. An `accepted`
        * event is answered once it is durable here, if anything is: others hear of it, but whoever reads results need not wait for them.
+       * `acknowledged: false` asks for the same.
        */
       create: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, body: eventBodySchema }),
+        v.strictObject({ job: jobIdSchema, body: eventBodySchema, acknowledged: v.optional(v.literal(false)) }),
         v.strictObject({ event: eventIdSchema, acknowledged: natural }),
       ),
       /**
@@ -408,39 +437,19 @@ export const ledgerContract = contract({
         v.strictObject({ unlike: listOf(v.pipe(v.string(), v.regex(/^[0-9a-f]$/)), nodeChildren) }),
       ),
     },
-    /**
-     * Looks for jobs beyond this group, from group to group, over up to `hops` bridges. Each question has a random number (`request`), so
-     * that nobody handles it twice. What is found is kept.
-     */
+    /** Looks for jobs in other groups, and keeps what it finds. A caller from another group only gets what is held here. */
     finds: {
-      /** With `atHome`, only those answer whose group is the job's home, or who know that it has ended. Fault: 'not-found'. */
-      lookup: operation('member', v.strictObject({ job: jobIdSchema, atHome: v.boolean(), ...findFields }), signedJobSchema),
-      /** All jobs of one submitter, those known here included. */
+      /** This tab follows the job from then on. Fault: 'not-found'. */
+      lookup: operation('member', v.strictObject({ job: jobIdSchema, ...findFields }), signedJobSchema),
+      /** Fetches all jobs of a submitter, and returns the newest. */
       query: operation(
         'member',
         v.strictObject({ submitter: identityIdSchema, ...findFields }),
         v.strictObject({ jobs: listOf(signedJobSchema, foundJobsMax) }),
       ),
     },
-    /** Between two bridges: the jobs that both their groups take part in. */
-    shares: {
-      /**
-       * The clocks of these jobs, but only what has changed since the last answer. What `clock` names replaces what was known of these
-       * authors, or everything if `whole`. `dots` is how many events there are then. `unknown`: jobs that are not held here. `stale`: jobs
-       * whose whole clock is needed.
-       */
-      update: operation(
-        'member',
-        v.strictObject({
-          group: groupIdSchema,
-          jobs: listOf(
-            v.strictObject({ job: jobIdSchema, whole: v.boolean(), clock: clockSchema, dots: natural, digest: hashSchema }),
-            sharesPerMessageMax,
-          ),
-        }),
-        v.strictObject({ unknown: listOf(jobIdSchema, sharesPerMessageMax), stale: listOf(jobIdSchema, sharesPerMessageMax) }),
-      ),
-    },
+    /** The groups that this tab answers for. Tabs that predate shards lack this resource, which is how they are recognised. */
+    aliases: { query: operation('member', empty, v.strictObject({ groups: listOf(groupIdSchema, answersForMax) })) },
     /** If clocks are equal and digests are not, somebody has signed two events with one number. Both are found and kept. */
     forks: {
       /** Takes a digest for each author, and returns the authors whose digest differs here. */
@@ -463,7 +472,7 @@ export const ledgerContract = contract({
   publishes: {
     /** All jobs, newest first: within 20 ms when one has come or ended, else at most every 100 ms. */
     jobs: v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) }),
-    /** At a bridge: the jobs shared with neighbours, the latest changed first, at most every 250 ms. Empty elsewhere. */
+    /** The jobs that this tab exchanges with other groups, the latest first. */
     relations: v.strictObject({ relations: listOf(relationSchema, relationsMax) }),
     /** What has just been decided. The queue drops its records of this at once. */
     decided: v.strictObject({ job: jobIdSchema, ranges: listOf(rangeSchema, 10_000), ended: v.boolean() }),

@@ -1,10 +1,10 @@
 // What a store drops when it needs room, and in which order. Pure: nothing is dropped here.
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
+import { manifestsMax } from '../../limits.ts';
 import type { ObjectBook } from './object-book.ts';
 import type { SliceMeta } from './slice-values.ts';
 import type { Slot } from './slots.ts';
 
-export const manifestsMax = 50_000;
 export const manifestsBytesMax = 64 * 1024 * 1024;
 /** How many more manifests are dropped than needed, so that the next ones fit too. */
 const manifestsPerTurn = 256;

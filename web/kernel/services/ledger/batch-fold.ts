@@ -1,9 +1,10 @@
 // The items in one batch of a job's input, and what the events about that batch decide (rule 6).
 import type { EventId, IdentityId } from '../../lib/ids.ts';
+import { subtract } from '../../lib/range-list.ts';
 import { RangeMap, RangeSet, type Entry } from '../../lib/ranges.ts';
 import type { InputBatch } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { decidedAnew, openedAt, withAccepted, withFailed, withOk, type Candidate, type Cell } from './cell.ts';
+import { decidedAnew, openedAt, withAccepted, withFailed, withFailedShard, withOk, type Candidate, type Cell } from './cell.ts';
 import { endOf } from './chain.ts';
 import type { Changes } from './changes.ts';
 import type { EventTable } from './event-table.ts';
@@ -68,14 +69,14 @@ export class BatchFold {
 
   /** Takes the computed event in `row`, and what the submitter took of it. Returns whether it has results for items of this batch. */
   add(row: number, event: Computed, takings: readonly Taking[], changes: Changes): boolean {
-    const { range, round, failed } = event.body;
+    const { range, round } = event.body;
     const [first, end] = this.#clip(range);
     if (first >= end) return false;
     const known = this.#byRound.get(round);
     if (known === undefined) this.#byRound.set(round, [row]);
     else known.push(row);
     this.#fold(row, event, [first, end], takings, changes);
-    return [...outcomesOf(range, failed, [first, end])].some(({ ok }) => ok);
+    return [...outcomesOf(event.body, [first, end])].some(({ ok }) => ok);
   }
 
   /** The computed event in `row`, which is here already, counts from now on. */
@@ -153,15 +154,17 @@ export class BatchFold {
   }
 
   #fold(row: number, event: Computed, within: Range, takings: readonly Taking[], changes: Changes): void {
-    const { range, round, failed } = event.body;
+    const { range, round, shard } = event.body;
     const id = this.needs.table.idAt(row);
     const candidate: Candidate = { id, identity: event.identity };
     const voices = this.needs.voices();
-    const says = this.needs.says(row);
-    const outcomes = says === undefined ? [] : outcomesOf(range, says === 'ok' ? failed : [range], within);
+    // A delivery was voted on inside its shard.
+    const says = shard === undefined ? this.needs.says(row) : 'ok';
+    const withFailure = shard === undefined ? withFailed : withFailedShard;
+    const outcomes = says === undefined ? [] : outcomesOf(says === 'ok' ? event.body : { ...event.body, failed: [range] }, within);
     for (const { first, end, ok } of outcomes) {
       this.#update([first, end], changes, (cell) =>
-        (cell?.round ?? 0) !== round ? cell : ok ? withOk(cell, candidate, voices) : withFailed(cell, candidate, voices),
+        (cell?.round ?? 0) !== round ? cell : ok ? withOk(cell, candidate, voices) : withFailure(cell, candidate, voices),
       );
     }
     for (const taking of takings) {
@@ -171,10 +174,10 @@ export class BatchFold {
   }
 
   #take(id: EventId, event: Computed, { by, range: within }: Taking, changes: Changes): void {
-    const { range, round, failed } = event.body;
+    const { round } = event.body;
     const candidate: Candidate = { id, identity: event.identity };
     const voices = this.needs.voices();
-    for (const { first, end, ok } of outcomesOf(range, failed, within)) {
+    for (const { first, end, ok } of outcomesOf(event.body, within)) {
       const outcome = ok ? 'ok' : 'failed';
       this.#update([first, end], changes, (cell) =>
         (cell?.round ?? 0) !== round ? cell : withAccepted(cell, { by, outcome, candidate }, voices),
@@ -218,6 +221,7 @@ export class BatchFold {
   #credit(event: EventId, items: number): void {
     const { table } = this.needs;
     const computed = table.eventAt(table.rowOf(event)!) as Computed;
+    if (computed.body.shard !== undefined) return;
     const { identity } = computed;
     this.itemsOf.set(identity, (this.itemsOf.get(identity) ?? 0) + items);
     const giver = giverOf(computed);
@@ -256,7 +260,11 @@ export const giverFrom = (giver: string) => ({ team: giver.slice(0, -64), identi
 /**
  * The ranges of `within` that the event covers, each with how it ended. `failed` is in ascending order and does not overlap (checks.ts).
  */
-function* outcomesOf(range: Range, failed: readonly Range[], within: Range): Generator<{ first: number; end: number; ok: boolean }> {
+function* outcomesOf({ range, failed, shard }: Computed['body'], within: Range): Generator<{ first: number; end: number; ok: boolean }> {
+  for (const covered of shard === undefined ? [range] : subtract([range], shard.gaps)) yield* outcomesIn(covered, failed, within);
+}
+
+function* outcomesIn(range: Range, failed: readonly Range[], within: Range): Generator<{ first: number; end: number; ok: boolean }> {
   const first = Math.max(range[0], within[0]);
   const end = Math.min(range[1], within[1]);
   let at = first;

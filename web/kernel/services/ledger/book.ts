@@ -15,7 +15,7 @@ import {
   ledgerBytesPerIdentityMax,
 } from '../../limits.ts';
 import type { Platform, WriteOp } from '../../platform.ts';
-import type { LedgerEvent, SignedEvent } from '../../protocol/event.ts';
+import type { SignedEvent } from '../../protocol/event.ts';
 import type { SignedJob } from '../../protocol/job-manifest.ts';
 import { tooManyKept, tooManyUnderWay } from '../../protocol/next-job.ts';
 import { nothingDenied, type Denied } from '../../protocol/deny-list.ts';
@@ -25,7 +25,7 @@ import type { Piece } from './event-table.ts';
 import { JobLog, xorInto } from './job-log.ts';
 import { openPacked } from './packed-events.ts';
 import { Shares } from './shares.ts';
-import { eventKey, loadLedger, snapshotKey } from './store-loading.ts';
+import { eventKey, loadLedger, snapshotKey, type KeptPiece } from './store-loading.ts';
 import { eventIsSigned, idOfEvent, openJob, readEvent, type OpenedEvent, type OpenedJob } from './signed.ts';
 
 export interface BookListener {
@@ -95,8 +95,18 @@ export class Book {
     return this.#logs.size;
   }
 
-  logs(): Iterable<JobLog> {
-    return this.#logs.values();
+  /** The jobs, without the logs of their shards. */
+  *logs(): Iterable<JobLog> {
+    for (const log of this.#logs.values()) if (log.scope === undefined) yield log;
+  }
+
+  addShard(log: JobLog): void {
+    this.#track(log, () => void this.#logs.set(log.id, log));
+    this.#sorted = undefined;
+  }
+
+  dropShard(log: JobLog): Promise<void> {
+    return this.#dropAll([log]);
   }
 
   /** One number for everything that is held: two equal books have the same. */
@@ -166,15 +176,17 @@ export class Book {
 
   /** Folds what this profile has stored. Faults: 'storage'. */
   load(): Promise<Outcome<void>> {
-    return loadLedger(this.platform, this.network, (job, pieces) => {
-      const log = this.#hold(job);
-      for (const { key, loose, events } of pieces) {
-        if (!loose) log.snapshots.push(key);
-        for (const event of events) this.#add(log, event, loose);
-      }
-      if (log.fold.ended) log.endedAt = log.latestAt;
-      this.#entomb(log);
-    });
+    return loadLedger(this.platform, this.network, (job, pieces) => this.restore(this.#hold(job), pieces));
+  }
+
+  /** Folds events that were read from disk. */
+  restore(log: JobLog, pieces: readonly KeptPiece[]): void {
+    for (const { key, loose, events } of pieces) {
+      if (!loose) log.snapshots.push(key);
+      for (const event of events) this.#add(log, event, loose);
+    }
+    if (log.ended) log.endedAt = log.latestAt;
+    this.#entomb(log);
   }
 
   /** Keeps a job from outside. One that is known already is no error. Faults: 'refused', 'malformed', 'overloaded', 'storage'. */
@@ -187,7 +199,7 @@ export class Book {
   refusalOfNext(submitter: IdentityId): string | undefined {
     if ((this.#jobsOf.get(submitter) ?? 0) < jobsInFlightPerIdentityMax) return undefined;
     let inFlight = 0;
-    for (const { manifest, ended } of this.#logs.values()) if (manifest.submitter === submitter && !ended) inFlight++;
+    for (const { manifest, ended } of this.logs()) if (manifest.submitter === submitter && !ended) inFlight++;
     return inFlight < jobsInFlightPerIdentityMax ? undefined : tooManyUnderWay;
   }
 
@@ -252,7 +264,7 @@ export class Book {
             ? 'That is not an event.'
             : (refusalOfEvent(event, log.id, log.manifest) ??
               log.refusal(event) ??
-              this.#full(event, signed) ??
+              this.noRoomFor(event.identity, signed.bytes.length) ??
               (await this.#unsigned(event, signed)));
         if (why !== undefined) refused.push({ at, why });
         else fresh.set(id, { id, event: event!, signed, at });
@@ -282,7 +294,7 @@ export class Book {
       events = events.filter(({ event }) => event.body.kind === 'setting');
     }
     const decided: Range[] = [];
-    const wasEnded = log.fold.ended;
+    const wasEnded = log.ended;
     let itemsNow = 0;
     for (const event of events) {
       const ranges = this.#add(log, event)?.decided ?? [];
@@ -290,8 +302,8 @@ export class Book {
       // What was done before this tab heard of the job says nothing about its speed.
       if (event.event.at >= log.knownSince) itemsNow += ranges.reduce((sum, [first, end]) => sum + end - first, 0);
     }
-    if (itemsNow > 0) log.rate.add(this.platform.clock.now(), itemsNow);
-    const ended = log.fold.ended;
+    if (itemsNow > 0) log.rate.add(this.platform.clock.now(), itemsNow, log.fold.leases.version > 0);
+    const ended = log.ended;
     if (ended !== wasEnded) log.endedAt = ended ? log.latestAt : null;
     this.#entomb(log);
     this.listener.changed(log, decided, ended && !wasEnded);
@@ -355,7 +367,7 @@ export class Book {
   async deny(denied: Denied, own: IdentityId): Promise<readonly JobLog[]> {
     this.#denied = denied;
     const gone: JobLog[] = [];
-    for (const log of this.#logs.values()) {
+    for (const log of this.logs()) {
       const why = denied.whyJob(factsOf(log));
       if (why === log.denial) continue;
       this.#track(log, () => (log.denial = why));
@@ -388,7 +400,7 @@ export class Book {
       this.#sorted = undefined;
     });
     const { submitter } = log.manifest;
-    this.#jobsOf.set(submitter, (this.#jobsOf.get(submitter) ?? 1) - 1);
+    if (log.scope === undefined) this.#jobsOf.set(submitter, (this.#jobsOf.get(submitter) ?? 1) - 1);
     this.listener.dropped(log.id);
     if (isOver(log.manifest, this.platform.clock.wall() + clocksDifferMsMax)) this.#noteOver(log.id);
   }
@@ -434,9 +446,10 @@ export class Book {
     return added;
   }
 
-  #full({ identity }: LedgerEvent, signed: SignedEvent): string | undefined {
-    if (this.#bytes + signed.bytes.length > ledgerBytesMax) return `This tab already keeps ${ledgerBytesMax / 1024 / 1024} MiB of events.`;
-    return this.#shares.hasRoom(identity, signed.bytes.length)
+  /** Why this tab cannot keep that many more bytes of an identity's events; undefined if it can. */
+  noRoomFor(identity: IdentityId, bytes: number): string | undefined {
+    if (this.#bytes + bytes > ledgerBytesMax) return `This tab already keeps ${ledgerBytesMax / 1024 / 1024} MiB of events.`;
+    return this.#shares.hasRoom(identity, bytes)
       ? undefined
       : `This tab already keeps ${ledgerBytesPerIdentityMax / 1024 / 1024} MiB of events of that identity.`;
   }

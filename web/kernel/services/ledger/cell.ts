@@ -31,6 +31,8 @@ export interface Cell {
   readonly ok: Candidate | null;
   readonly okCount: number;
   readonly failures: number;
+  /** Shards in which the items have failed for good, and the one of those deliveries with the smallest id. */
+  readonly failedShards?: { readonly count: number; readonly event: EventId };
   /** For each identity, its failure with the smallest id. Of these, the `failedOfMax` smallest are kept, in ascending order. */
   readonly failed: readonly Candidate[];
   /** The acceptance with the smallest event id. */
@@ -56,6 +58,12 @@ export function withFailed(cell: Cell | undefined, candidate: Candidate, voices:
   return decided({ ...facts, failures: facts.failures + 1, failed: firstOfEach(facts.failed, candidate) }, voices);
 }
 
+export function withFailedShard(cell: Cell | undefined, { id }: Candidate, voices: number): Cell {
+  const facts = cell ?? nothing;
+  const { count, event } = facts.failedShards ?? { count: 0, event: id };
+  return decided({ ...facts, failedShards: { count: count + 1, event: id < event ? id : event } }, voices);
+}
+
 export function withAccepted(cell: Cell | undefined, acceptance: Acceptance, voices: number): Cell {
   const facts = cell ?? nothing;
   if (facts.accepted !== null && !earlier(acceptance, facts.accepted)) return cell!;
@@ -71,9 +79,11 @@ export const decidedAnew = (cell: Cell, voices: number): Cell => decided(cell, v
 export const failedBy = (cell: Cell): readonly IdentityId[] => cell.failed.map(({ identity }) => identity).toSorted();
 
 /** What the submitter accepted beats everything. After that a result beats failures, and among results the smallest id wins. */
-function decide({ ok, failures, failed, accepted }: Facts, voices: number): Decision | null {
+function decide({ ok, failures, failed, failedShards, accepted }: Facts, voices: number): Decision | null {
   if (accepted !== null) return { outcome: accepted.outcome, event: accepted.candidate.id, accepted: true };
   if (ok !== null) return { outcome: 'ok', event: ok.id, accepted: false };
+  // One stranger can be a whole group, so a second shard must confirm a failure.
+  if (failedShards !== undefined && failedShards.count >= 2) return { outcome: 'failed', event: failedShards.event, accepted: false };
   const enough =
     (voices === 0 && failures > 0) || failures >= itemAttemptsOfAnyMax || (failures >= itemAttemptsMax && failed.length >= voices);
   return enough ? { outcome: 'failed', event: failed[0]!.id, accepted: false } : null;

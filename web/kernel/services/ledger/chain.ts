@@ -28,8 +28,8 @@ export class Chain {
   #batches: readonly InputBatch[];
   #open: boolean;
 
-  constructor(manifest: JobManifest) {
-    this.#batches = [{ batch: null, first: 0, input: manifest.input }];
+  constructor(manifest: JobManifest, first: InputBatch = { batch: null, first: 0, input: manifest.input }) {
+    this.#batches = [first];
     this.#open = manifest.open === true;
   }
 

@@ -4,7 +4,7 @@
 import { peerBelongsTo, type JobId } from '../../lib/ids.ts';
 import { afterLifeMs, jobItemsMax, jobLifeMsMax } from '../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
-import { checkingOf, isChecked, layersOf, type JobInput, type JobManifest } from '../../protocol/job-manifest.ts';
+import { checkingOf, isChecked, isShardable, layersOf, type JobInput, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
 /** How many times longer than its limit an item may have run: a worker that rests now and then still computes a tenth of the time. */
@@ -15,6 +15,8 @@ const clockSkewMsMax = 24 * 3_600_000;
 /** Tabs that know nothing of such events may take part in the job, and would refuse them. */
 const notChecked = 'Answers of this job are not checked against each other.';
 const otherChecks = 'Answers of this job are not checked in that way.';
+
+const notShardable = 'A job of this manifest version has no shards.';
 
 export const expiredWhy = 'The job has expired.';
 
@@ -61,6 +63,9 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
         return 'The event is about items the job does not have.';
       if (!isChecked(manifest) && (body.near !== undefined || body.opens !== undefined)) return notChecked;
       if (body.resumed && manifest.redundancy !== 'intervals') return otherChecks;
+      if (body.shard !== undefined && !isShardable(manifest)) return notShardable;
+      if (body.shard !== undefined && !ascendingWithin(body.shard.gaps, [body.range[0] + 1, body.range[1] - 1]))
+        return 'The gaps of the delivery are not inside its range.';
       return ascendingWithin(body.failed, body.range) ? undefined : 'The failed items are not in order, or not in the range.';
     case 'sealed':
     case 'compared':
@@ -82,6 +87,12 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
         (body.layers !== undefined && layersOf(manifest) === undefined ? 'The job was submitted without a list of layers.' : undefined) ??
         refusalOfAppend(body, manifest)
       );
+    case 'leased':
+    case 'revoked':
+      if (body.ranges.some(outside)) return 'The event is about items the job does not have.';
+      return isShardable(manifest) ? undefined : notShardable;
+    case 'homed':
+      return isShardable(manifest) ? undefined : notShardable;
     case 'lent':
       return body.ranges.some(outside)
         ? 'The event is about items the job does not have.'

@@ -61,6 +61,8 @@ export class EventTable {
   readonly #rare: Rare[] = [];
   readonly #rareAt = new Map<string, number>();
   readonly #whole = new Map<number, Whole>();
+  /** The fold reads a delivery once for each of its ranges. */
+  #decoded: { readonly row: number; readonly event: LedgerEvent } | undefined;
   readonly #byId = new RowIndex((row) => idHash(this.#view, row * rowBytes));
   readonly #byDot = new RowIndex((row) => dotHash(this.#authorNumber(row), this.nAt(row)));
   /** For events that share author and number (a fork): the first one's row, and the rows of the others. */
@@ -147,7 +149,10 @@ export class EventTable {
 
   eventAt(row: number): LedgerEvent {
     const whole = this.#whole.get(row);
-    if (whole !== undefined) return whole.event ?? readEvent(whole.signed!)!;
+    if (whole !== undefined) {
+      if (this.#decoded?.row !== row) this.#decoded = { row, event: whole.event ?? readEvent(whole.signed!)! };
+      return this.#decoded.event;
+    }
     const at = row * rowBytes;
     const view = this.#view;
     return computedEvent(
@@ -235,7 +240,7 @@ export class EventTable {
   /** Writes a computed event into its row. False if a row cannot hold all of it. */
   #fill(row: number, event: LedgerEvent, body: ComputedBody, signed: SignedEvent | undefined): boolean {
     const { range, round, record, result, resultHash, tookMs } = body;
-    if (range[1] > itemMax || (signed !== undefined && signed.signature.length !== 64)) return false;
+    if (range[1] > itemMax || body.shard !== undefined || (signed !== undefined && signed.signature.length !== 64)) return false;
     const at = row * rowBytes;
     const view = this.#view;
     if (record !== null) hexInto(record, this.#bytes, at + recordAt);

@@ -97,7 +97,8 @@ export function answerClocks(book: Book, request: ClocksRequest): ClocksReply {
   }
   // Manifests first, because events are of no use without them.
   for (const log of book.between(request.window.after, request.window.until)) {
-    if (named.has(log.id)) continue;
+    // A member learns of shards from the group's agent.
+    if (named.has(log.id) || log.scope !== undefined) continue;
     bytes += log.signed.bytes.length + wrapBytes;
     if (answer.jobs.length > 0 && (bytes > exchangeBytesMax || answer.jobs.length >= jobsPerAnswerMax)) {
       answer.more = true;

@@ -1,146 +1,144 @@
-// Looks for jobs that this group does not know, over the bridges from group to group, up to a few hops away. Each question has a number, so
-// that it goes nowhere twice. Jobs that were found are kept here, and followed from then on where they were found.
-import { forgetOldest } from '../../lib/forget-oldest.ts';
-import type { GroupId, IdentityId, PeerId } from '../../lib/ids.ts';
-import { FaultError, type Outcome } from '../../lib/outcome.ts';
-import { speakingBridge } from '../../lib/speaking-bridge.ts';
-import { findTimeoutMs } from '../../limits.ts';
-import type { RequestOf } from '../../protocol/contract.ts';
-import type { GroupsView } from '../../protocol/contracts/groups.ts';
+// Finds jobs in other groups through the tracker, and announces the jobs of this group there.
+import { atMost } from '../../lib/at-most.ts';
+import type { GroupId, IdentityId, JobId } from '../../lib/ids.ts';
+import { FaultError, failure } from '../../lib/outcome.ts';
+import type { Cancel } from '../../platform.ts';
 import { foundJobsMax, ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { SignedJob } from '../../protocol/job-manifest.ts';
-import type { Bus, Call } from '../../service.ts';
+import type { ServiceContext } from '../../service.ts';
 import type { Book } from './book.ts';
-import type { Bridges } from './bridges.ts';
+import { jobKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from './job-log.ts';
+import type { Roles } from './roles.ts';
+import { openJob, type OpenedJob } from './signed.ts';
 
-type Lookup = RequestOf<typeof ledgerContract, 'finds', 'lookup'>;
-type Query = RequestOf<typeof ledgerContract, 'finds', 'query'>;
+const timeoutMs = 10_000;
+/** After this long a job opens with the events that have arrived so far. */
+const firstSyncMsMax = 15_000;
+const announceDelayMs = 50;
+const fetchesAtOnce = 8;
 
-/** How many questions of others this tab passes on at the same time. */
-const passedOnMax = 16;
-
-/** Whom to ask next, and which group the answer comes from. */
-interface Way {
-  readonly peer: PeerId;
-  readonly group: GroupId;
-  readonly hops: number;
-  /** Whether it is a member of this group, who will ask further itself. */
-  readonly near: boolean;
-}
+const submitterKey = (submitter: IdentityId): string => `jobs ${submitter}`;
 
 export class Finder {
-  readonly #seen = new Set<string>();
-  #view: GroupsView | undefined;
-  #passing = 0;
+  #announced = new Set<JobId>();
+  readonly #finding = new Map<JobId, Promise<JobLog>>();
+  #timer: Cancel | undefined;
+  #running = false;
 
   constructor(
-    private readonly bus: Bus,
+    private readonly context: ServiceContext<typeof ledgerContract>,
     private readonly book: Book,
-    private readonly bridges: Bridges,
+    private readonly roles: Roles,
+    private readonly groups: GroupSync,
   ) {}
 
-  see(view: GroupsView): void {
-    this.#view = view;
+  start(): void {
+    this.#running = true;
+    for (const log of this.book.logs()) this.changed(log);
   }
 
-  /** @throws FaultError 'not-found', 'overloaded' */
-  async job(request: Lookup, call: Call): Promise<JobLog> {
-    const known = this.book.get(request.job);
-    if (known !== undefined && (!request.atHome || this.#isCurrent(known))) return known;
-    const found = await this.#pass(request, call, async (ways) => {
-      let found: JobLog | undefined;
-      const answers = ways.map(async (way) => {
-        const reply = await this.bus.ask(ledgerContract, 'finds', 'lookup', { ...request, hops: way.hops }, this.#to(way));
-        if (!reply.ok) throw new FaultError(reply.fault.code, reply.fault.message);
-        const log = await this.#keep(reply.value.body, ({ id }) => id === request.job);
-        // One way is enough: following the job on another would bring everything twice.
-        if (found === undefined) this.#follow(log, way);
-        return (found ??= log);
-      });
-      return Promise.any(answers).catch(() => undefined);
+  stop(): void {
+    this.#running = false;
+    this.#timer?.();
+    this.#timer = undefined;
+  }
+
+  changed(log: JobLog): void {
+    if (!this.#running || this.#announced.has(log.id) === this.#isServed(log)) return;
+    // The whole list is sent each time, so a long one is sent less often.
+    this.#timer ??= this.context.platform.clock.after(announceDelayMs + this.book.size, () => {
+      this.#timer = undefined;
+      const logs = this.#served();
+      this.#announced = new Set(logs.map(({ id }) => id));
+      const keys = [...new Set(logs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobKey(id)]))];
+      void this.context.ask(trackerContract, 'keys', 'replace', { owner: 'ledger', keys, shared: true });
     });
-    if (found === undefined) throw new FaultError('not-found', 'No group that was asked knows that job.');
-    return found;
   }
 
-  /** All jobs of a submitter that are known here or were found. Those found are kept. @throws FaultError 'overloaded' */
-  async jobsOf(request: Query, call: Call): Promise<JobLog[]> {
-    await this.#pass(request, call, async (ways) => {
-      await Promise.all(
-        ways.map(async (way) => {
-          const reply = await this.bus.ask(ledgerContract, 'finds', 'query', { ...request, hops: way.hops }, this.#to(way));
-          for (const signed of reply.ok ? reply.value.body.jobs : []) {
-            const log = await this.#keep(signed, ({ manifest }) => manifest.submitter === request.submitter).catch(() => undefined);
-            if (log !== undefined) this.#follow(log, way);
-          }
-        }),
-      );
-      return undefined;
+  /** Brings a job up to date here, and follows it from then on. @throws FaultError 'not-found' */
+  find(job: JobId): Promise<JobLog> {
+    const finding = this.#finding.get(job) ?? this.#find(job).finally(() => this.#finding.delete(job));
+    this.#finding.set(job, finding);
+    return finding;
+  }
+
+  async #find(job: JobId): Promise<JobLog> {
+    const known = this.book.get(job);
+    if (known !== undefined && this.roles.isHome(known)) return known;
+    const announcers = await this.groups.announcers(jobKey(job));
+    const log =
+      known ?? (await Promise.any(this.#withNeighbours(announcers).map((group) => this.#fetch(job, group))).catch(() => undefined));
+    if (log === undefined) throw new FaultError('not-found', 'No group that is online has that job.');
+    await atMost(this.context.platform.clock, firstSyncMsMax, this.#firstSync(log, announcers));
+    this.roles.follow(log);
+    return log;
+  }
+
+  /** Fetches the jobs of a submitter that only other groups have. */
+  async findAll(submitter: IdentityId): Promise<void> {
+    const started = new Set<JobId>();
+    const fetchFrom = async (group: GroupId) => {
+      const missing = (await this.#list(submitter, group)).filter((job) => this.book.get(job) === undefined && !started.has(job));
+      for (const job of missing) started.add(job);
+      const fetchNext = async () => {
+        for (let job = missing.shift(); job !== undefined; job = missing.shift())
+          await this.groups.sync(await this.#fetch(job, group, submitter), group);
+      };
+      await Promise.allSettled(Array.from({ length: fetchesAtOnce }, fetchNext));
+    };
+    await Promise.all((await this.groups.announcers(submitterKey(submitter))).map(fetchFrom));
+  }
+
+  /** The newest first. */
+  knownOf(submitter: IdentityId): JobLog[] {
+    return this.#served().filter(({ manifest }) => manifest.submitter === submitter);
+  }
+
+  latestOf(submitter: IdentityId): SignedJob[] {
+    return this.knownOf(submitter)
+      .slice(0, foundJobsMax)
+      .map(({ signed }) => signed);
+  }
+
+  #isServed(log: JobLog): boolean {
+    return log.denial === undefined && !this.roles.isPartial(log);
+  }
+
+  #served(): JobLog[] {
+    return [...this.book.logs()].filter((log) => this.#isServed(log)).toSorted((a, b) => b.manifest.createdAt - a.manifest.createdAt);
+  }
+
+  /** A group of older tabs announces nothing. */
+  #withNeighbours(groups: readonly GroupId[]): GroupId[] {
+    return [...new Set([...groups, ...(this.roles.view?.neighbours ?? []).filter(({ up }) => up).map(({ group }) => group)])];
+  }
+
+  async #firstSync(log: JobLog, announcers: readonly GroupId[]): Promise<void> {
+    const home = log.fold.homes[0]!;
+    // Group ids are reused, so a home that does not announce the job may be strangers.
+    if (announcers.includes(home) && (await this.groups.sync(log, home))) return;
+    for (const group of announcers.length > 0 ? announcers : [home]) if (!this.roles.answersFor(group)) await this.groups.sync(log, group);
+  }
+
+  async #list(submitter: IdentityId, group: GroupId): Promise<JobId[]> {
+    const reply = await this.groups.caller.call(group, (peer) =>
+      this.context.ask(ledgerContract, 'jobs', 'lookup', { submitter }, { peer, timeoutMs }),
+    );
+    return reply.ok ? reply.value.body.jobs : [];
+  }
+
+  /** @throws FaultError */
+  async #fetch(job: JobId, group: GroupId, submitter?: IdentityId): Promise<JobLog> {
+    const isWanted = ({ id, manifest }: OpenedJob) => id === job && (submitter === undefined || manifest.submitter === submitter);
+    const kept = await this.groups.caller.call(group, async (peer) => {
+      const reply = await this.context.ask(ledgerContract, 'jobs', 'get', { job }, { peer, timeoutMs });
+      const opened = reply.ok ? await openJob(this.context.platform, reply.value.body) : reply;
+      if (!opened.ok) return opened;
+      return isWanted(opened.value) ? this.book.keepOpenedJob(opened.value) : failure('not-found', 'That is another job.');
     });
-    return this.#knownOf(request.submitter);
-  }
-
-  /** Whether nobody has more of it than this tab, except for what is just on its way. */
-  #isCurrent(log: JobLog): boolean {
-    return log.ended || this.#view?.answersFor.includes(log.fold.settings.home) === true;
-  }
-
-  #knownOf(submitter: IdentityId): JobLog[] {
-    return [...this.book.logs()]
-      .filter(({ manifest }) => manifest.submitter === submitter)
-      .toSorted((a, b) => b.manifest.createdAt - a.manifest.createdAt)
-      .slice(0, foundJobsMax);
-  }
-
-  #to({ peer, hops }: Way) {
-    // Whoever is nearer to the asker waits longer, because it has to wait for those behind it.
-    return { peer, timeoutMs: findTimeoutMs * (hops + 1) };
-  }
-
-  async #keep(signed: SignedJob, isWanted: (log: Pick<JobLog, 'id' | 'manifest'>) => boolean): Promise<JobLog> {
-    const kept: Outcome<JobLog> = await this.book.keepJob(signed);
-    if (!kept.ok || !isWanted(kept.value)) throw new FaultError('not-found', 'That is another job.');
+    if (!kept.ok) throw new FaultError(kept.fault.code, kept.fault.message);
     return kept.value;
-  }
-
-  /** If a member of this group found it, that member follows it over its own bridge. */
-  #follow(log: JobLog, { near, group }: Way): void {
-    if (!near) this.bridges.askedFor(log, group);
-  }
-
-  async #pass<T>(
-    { hops, request }: { readonly hops: number; readonly request: string },
-    call: Call,
-    ask: (ways: readonly Way[]) => Promise<T | undefined>,
-  ): Promise<T | undefined> {
-    if (this.#seen.has(request)) return undefined;
-    this.#seen.add(request);
-    forgetOldest(this.#seen, 4_096);
-    const ways = this.#ways(hops, call.from);
-    if (ways.length === 0) return undefined;
-    if (!call.local && this.#passing >= passedOnMax) throw new FaultError('overloaded', 'This tab is looking for as much as it may.');
-    this.#passing++;
-    try {
-      return await ask(ways);
-    } finally {
-      this.#passing--;
-    }
-  }
-
-  /**
-   * For each neighbour, its speaking bridge. If that is this tab, the question goes across; else it goes to the member who is the bridge.
-   */
-  #ways(hops: number, from: PeerId): Way[] {
-    if (hops < 1) return [];
-    const ways: Way[] = [];
-    for (const { group, bridges, up } of this.#view?.neighbours ?? []) {
-      const pair = speakingBridge(bridges);
-      if (!up || pair === undefined) continue;
-      const isHere = pair.here === this.bus.self.peer;
-      const way = { peer: isHere ? pair.there : pair.here, group, hops: isHere ? hops - 1 : hops, near: !isHere };
-      if (way.peer !== from && !ways.some(({ peer }) => peer === way.peer)) ways.push(way);
-    }
-    return ways;
   }
 }

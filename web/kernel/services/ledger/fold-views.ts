@@ -1,5 +1,6 @@
 // What the fold of a job tells those who ask.
-import type { EventId, GroupId, IdentityId, PeerId } from '../../lib/ids.ts';
+import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
+import type { InputBatch } from '../../protocol/job-manifest.ts';
 import type { Said } from '../../protocol/votes.ts';
 
 export interface UndecidedSpan {
@@ -7,6 +8,7 @@ export interface UndecidedSpan {
   round: number;
   failedBy: IdentityId[];
   said?: Said;
+  shard?: EventId;
 }
 
 export interface Contribution {
@@ -21,13 +23,9 @@ export interface Contribution {
   tookMs: number;
 }
 
-/** Undecided items that one group has given to another to run. */
-export interface Loan {
-  readonly event: EventId;
-  /** The member who lent them. */
-  readonly actor: PeerId;
-  readonly to: GroupId;
+/** Restricts a fold to one shard of `job`. */
+export interface FoldScope {
+  readonly job: JobId;
+  readonly batch: InputBatch;
   readonly round: number;
-  /** In ascending order, without overlaps: items of this round that have no outcome. */
-  readonly open: [number, number][];
 }

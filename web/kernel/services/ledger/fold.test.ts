@@ -81,7 +81,6 @@ const pictureOf = (fold: JobFold) => ({
   surplus: fold.surplus,
   priority: fold.settings.priority,
   home: fold.settings.home,
-  loans: fold.loans(100),
   version: fold.settings.version,
   decided: fold.decidedSpans(0, 1_000),
   undecided: fold.undecided(0, items, 1_000),
@@ -221,7 +220,7 @@ describe('the fold of a job', () => {
     ]);
   });
 
-  it('tells of a loan what nobody has decided yet of its items, in its round, and decides nothing by it', () => {
+  it('decides nothing by a stored loan', () => {
     const loan: Named = [
       someEvent(9),
       eventOf(
@@ -231,21 +230,7 @@ describe('the fold of a job', () => {
         ]),
       ),
     ];
-    const openOf = (list: readonly Named[]) =>
-      foldOf([loan, ...list])
-        .loans(10)
-        .map(({ open }) => open);
     expect(foldOf([loan]).undecided(0, items, 10)).toEqual([{ range: [0, items], round: 0, failedBy: [] }]);
-    expect(openOf([[someEvent(1), eventOf(computed([3, 4]))]])).toEqual([
-      [
-        [2, 3],
-        [4, 6],
-        [8, 10],
-      ],
-    ]);
-    expect(openOf([[someEvent(1), eventOf(computed([0, items]))]])).toEqual([]);
-    const again: EventBody = { kind: 'setting', version: 1, round: { round: 1, ranges: [[0, 9]] } };
-    expect(openOf([[someEvent(1), eventOf(again)]])).toEqual([[[9, 10]]]);
   });
 
   it('moves a job home by the setting of the highest version', () => {

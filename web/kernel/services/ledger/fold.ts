@@ -3,28 +3,29 @@
 import type { EventId, GroupId, IdentityId } from '../../lib/ids.ts';
 import { durationWords } from '../../lib/duration-words.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
+import { subtract } from '../../lib/range-list.ts';
 import type { RangeSet } from '../../lib/ranges.ts';
 import { unreachable } from '../../lib/unreachable.ts';
 import { itemAttemptsMax } from '../../limits.ts';
-import { loanRunsMax, type DecidedSpan, type LongItem } from '../../protocol/contracts/ledger.ts';
+import type { DecidedSpan, LongItem } from '../../protocol/contracts/ledger.ts';
 import type { ClosingCheck } from '../../protocol/votes.ts';
 import type { EventBody, LedgerEvent, SignedEvent } from '../../protocol/event.ts';
-import { isChecked, type InputBatch, type JobManifest } from '../../protocol/job-manifest.ts';
+import { hasCheckpoints, isChecked, type InputBatch, type JobManifest } from '../../protocol/job-manifest.ts';
 import { failedBy } from './cell.ts';
 import { Chain } from './chain.ts';
 import { Changes, netOf, setOf, type Added } from './changes.ts';
 import { EventTable } from './event-table.ts';
-import type { Contribution, Loan, UndecidedSpan } from './fold-views.ts';
+import type { Contribution, FoldScope, UndecidedSpan } from './fold-views.ts';
 import { Interruptions, longWords } from './interruptions.ts';
+import { Leases } from './leases.ts';
 import type { Computed } from './packed-events.ts';
 import { giverFrom, giverOf, BatchFold, type DecidedRun, type Taking } from './batch-fold.ts';
 import { SettingsFold, type Setting } from './settings.ts';
 import { Takings } from './takings.ts';
 import { Votes, type Remark, type Turn } from './votes.ts';
+import { WorkMeter } from './work-meter.ts';
 
 export type JobState = 'queued' | 'running' | 'paused' | 'done' | 'failed' | 'cancelled';
-
-type Lent = LedgerEvent & { readonly body: Extract<EventBody, { kind: 'lent' }> };
 
 const unchanged: Added = { decided: [], reopened: [] };
 
@@ -43,26 +44,31 @@ export class JobFold {
   readonly #given = new Map<IdentityId, { parts: number; tookMs: number }>();
   /** How many parts were run in the name of a team, by `giverOf`. */
   readonly #partsForTeams = new Map<string, number>();
-  readonly #lent = new Map<EventId, Lent>();
-  readonly #lentTo = new Set<GroupId>();
+  readonly leases: Leases;
+  readonly work: WorkMeter;
+  #homed: { readonly id: EventId; readonly term: number; readonly groups: readonly GroupId[] } | undefined;
   readonly #unloadable = new Map<EventId, { readonly identity: IdentityId; readonly message: string }>();
   readonly #interruptions = new Interruptions();
   /** Undefined if each item is computed once, and whatever was computed counts. */
   readonly votes: Votes | undefined;
   #closing: ClosingCheck[] | undefined;
   #okEvents = 0;
-  #spentMs = 0;
 
   constructor(
     private readonly manifest: JobManifest,
     /** Where the events are kept. Events that are in it from the start are not folded. */
     private readonly table = new EventTable(),
+    scope?: FoldScope,
   ) {
     this.settings = new SettingsFold(manifest);
     this.#takings = new Takings(table);
-    this.votes = isChecked(manifest) ? new Votes(manifest) : undefined;
-    this.#chain = new Chain(manifest);
-    this.#batches.set(null, this.#fresh(this.#chain.batches[0]!));
+    this.votes = isChecked(manifest) ? new Votes(manifest, scope?.job) : undefined;
+    this.#chain = new Chain(manifest, scope?.batch);
+    this.leases = new Leases(hasCheckpoints(manifest));
+    this.work = new WorkMeter(manifest.itemMs);
+    const first = this.#fresh(this.#chain.batches[0]!);
+    this.#batches.set(first.id, first);
+    if (scope !== undefined) first.open(scope.round, [[first.first, first.end]], new Changes());
     this.#liveOf = this.#chain.batches;
     this.#live = this.#liveBatches();
   }
@@ -97,9 +103,16 @@ export class JobFold {
       case 'setting':
         this.#addSetting(id, body, changes);
         break;
+      case 'leased':
+        this.leases.add(id, { ...event, body });
+        break;
+      case 'revoked':
+        this.leases.close(body.lease, body.ranges);
+        break;
+      case 'homed':
+        if (body.term > this.term || (body.term === this.term && id > this.#homed!.id)) this.#homed = { id, ...body };
+        break;
       case 'lent':
-        this.#lent.set(id, event as Lent);
-        this.#lentTo.add(body.to);
         break;
       default:
         unreachable(body);
@@ -197,16 +210,17 @@ export class JobFold {
   }
 
   /** Ranges with an outcome from item `from` on, in ascending order, at most `max`. */
-  decidedSpans(from: number, max: number): DecidedSpan[] {
+  decidedSpans(from: number, max: number, end = Infinity): DecidedSpan[] {
     const spans: DecidedSpan[] = [];
     let last: DecidedRun | undefined;
     const job = { ended: this.votes !== undefined && this.ended, open: this.open };
     for (const batch of this.#live) {
       if (batch.end <= from) continue;
-      for (const run of batch.decidedRuns(Math.max(from, batch.first), batch.end)) {
+      for (const run of batch.decidedRuns(Math.max(from, batch.first), Math.min(end, batch.end))) {
         const previous = spans.at(-1);
         if (previous !== undefined && previous.range[1] === run.first && sameDecision(last!, run)) {
           previous.range = [previous.range[0], run.end];
+          if (previous.shard !== undefined) previous.shard.range = previous.range;
           continue;
         }
         if (spans.length >= max) return spans;
@@ -221,7 +235,8 @@ export class JobFold {
           actor,
           tookMs: body.tookMs,
           accepted: run.accepted,
-          ...(this.votes !== undefined && { checked: this.votes.checkOf(run.row, job) }),
+          ...(body.shard && { shard: { event: this.table.idAt(run.row), range: [run.first, run.end], groups: body.shard.groups } }),
+          ...(this.votes !== undefined && !body.shard && { checked: this.votes.checkOf(run.row, job) }),
         });
         last = run;
       }
@@ -285,23 +300,13 @@ export class JobFold {
     ));
   }
 
-  /** Whether anything was ever lent to that group. */
-  lentTo(group: GroupId): boolean {
-    return this.#lentTo.has(group);
+  /** The acting home, then its standbys. */
+  get homes(): readonly GroupId[] {
+    return this.#homed?.groups ?? [this.settings.home];
   }
 
-  /** Loans with items still to run, sorted by event id, at most `max`. They decide nothing (rule 13). */
-  loans(max: number): Loan[] {
-    const loans: Loan[] = [];
-    for (const [event, { actor, body }] of [...this.#lent].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
-      if (loans.length >= max) break;
-      const open: [number, number][] = [];
-      for (const [first, end] of body.ranges) {
-        for (const span of this.undecided(first, end, loanRunsMax)) if (span.round === body.round) open.push(span.range);
-      }
-      if (open.length > 0) loans.push({ event, actor, to: body.to, round: body.round, open: open.slice(0, loanRunsMax) });
-    }
-    return loans;
+  get term(): number {
+    return this.#homed?.term ?? 0;
   }
 
   /** Who ran what, most items first, at most `max`. */
@@ -336,16 +341,10 @@ export class JobFold {
 
   #addComputed(row: number, event: Computed, changes: Changes): void {
     const takings = this.#takings.ofNew(row);
-    const { part: batch, tookMs } = event.body;
-    const voices = this.#voices();
-    let given = this.#given.get(event.identity);
-    if (given === undefined) this.#given.set(event.identity, (given = { parts: 0, tookMs: 0 }));
-    given.parts += 1;
-    given.tookMs += tookMs;
-    this.#spentMs += spentOn(event.body, this.manifest.itemMs);
-    const giver = giverOf(event);
-    if (giver !== undefined) this.#partsForTeams.set(giver, (this.#partsForTeams.get(giver) ?? 0) + 1);
-    if (this.#voices() !== voices) for (const each of this.#batches.values()) each.decideAnew(this.#changesOf(each, changes));
+    const { part: batch, range, shard } = event.body;
+    this.work.add(event.body);
+    if (shard === undefined) this.#credit(event, changes);
+    else this.leases.close(shard.lease, subtract([range], shard.gaps));
     if (batch === undefined || this.#batches.has(batch)) {
       this.#place(row, event, takings, changes);
       return;
@@ -355,12 +354,23 @@ export class JobFold {
     else early.push(row);
   }
 
+  #credit(event: Computed, changes: Changes): void {
+    const voices = this.#voices();
+    let given = this.#given.get(event.identity);
+    if (given === undefined) this.#given.set(event.identity, (given = { parts: 0, tookMs: 0 }));
+    given.parts += 1;
+    given.tookMs += event.body.tookMs;
+    const giver = giverOf(event);
+    if (giver !== undefined) this.#partsForTeams.set(giver, (this.#partsForTeams.get(giver) ?? 0) + 1);
+    if (this.#voices() !== voices) for (const each of this.#batches.values()) each.decideAnew(this.#changesOf(each, changes));
+  }
+
   #place(row: number, event: Computed, takings: readonly Taking[], changes: Changes): void {
     const batch = event.body.part ?? null;
     const fold = this.#batches.get(batch)!;
     if (fold.add(row, event, takings, this.#changesOf(fold, changes))) this.#okEvents++;
     for (const taking of takings) if (fold.isOf(event, taking)) this.#taken(batch);
-    this.#turn(this.votes?.answer(this.table.idAt(row), row, event) ?? [], changes);
+    if (event.body.shard === undefined) this.#turn(this.votes?.answer(this.table.idAt(row), row, event) ?? [], changes);
   }
 
   /** Other answers count than before. */
@@ -462,7 +472,7 @@ export class JobFold {
     const closing = this.closingChecks().length > 0;
     if (waits && !closing && !this.open) return { state: 'done', reason: '' };
     const { totalMs } = this.manifest;
-    if (totalMs !== undefined && this.#spentMs >= totalMs)
+    if (totalMs !== undefined && this.work.spentMs >= totalMs)
       return { state: 'failed', reason: `It has used the ${durationWords(totalMs)} of processor time that it was given.` };
     if (this.settings.paused) return { state: 'paused', reason: '' };
     const state = decided > 0 ? 'running' : 'queued';
@@ -472,9 +482,6 @@ export class JobFold {
     return { state, reason: long === undefined ? (this.votes?.reason ?? '') : longWords(long) };
   }
 }
-
-/** The time that an event counts for: no more than its items may take, so that a donor cannot claim more than it can have run. */
-const spentOn = ({ range: [first, end], tookMs }: Computed['body'], itemMs: number) => Math.min(tookMs, (end - first) * itemMs);
 
 const decidedOf = (batches: readonly BatchFold[]): RangeSet => setOf(batches.flatMap((batch) => [...batch.decided.spans()]));
 

@@ -11,11 +11,13 @@ import {
   eventsPerJobMax,
   settingsPerJobMax,
 } from '../../limits.ts';
-import type { LedgerEvent, SignedEvent, VectorClock } from '../../protocol/event.ts';
+import type { EventBody, LedgerEvent, SignedEvent, VectorClock } from '../../protocol/event.ts';
 import { sharedFilesOf, type JobManifest, type SignedJob } from '../../protocol/job-manifest.ts';
 import { EventTable, type Piece } from './event-table.ts';
 import type { Added } from './changes.ts';
 import { JobFold } from './fold.ts';
+import type { FoldScope } from './fold-views.ts';
+import type { Computed, ComputedBody } from './packed-events.ts';
 import { Rate } from './rate.ts';
 import type { OpenedEvent, OpenedJob } from './signed.ts';
 import { partsPerAnswerMax, type ComputedPart } from '../../protocol/contracts/ledger.ts';
@@ -49,11 +51,8 @@ export class JobLog {
    * events say.
    */
   denial: string | undefined;
-  /** Counts changes. A neighbour lacks what has changed since the version that it has heard of. */
+  /** Counts changes. */
   version = 0;
-  readonly #changedAt = new Map<PeerId, number>();
-  /** The version at which the clock began anew. */
-  #begunAt = 0;
   readonly #table = new EventTable();
   /** Keys of the snapshots on disk. */
   readonly snapshots: string[] = [];
@@ -62,7 +61,8 @@ export class JobLog {
   readonly #digest = new Uint8Array(32);
   /** How much of what is held comes from each identity. */
   #of = new Map<IdentityId, { events: number; bytes: number; readonly actors: Set<PeerId> }>();
-  #settings = 0;
+  /** The rows of settings. */
+  readonly #settings: number[] = [];
   #size = 0;
   #bytes = 0;
   #entombed = false;
@@ -71,12 +71,14 @@ export class JobLog {
   constructor(
     { id, manifest, signed }: OpenedJob,
     readonly knownSince = 0,
+    /** Present if this is the log of a shard. */
+    readonly scope?: FoldScope,
   ) {
     this.id = id;
     this.idBytes = bytesOfHex(id);
     this.manifest = manifest;
     this.signed = signed;
-    this.fold = new JobFold(manifest, this.#table);
+    this.fold = new JobFold(manifest, this.#table, scope);
   }
 
   has(id: EventId): boolean {
@@ -85,7 +87,45 @@ export class JobLog {
   }
 
   get ended(): boolean {
-    return this.denial !== undefined || this.fold.ended;
+    return this.denial !== undefined || this.limitReached !== undefined || this.fold.ended;
+  }
+
+  /** Why the log takes no further results; undefined while it does. An unfinished job then fails, so that nobody computes in vain. */
+  get limitReached(): string | undefined {
+    const limit =
+      this.#size >= eventsPerJobMax ? `${eventsPerJobMax} events` : this.clock.actorCount >= actorsPerJobMax && `${actorsPerJobMax} tabs`;
+    return limit ? `The job's ledger has reached its limit of ${limit}. Submit the unfinished items as a new job.` : undefined;
+  }
+
+  /** Why the event does not belong in the log of a shard; undefined if it does, or if this is a root ledger. */
+  outOfScope(body: EventBody): string | undefined {
+    const { scope } = this;
+    if (scope === undefined || body.kind === 'unloadable' || body.kind === 'interrupted') return undefined;
+    const isInside = 'range' in body && !('shard' in body) && body.round === scope.round && (body.part ?? null) === scope.batch.batch;
+    return isInside ? undefined : 'The event does not belong to this shard.';
+  }
+
+  /** Why this author has no room for another event; undefined if it has. */
+  quotaOf({ identity, actor }: Pick<LedgerEvent, 'identity' | 'actor'>): string | undefined {
+    const own = this.#of.get(identity);
+    if (identity === this.manifest.submitter || own === undefined) return undefined;
+    if (own.events >= eventsPerIdentityMax) return `A job keeps at most ${eventsPerIdentityMax} events of one identity.`;
+    if (own.actors.size >= actorsPerIdentityMax && !own.actors.has(actor))
+      return `A job keeps events of at most ${actorsPerIdentityMax} tabs of one identity.`;
+    return undefined;
+  }
+
+  /** How many more events this identity may write. */
+  roomFor(identity: IdentityId): number {
+    const quota = identity === this.manifest.submitter ? Infinity : eventsPerIdentityMax - (this.#of.get(identity)?.events ?? 0);
+    return Math.max(0, Math.min(quota, eventsPerJobMax - this.#size));
+  }
+
+  /** Whether any donor has used up its share of the log. */
+  get hasExhaustedDonor(): boolean {
+    const isExhausted = ({ events, actors }: { events: number; actors: Set<PeerId> }) =>
+      events >= eventsPerIdentityMax || actors.size >= actorsPerIdentityMax;
+    return [...this.#of].some(([identity, own]) => identity !== this.manifest.submitter && isExhausted(own));
   }
 
   /** How many events are held. */
@@ -109,22 +149,19 @@ export class JobLog {
   /** Why a correct event cannot be held here now; undefined if it can. Settings are accepted where others would have to wait. */
   refusal(event: LedgerEvent): string | undefined {
     const { body, actor, n } = event;
-    if (this.denial !== undefined) return this.denial;
+    const barred = this.denial ?? this.outOfScope(body);
+    if (barred !== undefined) return barred;
     if (body.kind === 'setting') {
       if (body.append !== undefined && this.fold.batches.length > appendsPerJobMax)
         return `A job takes input at most ${appendsPerJobMax} times; append more of it at once.`;
-      return this.#settings < settingsPerJobMax || body.cancelled === true
+      return this.#settings.length < settingsPerJobMax || body.cancelled === true
         ? undefined
         : `A job takes at most ${settingsPerJobMax} settings.`;
     }
     if (this.fold.settings.cancelled) return 'The job was cancelled.';
     if (this.#size >= eventsPerJobMax) return `A job keeps at most ${eventsPerJobMax} events.`;
-    const own = this.#of.get(event.identity);
-    if (event.identity !== this.manifest.submitter && own !== undefined) {
-      if (own.events >= eventsPerIdentityMax) return `A job keeps at most ${eventsPerIdentityMax} events of one identity.`;
-      if (own.actors.size >= actorsPerIdentityMax && !own.actors.has(actor))
-        return `A job keeps events of at most ${actorsPerIdentityMax} tabs of one identity.`;
-    }
+    const overQuota = this.quotaOf(event);
+    if (overQuota !== undefined) return overQuota;
     const prefix = this.clock.prefix(actor);
     if (prefix === 0 && this.clock.actorCount >= actorsPerJobMax && !this.clock.hasAny(actor))
       return `A job keeps events of at most ${actorsPerJobMax} tabs.`;
@@ -139,8 +176,8 @@ export class JobLog {
     const row = this.#table.size - 1;
     const setting = event.body.kind === 'setting';
     this.#hold(row);
-    this.#changedAt.set(event.actor, ++this.version);
-    this.#settings += Number(setting);
+    this.version++;
+    if (setting) this.#settings.push(row);
     if (loose && !setting) this.#loose.push(row);
     return added;
   }
@@ -161,13 +198,32 @@ export class JobLog {
     this.#loose = this.#loose.slice(count);
   }
 
-  /** The objects that belong to the job: code, shared files, input, and the results that count, as many as one look gives. */
-  objects(): ObjectId[] {
+  /** The objects that running the job takes: code, shared files and input. */
+  inputs(): ObjectId[] {
     const { code, reduce } = this.manifest;
-    const inputs = this.fold.batches.flatMap(({ input }) => (input.kind === 'range' ? [] : [input.object]));
-    const results = this.fold.decidedSpans(0, resultsNamedMax).map(({ result }) => result);
-    const shared = sharedFilesOf(this.manifest).map(({ object }) => object);
-    return [...new Set([code, ...(reduce === null ? [] : [reduce]), ...shared, ...inputs, ...results])];
+    const batches = this.fold.batches.flatMap(({ input }) => (input.kind === 'range' ? [] : [input.object]));
+    return [code, ...(reduce === null ? [] : [reduce]), ...sharedFilesOf(this.manifest).map(({ object }) => object), ...batches];
+  }
+
+  /** The objects that belong to the job: its inputs, and the results that count, as many as one look gives. */
+  objects(): ObjectId[] {
+    return [...new Set([...this.inputs(), ...this.fold.decidedSpans(0, resultsNamedMax).map(({ result }) => result)])];
+  }
+
+  /** The computed events from row `from` on, in the order of their arrival. */
+  *computed(from = 0): Generator<{ readonly row: number; readonly event: Computed }> {
+    for (let row = from; row < this.#table.size; row++)
+      if (this.#table.isComputed(row)) yield { row, event: this.#table.eventAt(row) as Computed };
+  }
+
+  /** The body of a computed event that the fold has named. */
+  computedBody(id: EventId): ComputedBody {
+    return (this.#table.eventAt(this.#table.rowOf(id)!) as Computed).body;
+  }
+
+  *settingsMissingFrom(theirs: IntervalClock): Generator<SignedEvent> {
+    for (const row of this.#settings)
+      if (!theirs.has(this.#table.authorAt(row).actor, this.#table.nAt(row))) yield this.#table.signedAt(row);
   }
 
   /** A page of the computed events from row `from` on. */
@@ -176,7 +232,7 @@ export class JobLog {
     let row = from;
     for (; row < this.#table.size && parts.length < partsPerAnswerMax; row++) {
       const { identity: by, at, body } = this.#table.eventAt(row);
-      if (body.kind !== 'computed') continue;
+      if (body.kind !== 'computed' || body.shard !== undefined) continue;
       const { range, failed, result, tookMs, team } = body;
       parts.push({
         event: this.#table.idAt(row),
@@ -225,8 +281,7 @@ export class JobLog {
   entomb(): readonly EventId[] {
     if (!this.fold.settings.cancelled || this.#entombed) return [];
     this.#entombed = true;
-    this.#begunAt = ++this.version;
-    this.#changedAt.clear();
+    this.version++;
     this.clock = new IntervalClock();
     this.#loose = [];
     this.#digest.fill(0);
@@ -238,16 +293,6 @@ export class JobLog {
       else gone.push(this.#table.idAt(row));
     }
     return gone;
-  }
-
-  /**
-   * The entries of the clock that changed after `version`. `whole` means that all entries are given, and what is not among them is not
-   * held.
-   */
-  changesSince(version: number): { whole: boolean; clock: VectorClock } {
-    if (version < this.#begunAt || version === 0) return { whole: true, clock: this.clock.toRecord() as VectorClock };
-    const changed = [...this.#changedAt].flatMap(([actor, at]) => (at > version ? [actor] : []));
-    return { whole: false, clock: this.clock.toRecord(changed) as VectorClock };
   }
 
   exchangeEntry(): ExchangeEntry {

@@ -31,6 +31,8 @@ export class Publisher {
     private readonly platform: Platform,
     private readonly publish: ServiceContext<typeof ledgerContract>['publish'],
     private readonly book: Book,
+    /** What depends on this tab and its group. */
+    private readonly describe: (log: JobLog) => Partial<JobSummary>,
   ) {}
 
   changed(log: JobLog, decided: readonly Range[], endedNow: boolean): void {
@@ -58,7 +60,8 @@ export class Publisher {
     const nowMs = this.platform.clock.now();
     for (const log of this.book.logs()) {
       const known = this.#summaries.get(log.id);
-      if (known === undefined || this.#changed.has(log.id) || known.ratePerSecond > 0) this.#summaries.set(log.id, summaryOf(log, nowMs));
+      if (known === undefined || this.#changed.has(log.id) || known.ratePerSecond > 0)
+        this.#summaries.set(log.id, { ...summaryOf(log, nowMs), ...this.describe(log) });
     }
     this.#changed.clear();
     if (this.#order?.length !== this.#summaries.size) {
@@ -99,11 +102,14 @@ export class Publisher {
 
 function summaryOf(log: JobLog, nowMs: number): JobSummary {
   const { fold } = log;
+  const failure = log.denial ?? (fold.ended ? undefined : log.limitReached);
+  const quotaReason =
+    !log.ended && log.hasExhaustedDonor ? "A donor has used up its share of the job's ledger, so others must finish it." : '';
   return {
     id: log.id,
     manifest: log.manifest,
-    state: log.denial === undefined ? fold.state : 'failed',
-    reason: log.denial ?? fold.reason,
+    state: failure === undefined ? fold.state : 'failed',
+    reason: failure ?? (fold.reason || quotaReason),
     items: fold.items,
     open: fold.open,
     batches: fold.batches.length,
@@ -111,11 +117,10 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
     committed: fold.committed,
     failed: fold.failed,
     priority: fold.settings.priority,
-    home: fold.settings.home,
+    home: fold.homes[0]!,
     ...(fold.settings.layers && { layers: [...fold.settings.layers] }),
     ratePerSecond: log.rate.perSecond(nowMs),
     endedAt: log.endedAt,
     events: log.size,
-    ...(fold.votes !== undefined && { caught: [...fold.votes.caught] }),
   };
 }

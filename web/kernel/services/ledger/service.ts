@@ -4,20 +4,20 @@
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { atMost } from '../../lib/at-most.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../lib/outcome.ts';
-import { ackWaitMs, storeReadMsMax } from '../../limits.ts';
+import { ackWaitMs, eventBytesMax, storeReadMsMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { blocksContract, objectsDroppedMax } from '../../protocol/contracts/blocks.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import {
   ledgerContract,
-  loansMax,
+  type JobSummary,
   longItemsPerAnswerMax,
   batchesPerAnswerMax,
   teamGiftsMax,
   type TeamGift,
 } from '../../protocol/contracts/ledger.ts';
-import { peopleMax } from '../../protocol/votes.ts';
+import { checksPerAnswerMax, peopleMax } from '../../protocol/votes.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { Denied } from '../../protocol/deny-list.ts';
 import type { VectorClock } from '../../protocol/event.ts';
@@ -25,40 +25,60 @@ import type { SignedJob } from '../../protocol/job-manifest.ts';
 import type { Call, Handlers, ServiceFactory } from '../../service.ts';
 import { AntiEntropy } from './anti-entropy.ts';
 import { Book } from './book.ts';
-import { Bridges } from './bridges.ts';
+import { BundleReader } from './bundle-reader.ts';
 import { endOf } from './chain.ts';
 import { refusalOfJob } from './checks.ts';
+import { Election } from './election.ts';
 import type { Piece } from './event-table.ts';
 import { answerClocks, answerForkedActors, answerForks, piecesOf } from './exchange.ts';
 import { Finder } from './finder.ts';
+import { GroupSync } from './group-sync.ts';
 import { HashTree } from './hash-tree.ts';
 import type { JobLog } from './job-log.ts';
+import { JobRouter } from './job-router.ts';
+import { LocalShards } from './local-shards.ts';
+import { Locator } from './locator.ts';
 import { Members } from './members.ts';
 import { Publisher } from './publisher.ts';
+import { Relations } from './relations.ts';
 import { reliableIn } from './reliable.ts';
-import { Seeker } from './seeker.ts';
+import { Replication } from './replication.ts';
+import { Roles } from './roles.ts';
+import { shardHandlers } from './shard-handlers.ts';
 import { openJob, signJob } from './signed.ts';
 import { Writer } from './writer.ts';
 
 /** How much one answer may hold, by the contract. */
 const spansMax = 10_000;
 const contributorsMax = 1_000;
+const pushWaitMs = 2_000;
 
 export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) => {
   const { platform, self } = context;
   const members = new Members(self, platform.clock);
+  const roles = new Roles(self);
+  const election = new Election(context, members);
   const book: Book = new Book(platform, self.network, {
     changed: (log, decided, endedNow) => {
+      if (log.scope !== undefined) {
+        const root = book.get(log.scope.job);
+        return root && publisher.changed(root, decided, false);
+      }
       publisher.changed(log, decided, endedNow);
-      bridges.changed(log);
+      replication.changed(log);
+      finder.changed(log);
+      if (endedNow) shards.sweep();
     },
     dropped: (job) => {
       writer.forget(job);
-      bridges.dropped(job);
       publisher.dropped(job);
+      shards.sweep();
     },
   });
-  const publisher = new Publisher(platform, (publication, body) => context.publish(publication, body), book);
+  const shards: LocalShards = new LocalShards(platform, context, book, roles, (root) => publisher.changed(root, [], false));
+  const router = new JobRouter(self.identity, roles, shards);
+  const bundles = new BundleReader(platform, context);
+  const publisher = new Publisher(platform, (publication, body) => context.publish(publication, body), book, describe);
   const writer = new Writer(platform, self, book, (log, events) =>
     members.spread(
       (peer) => send(peer, log, events),
@@ -67,13 +87,28 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   );
   const tree = new HashTree(platform.digest, book);
   const antiEntropy = new AntiEntropy(platform, context, book, tree, members, send);
-  const bridges = new Bridges(platform, context, book, send, (peer, log) => antiEntropy.findForks(peer, log));
-  const finder = new Finder(context, book, bridges);
-  const seeker = new Seeker(platform, context, book, members);
+  const relations = new Relations(platform.clock);
+  const groups = new GroupSync(context, book, relations, antiEntropy, send);
+  const locator = new Locator(context, roles, groups, shards);
+  const finder = new Finder(context, book, roles, groups);
+  const replication = new Replication({ context, roles, groups, writer }, book, election, relations);
   let loading: Promise<void> | undefined;
   let running = false;
   let readsLong = false;
   let unwatch: Cancel[] = [];
+
+  function describe(log: JobLog): Partial<JobSummary> {
+    const placement = router.describe(log);
+    const noMemory = log.ended ? undefined : book.noRoomFor(self.identity, eventBytesMax);
+    if (noMemory !== undefined) return { ...placement, unwritable: true, reason: `${noMemory} The job waits until older jobs expire.` };
+    const isOverQuota = placement.sharding === undefined && log.quotaOf({ identity: self.identity, actor: self.peer }) !== undefined;
+    return isOverQuota ? { ...placement, unwritable: true } : placement;
+  }
+
+  function roleChanged(log: JobLog): void {
+    publisher.changed(log, [], false);
+    finder.changed(log);
+  }
 
   function tellJob(peer: PeerId, signed: SignedJob) {
     return context.ask(ledgerContract, 'jobs', 'insert', signed, { peer, timeoutMs: ackWaitMs });
@@ -83,7 +118,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   async function send(peer: PeerId, log: JobLog, events: Piece): Promise<Outcome<void>> {
     const insert = () => context.ask(ledgerContract, 'events', 'insert', { job: log.id, ...events }, { peer, timeoutMs: ackWaitMs });
     let reply = await insert();
-    if (!reply.ok && reply.fault.code === 'not-found') {
+    if (!reply.ok && reply.fault.code === 'not-found' && log.scope === undefined) {
       const told = await tellJob(peer, log.signed);
       if (!told.ok) return told;
       reply = await insert();
@@ -123,18 +158,20 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     if (!running || unwatch.length > 0) return;
     publisher.start();
     antiEntropy.start();
-    bridges.start();
-    seeker.start();
+    replication.start();
+    finder.start();
     unwatch = [
       context.watch(abuseContract, 'denied', (state) => void deny(new Denied(state.entries, state))),
       context.watch(membershipContract, 'view', (view) => {
         for (const member of members.replace(view.members)) antiEntropy.meet(member.peer);
       }),
       context.watch(groupsContract, 'view', (view) => {
-        bridges.see(view);
-        finder.see(view);
-        seeker.see(view);
+        const hasMoved = view.answersFor.join() !== roles.view?.answersFor.join();
+        roles.view = view;
+        shards.sweep();
+        if (hasMoved) for (const log of book.logs()) roleChanged(log);
       }),
+      context.watch(blocksContract, 'handover', ({ to }) => replication.handOverTo(to)),
     ];
   }
 
@@ -158,9 +195,14 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         return { jobs: publisher.jobs() };
       },
       get: async ({ job }, call) => {
-        const { signed, denial } = await logOf(job, call);
-        if (denial !== undefined && !call.local) throw new FaultError('refused', denial);
-        return signed;
+        const log = await logOf(job, call);
+        if (log.denial !== undefined && !call.local) throw new FaultError('refused', log.denial);
+        if (call.local) await locator.objects(log, log.inputs());
+        return log.signed;
+      },
+      lookup: async ({ submitter }, call) => {
+        await read(call);
+        return { jobs: finder.knownOf(submitter).map(({ id }) => id) };
       },
       create: async ({ manifest }) => {
         await read();
@@ -175,13 +217,23 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       },
     },
     decisions: {
-      query: async ({ job, from, max }) => ({ spans: (await logOf(job)).fold.decidedSpans(from, Math.min(max, spansMax)) }),
-      lookup: async ({ job, from, end, max }) => {
-        const { fold } = await logOf(job);
-        const until = end ?? fold.items;
+      query: async ({ job, from, end = Infinity, max: wanted, view }) => {
+        const root = await logOf(job);
+        const max = Math.min(wanted, spansMax);
+        if (view === 'local') return { spans: router.decidedHere(root, from, max) };
+        const isFlat = view === 'root' || root.fold.leases.version === 0;
+        const spans = isFlat ? root.fold.decidedSpans(from, max, end) : await bundles.decidedSpans(root, [from, end], max);
+        await locator.results(root, spans, view === 'root');
+        return { spans };
+      },
+      lookup: async ({ job, from, end, max, scope = 'job' }) => {
+        const root = await logOf(job);
+        const until = end ?? root.fold.items;
+        const long = router.logsOf(root).flatMap(({ fold }) => fold.longItems(from, until, longItemsPerAnswerMax));
         return {
-          undecided: fold.undecided(from, until, Math.min(max, spansMax)),
-          long: fold.longItems(from, until, longItemsPerAnswerMax),
+          undecided: router.undecided(root, [from, until], Math.min(max, spansMax), scope),
+          long: long.toSorted((a, b) => a.item - b.item).slice(0, longItemsPerAnswerMax),
+          ...(scope === 'queueable' && { partItemsMin: router.partItemsMin(root) }),
         };
       },
       get: async ({ job }) => {
@@ -205,8 +257,11 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         const { votes } = (await logOf(job)).fold;
         return { people: votes?.people().slice(0, peopleMax) ?? [], findings: votes?.findings() ?? null };
       },
-      get: async ({ job, identity }) =>
-        (await logOf(job)).fold.votes?.standing(identity) ?? { identity, agreed: 0, known: false, caught: false, again: 0 },
+      get: async ({ job, identity, at }) => {
+        const root = await logOf(job);
+        const log = at === undefined ? root : router.logAt(root, at);
+        return log?.fold.votes?.standing(identity) ?? { identity, agreed: 0, known: false, caught: false, again: 0 };
+      },
       lookup: async () => {
         await read();
         const own = [...book.logs()].filter(({ manifest }) => manifest.submitter === self.identity);
@@ -215,12 +270,15 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     },
     votes: {
       get: async ({ job, ...part }) => {
-        const { fold } = await logOf(job);
+        const root = await logOf(job);
+        const { fold } = router.logAt(root, part) ?? root;
         return { said: fold.votes?.saidOf(part) ?? null, decided: fold.isDecided(...part.range) };
       },
       query: async ({ job }) => {
-        const { fold } = await logOf(job);
-        return { closing: fold.closingChecks(), comparisons: fold.votes?.comparisonsOf(self.identity) ?? [] };
+        const root = await logOf(job);
+        const comparisons = router.logsOf(root).flatMap(({ fold }) => fold.votes?.comparisonsOf(self.identity) ?? []);
+        const closing = root.fold.closingChecks().filter((check) => router.logAt(root, check) === root);
+        return { closing, comparisons: comparisons.slice(0, checksPerAnswerMax) };
       },
     },
     lone: { get: async ({ job, share }) => ({ part: (await logOf(job)).fold.votes?.aloneAt(share, self.identity) ?? null }) },
@@ -233,11 +291,16 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         return { gifts };
       },
     },
-    loans: { query: async ({ job }) => ({ loans: (await logOf(job)).fold.loans(loansMax) }) },
+    ...shardHandlers(context, { members, election, shards, bundles, logOf }),
     batches: {
       query: async ({ job, from, end }) => {
-        const { batches, items } = (await logOf(job)).fold;
+        const log = await logOf(job);
+        const { batches, items } = log.fold;
         const touching = batches.filter((batch) => batch.first < end && endOf(batch) > from);
+        await locator.objects(
+          log,
+          touching.flatMap(({ input }) => (input.kind === 'range' ? [] : [input.object])),
+        );
         return { batches: touching.slice(0, batchesPerAnswerMax), items };
       },
       lookup: async ({ job, batches }) => {
@@ -247,12 +310,17 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     },
     events: {
       query: async ({ job, from }) => (await logOf(job)).parts(from),
-      create: async ({ job, body }) => unwrap(await writer.write(await logOf(job), body)),
+      create: async ({ job, body, acknowledged }) => {
+        const log = router.logFor(await logOf(job), body);
+        if (log === undefined) throw new FaultError('refused', 'These items are no longer leased to this group.');
+        const written = unwrap(await writer.write(log, body, acknowledged));
+        if (body.kind === 'setting') await atMost(platform.clock, pushWaitMs, replication.push(log));
+        return written;
+      },
       insert: async ({ job, ...piece }, call) => {
         const log = await logOf(job, call);
         const { held, fresh, freshIds, refused } = unwrap(await book.keepPiece(log, piece, call.from));
-        if (fresh > 0 && isOutsider(call)) {
-          bridges.merged(call.from, log, fresh);
+        if (fresh > 0 && (isOutsider(call) || (call.local && roles.isPartial(log)))) {
           for (const taken of piecesOf(log, log.rowsOf(freshIds))) void members.spread((peer) => send(peer, log, taken));
         }
         return { held, refused: refused.map(({ at, why }) => ({ at, why: why.slice(0, 200) })) };
@@ -272,21 +340,21 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       },
     },
     finds: {
-      lookup: async (request, call) => {
+      lookup: async ({ job }, call) => {
+        if (isOutsider(call)) return (await logOf(job, call)).signed;
         await read(call);
-        return (await finder.job(request, call)).signed;
+        const log = await finder.find(job);
+        roleChanged(log);
+        await locator.objects(log, log.inputs());
+        return log.signed;
       },
-      query: async (request, call) => {
+      query: async ({ submitter }, call) => {
         await read(call);
-        return { jobs: (await finder.jobsOf(request, call)).map(({ signed }) => signed) };
+        if (!isOutsider(call)) await finder.findAll(submitter);
+        return { jobs: finder.latestOf(submitter) };
       },
     },
-    shares: {
-      update: async (request, call) => {
-        await read(call);
-        return bridges.hear(call.from, request);
-      },
-    },
+    aliases: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
     forks: {
       query: async ({ job, actors }, call) => ({ actors: answerForkedActors(await logOf(job, call), actors) }),
       lookup: async (request, call) => ({ events: answerForks(await logOf(request.job, call), request) }),
@@ -297,9 +365,10 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     contract: ledgerContract,
     handlers,
     start: () => {
-      loading ??= book.load().then((loaded) => {
+      loading ??= book.load().then(async (loaded) => {
         // A store that cannot be read does not stop the tab: it asks the others, and does not acknowledge what it cannot write.
         if (!loaded.ok) platform.report('warning', 'The ledger kept here could not be read.', loaded.fault);
+        await shards.load();
       });
       running = true;
       const begun = loading.then(begin);
@@ -311,8 +380,8 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       for (const cancel of unwatch) cancel();
       unwatch = [];
       antiEntropy.stop();
-      bridges.stop();
-      seeker.stop();
+      replication.stop();
+      finder.stop();
       publisher.stop();
     },
   };

@@ -84,14 +84,13 @@ describe('a committed part', () => {
     const caughtUp = pieces.reduce((sum, piece) => sum + encodeWire(piece).length, 0) / parts;
     const alone = encodeWire(log.piece([parts - 1])).length;
     const clock = encodeWire(log.exchangeEntry()).length;
-    const told = encodeWire(log.changesSince(log.version - 1).clock).length;
     for (let from = 0; from < parts; from += 512) {
       const spans = log.fold.decidedSpans(from * itemsEach, 512).map(({ range, event }) => ({ range, event }));
       log.add(await arrived(await signedBy(0, 1 + from / 512, { kind: 'accepted', spans }, 0)));
     }
     const acceptedBytes = ((await usedBytes()) - before) / parts;
     console.info(
-      `  a part in memory: ${computedBytes.toFixed(0)} bytes with its event (2891 as objects), ${acceptedBytes.toFixed(0)} when it was accepted (3206); clock of 24 tabs ${clock} bytes, one change of it ${told}`,
+      `  a part in memory: ${computedBytes.toFixed(0)} bytes with its event (2891 as objects), ${acceptedBytes.toFixed(0)} when it was accepted (3206); clock of 24 tabs ${clock} bytes`,
     );
     console.info(
       `  a part in a message: ${alone} bytes alone (${events.at(-1)!.length} as it was signed), ${caughtUp.toFixed(0)} among many`,
@@ -101,7 +100,6 @@ describe('a committed part', () => {
     expect([events.length, log.fold.committed]).toEqual([parts, parts * itemsEach]);
     expect(computedBytes).toBeLessThan(memoryBytesMax);
     expect(acceptedBytes).toBeLessThan(acceptedMemoryBytesMax);
-    expect(told).toBeLessThan(100);
   });
 
   it('takes a bounded share of a snapshot on disk, however many there are', async () => {

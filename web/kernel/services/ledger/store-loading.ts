@@ -53,6 +53,13 @@ export async function loadLedger(
   return success(undefined);
 }
 
+/** The stored events of one log. Those that cannot be read are fetched from other members later. */
+export async function loadEvents(platform: Platform, log: JobId): Promise<KeptPiece[]> {
+  const entries = await platform.storage.entries('events', eventKey(log, ''));
+  const pieces = await Promise.all((entries.ok ? entries.value : []).map(([key, value]) => openPiece(platform, log, key, value)));
+  return pieces.filter((piece) => piece !== undefined);
+}
+
 type Entry = readonly [key: string, value: unknown];
 const jobOf = (eventsKey: string) => eventsKey.slice(0, eventsKey.indexOf('/'));
 

@@ -4,7 +4,7 @@
 //   1. who is known:  has agreed with others often enough, in answers that nobody could have copied
 //   2. who is caught: was outvoted; of those who contradict each other, whoever most people contradict goes first
 //   3. what counts:   in each part, the answer on which enough people agree, those who were caught left out
-import type { EventId, IdentityId } from '../../lib/ids.ts';
+import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
 import { agreedMin, agreedWithOneMax, differingMax } from '../../limits.ts';
 import { sealOf } from '../../lib/seal.ts';
 import { checkingOf, quorumOf, sealedHashOf, type JobManifest } from '../../protocol/job-manifest.ts';
@@ -78,7 +78,11 @@ export class Votes {
   readonly #hasClosingChecks: boolean;
   readonly #knownBefore: ReadonlySet<IdentityId>;
 
-  constructor(private readonly manifest: JobManifest) {
+  /** Seals always name the job, so a shard, whose events carry an id of their own, passes `job`. */
+  constructor(
+    private readonly manifest: JobManifest,
+    private readonly job?: JobId,
+  ) {
     const { redundancy, submitter } = manifest;
     this.#needed = quorumOf(manifest);
     this.#hasClosingChecks = redundancy === 'adaptive' && checkingOf(manifest).votes === 2;
@@ -379,7 +383,8 @@ export class Votes {
     const own = [...seals.values()].filter(({ identity }) => identity === event.identity).map(({ body }) => body.seal);
     return (
       new Set(own).size === 1 &&
-      own[0] === sealOf(event.job, event.identity, opens.salt, { ...event.body, resultHash: sealedHashOf(this.manifest, event.body) })
+      own[0] ===
+        sealOf(this.job ?? event.job, event.identity, opens.salt, { ...event.body, resultHash: sealedHashOf(this.manifest, event.body) })
     );
   }
 

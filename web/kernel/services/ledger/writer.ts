@@ -20,6 +20,7 @@ export interface Written {
 
 interface Wanted {
   readonly body: EventBody;
+  readonly awaitsMembers: boolean;
   readonly answer: (outcome: Outcome<Written>) => void;
 }
 
@@ -47,12 +48,16 @@ export class Writer {
   ) {}
 
   /** Faults: 'refused', 'too-large', 'storage'. After a fault nothing was written, and nobody was told. */
-  write(log: JobLog, body: EventBody): Promise<Outcome<Written>> {
+  write(
+    log: JobLog,
+    body: EventBody,
+    awaitsMembers = body.kind !== 'accepted' || !this.platform.storage.durable,
+  ): Promise<Outcome<Written>> {
     return new Promise((answer) => {
       let line = this.#lines.get(log.id);
       if (line === undefined)
         this.#lines.set(log.id, (line = { wanted: [], lastN: 0, running: false, batchedAt: -Infinity, inFlight: 0, resume: undefined }));
-      line.wanted.push({ body, answer });
+      line.wanted.push({ body, awaitsMembers, answer });
       if (line.running) return;
       line.running = true;
       // The first event goes at once, because somebody may be waiting for it alone.
@@ -87,11 +92,11 @@ export class Writer {
   }
 
   async #batch(log: JobLog, line: Line, wanted: readonly Wanted[]): Promise<void> {
-    const signed: { event: OpenedEvent; answer: Wanted['answer'] }[] = [];
+    const signed: ({ event: OpenedEvent } & Omit<Wanted, 'body'>)[] = [];
     let n = line.lastN;
     let version = log.fold.settings.version;
     let bytes = 0;
-    for (const [at, { body, answer }] of wanted.entries()) {
+    for (const [at, { body, awaitsMembers, answer }] of wanted.entries()) {
       const numbered = body.kind === 'setting' ? this.#numbered(log, body, (version = Math.max(body.version, version + 1))) : body;
       const { identity, peer } = this.self;
       const event = { v: 1, job: log.id, actor: peer, n: n + 1, identity, at: this.platform.clock.wall(), body: numbered } as const;
@@ -112,7 +117,7 @@ export class Writer {
         break;
       }
       n++;
-      signed.push({ event: outcome.value, answer });
+      signed.push({ event: outcome.value, awaitsMembers, answer });
     }
     if (signed.length === 0) return;
     const events = signed.map(({ event }) => event);
@@ -131,8 +136,7 @@ export class Writer {
     if (held.length === 0) return;
     // What the submitter has accepted stays as it is once it is durable here. So whoever waits for a result need not wait for other members
     // as well.
-    if (this.platform.storage.durable)
-      for (const { event, answer } of held) if (event.event.body.kind === 'accepted') answer(success({ event: event.id, acknowledged: 0 }));
+    for (const { event, awaitsMembers, answer } of held) if (!awaitsMembers) answer(success({ event: event.id, acknowledged: 0 }));
     line.inFlight++;
     void this.send(log, log.piece(log.rowsOf(held.map(({ event }) => event.id)))).then((acknowledged) => {
       for (const { event, answer } of held) answer(success({ event: event.id, acknowledged }));

@@ -133,7 +133,7 @@ export class Checkpoints {
   }
 
   /** What anybody here has of them, of each item the furthest first. */
-  async ofAll(job: JobId, range: Range): Promise<Checkpoint[]> {
+  async ofAll(job: JobId, range: Range, foreign: readonly Checkpoint[] = []): Promise<Checkpoint[]> {
     const told = await Promise.all(
       this.#others().map(async ({ peer }) => {
         const reply = await this.context.ask(queueContract, 'checkpoints', 'query', { job, range: [...range] }, { peer, timeoutMs: askMs });
@@ -142,7 +142,7 @@ export class Checkpoints {
     );
     const found = new Map<string, Checkpoint[]>();
     const seen = new Set<string>();
-    for (const one of [...this.of(job, range), ...told.flat()]) {
+    for (const one of [...this.of(job, range), ...told.flat(), ...foreign]) {
       const statement = `${keyOf(one)} ${one.by} ${one.step} ${one.object}`;
       if (one.job !== job || seen.has(statement) || !(await this.#isSigned(one))) continue;
       seen.add(statement);

@@ -5,7 +5,7 @@ import { isHex64, identityId, storeId, type IdentityId, type JobId, type PeerId,
 import { hasEnded } from '../../lib/job-ends.ts';
 import { callTimeoutMs, partsPerSubmitterMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { isDormant, ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { queueContract, type RecordView } from '../../protocol/contracts/queue.ts';
 import { hasCheckpoints } from '../../protocol/job-manifest.ts';
@@ -15,6 +15,7 @@ import { Appender, labelsOf } from './appender.ts';
 import { RecordBook, type KeptRecord } from './book.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { Claimant } from './claimant.ts';
+import { foreignCheckpoints } from './foreign-checkpoints.ts';
 import { Forgeries } from './forgeries.ts';
 import { Group } from './group.ts';
 import { HintBoard } from './hint-board.ts';
@@ -215,6 +216,10 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
     await holder.forget([], false);
     const now = clock.now();
     for (const { id, items, manifest } of jobs.values()) if (hasCheckpoints(manifest)) await checkpoints.learn(id, items);
+    // Only the root ledger says when items that have left this group no longer need their checkpoints.
+    for (const job of jobs.values())
+      if (job.partial && isDormant(job) && checkpoints.of(job.id, [0, job.items]).length > 0)
+        void context.ask(ledgerContract, 'finds', 'lookup', { job: job.id });
     // Before that a job may be unknown because it is still on its way.
     if (now - startedAt >= strangerJobMs) await checkpoints.sweep();
     for (const job of book.jobs()) {
@@ -228,7 +233,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
         continue;
       }
       strangerSince.delete(job);
-      if (hasEnded(known)) drop(book.ofJob(job).slice(), true);
+      if (hasEnded(known) || (known.sharding !== undefined && isDormant(known))) drop(book.ofJob(job).slice(), true);
       else await dropDecided(job, () => true);
       for (const { id, record } of book.ofJob(job).slice()) {
         if (!group.holdersLost(record.holders, now) && !claimant.isLost(id)) {
@@ -243,7 +248,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
     for (const job of strangerSince.keys()) if (book.ofJob(job).length === 0) strangerSince.delete(job);
     for (const id of lostSince.keys()) if (book.get(id) === undefined) lostSince.delete(id);
     for (const id of claimant.owned()) hints.owned(id); // Repeated, because a hint lasts only as long as a lease.
-    const idle = [...jobs.values()].some((job) => !hasEnded(job) && book.ofJob(job.id).length === 0);
+    const idle = [...jobs.values()].some((job) => !hasEnded(job) && !isDormant(job) && book.ofJob(job.id).length === 0);
     if (idle && now - lastPullAt >= pullAgainMs) void pull();
   }
 
@@ -404,7 +409,9 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
           await ready;
           return { checkpoints: checkpoints.of(job, range) };
         },
-        lookup: async ({ job, range }) => ({ checkpoints: await checkpoints.ofAll(job, range) }),
+        lookup: async ({ job, range }) => ({
+          checkpoints: await checkpoints.ofAll(job, range, jobs.get(job)?.sharding && (await foreignCheckpoints(context, job, range))),
+        }),
       },
       trails: {
         query: (head) => ({ checkpoints: checkpoints.trail(head) }),

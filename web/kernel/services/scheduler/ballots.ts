@@ -54,9 +54,10 @@ export class Ballots {
       const marked = answers.map((answer) => ({ ...answer, resumed: from.restsOnOthers(answer.range) }));
       return this.committer.name(job, manifest, record, run, marked);
     }
-    const standing = await this.context.ask(ledgerContract, 'people', 'get', { job, identity: self.identity });
-    const isBelieved = standing.ok && standing.value.body.known;
     for (const answer of answers) {
+      const at = { range: [...answer.range] as [number, number], round: answer.round };
+      const standing = await this.context.ask(ledgerContract, 'people', 'get', { job, identity: self.identity, at });
+      const isBelieved = standing.ok && standing.value.body.known;
       const { said } = await this.#votes(job, run, answer);
       const others = said?.seals.some(({ identity }) => identity !== self.identity && !said.answered.includes(identity)) === true;
       // Who is known waits only for those who need somebody to agree with.
@@ -89,7 +90,9 @@ export class Ballots {
       kept.opening = true;
       const { said, decided } = await this.#votes(kept.job, kept.run, kept.answer);
       // A known donor's answer decides the part at once. This one is opened all the same: it may differ, and it adds to this person's record.
-      if ((said !== null && (await this.#open(kept, said))) || decided) this.#kept.delete(key);
+      // Without this tab's seal, the part has moved to another shard.
+      const hasMoved = said?.seals.some(({ event }) => event === kept.seal) !== true;
+      if (hasMoved || (await this.#open(kept, said)) || decided) this.#kept.delete(key);
       else kept.opening = false;
     }
   }

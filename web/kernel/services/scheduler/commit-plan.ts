@@ -1,10 +1,12 @@
 // Plans the computed events that announce a result blob. Pure.
+import type { EventId } from '../../lib/ids.ts';
 import { failedRangesMax } from '../../protocol/event.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
 export interface RoundPiece {
   readonly range: Range;
   readonly round: number;
+  readonly shard?: EventId | undefined;
 }
 
 export interface PlannedEvent {
@@ -36,14 +38,14 @@ export function planEvents(blob: Range, failed: readonly Range[], pieces: readon
   return events;
 }
 
-/** Joins neighbours of the same round. */
+/** Joins neighbours of the same round and shard. */
 function joined(pieces: readonly RoundPiece[]): RoundPiece[] {
   const whole: RoundPiece[] = [];
-  for (const { range, round } of pieces) {
+  for (const { range, round, shard } of pieces) {
     const before = whole.at(-1);
-    if (before !== undefined && before.round === round && before.range[1] === range[0])
-      whole[whole.length - 1] = { range: [before.range[0], range[1]], round };
-    else whole.push({ range, round });
+    if (before !== undefined && before.round === round && before.shard === shard && before.range[1] === range[0])
+      whole[whole.length - 1] = { range: [before.range[0], range[1]], round, shard };
+    else whole.push({ range, round, shard });
   }
   return whole;
 }

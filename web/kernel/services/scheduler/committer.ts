@@ -10,7 +10,6 @@ import { success, type Outcome } from '../../lib/outcome.ts';
 import { afterLifeMs, goneAfterMs, segmentBytes, segmentBytesMax } from '../../limits.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { lendingContract } from '../../protocol/contracts/lending.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import type { EventBody } from '../../protocol/event.ts';
 import { noStorageReason } from '../../protocol/exclusions.ts';
@@ -36,8 +35,6 @@ const segmentsPerPut = 64;
 /** A member that has not answered for this long is gone, and no longer waited for. */
 const elsewhereMsMax = goneAfterMs + 5_000;
 const inVainMs = 60_000;
-/** Within this time, lost bridges are replaced. */
-const homelessMsMax = 4_000;
 
 export interface FinishedRun {
   readonly range: Range;
@@ -62,8 +59,6 @@ export class Committer {
   team: string | null = null;
   /** A result found no second store in all the time allowed. Until this time, the next ones are not held back for that. */
   #inVainUntil = -Infinity;
-  /** The same for a home group that is out of reach. */
-  #homeInVainUntil = -Infinity;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -106,7 +101,6 @@ export class Committer {
   async name(job: JobId, manifest: JobManifest, record: RecordId | null, run: FinishedRun, answers: readonly Answered[]): Promise<boolean> {
     const result = await this.#storeWhenPossible(job, manifest, run);
     if (result === undefined) return false;
-    await this.#sendHome(job, result);
     const items = run.range[1] - run.range[0];
     for (const { range, failed, round, resultHash, near, opens, resumed } of answers) {
       const tookMs = (run.tookMs * (range[1] - range[0])) / items;
@@ -128,30 +122,6 @@ export class Committer {
       if ((await this.announce(job, body)) === undefined) return false;
     }
     return true;
-  }
-
-  /**
-   * A result for another group's job is also stored there before it is announced. If that fails, it is tried again for a while, because the
-   * way there may just have been lost, and this group could be lost with it. If this group is cut off, the result is announced here and
-   * gets there later.
-   */
-  async #sendHome(job: JobId, object: ObjectId): Promise<void> {
-    const { clock } = this.context.platform;
-    const until = clock.now() + homelessMsMax;
-    for (;;) {
-      const sent = await this.context.ask(lendingContract, 'results', 'insert', { job, object }, { timeoutMs: 30_000 });
-      // A tab without lending computes only for its own group.
-      if (!sent.ok ? sent.fault.code === 'unknown-uri' : sent.value.body.kept) {
-        this.#homeInVainUntil = -Infinity;
-        return;
-      }
-      if (clock.now() < this.#homeInVainUntil) return;
-      if (clock.now() >= until) {
-        this.#homeInVainUntil = clock.now() + inVainMs;
-        return;
-      }
-      await new Promise<void>((resolve) => void clock.after(retryAfterMs, resolve));
-    }
   }
 
   /** The event, once as many members hold it as it needs; undefined if that was not possible. */

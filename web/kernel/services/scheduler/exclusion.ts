@@ -14,8 +14,11 @@ export const givesWay = (job: JobId, resources: Pick<ResourceState, 'anyway'> | 
   resources?.anyway?.alone === true && resources.anyway.job !== job;
 
 /** Because of the person's choice, or of what they are doing now; '' if it may run. */
-export const shutOut = (job: Pick<JobSummary, 'id' | 'manifest' | 'home'>, resources: ResourceState | undefined, self: IdentityId) =>
-  givesWay(job.id, resources) ? 'not-chosen' : excluded(job, resources?.limits, self);
+export const shutOut = (
+  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable'>,
+  resources: ResourceState | undefined,
+  self: IdentityId,
+) => (job.unwritable ? 'ledger-full' : givesWay(job.id, resources) ? 'not-chosen' : excluded(job, resources?.limits, self));
 
 /** Whether the same jobs are shut out. */
 export const sameWishes = (a: ResourceState | undefined, b: ResourceState): boolean =>
@@ -25,7 +28,7 @@ const aloneIn = (resources: ResourceState | undefined) => (resources?.anyway?.al
 export interface ExclusionFacts {
   readonly self: IdentityId;
   /** Undefined if it is not known here. */
-  readonly job: Pick<JobSummary, 'id' | 'manifest' | 'home'> | undefined;
+  readonly job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable'> | undefined;
   /** Whether the job has something to run. */
   readonly wanted: boolean;
   /** Undefined until the machine has been looked at. */
@@ -44,6 +47,7 @@ export function exclusionOf(facts: ExclusionFacts): ExclusionCode | ReasonCode {
   if (resources === undefined) return 'starting';
   const { code } = resources.reason;
   if (resources.state === 'off' && code !== '') return code;
+  if (job.unwritable) return 'ledger-full';
   const choice = excluded(job, resources.limits, self);
   if (choice !== '') return choice;
   if (resources.workersAllowed === 0 || resources.finishing || givesWay(job.id, resources)) return code === '' ? 'starting' : code;

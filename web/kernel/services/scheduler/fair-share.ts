@@ -9,6 +9,8 @@ export interface Wanting {
   readonly priority: number;
   /** By the submitter's clock, so it only orders that submitter's own jobs. */
   readonly createdAt: number;
+  /** Such a job yields to its submitter's small ones of the same priority. */
+  readonly isSharded?: boolean;
 }
 
 /** The weights by which worker time is divided among those that want some. */
@@ -82,7 +84,13 @@ export class FairShare {
       .flatMap((submitter) =>
         bySubmitter
           .get(submitter as IdentityId)!
-          .toSorted((a, b) => b.priority - a.priority || a.createdAt - b.createdAt || compare(a.id, b.id)),
+          .toSorted(
+            (a, b) =>
+              b.priority - a.priority ||
+              Number(a.isSharded ?? false) - Number(b.isSharded ?? false) ||
+              a.createdAt - b.createdAt ||
+              compare(a.id, b.id),
+          ),
       );
   }
 

@@ -115,7 +115,7 @@ export class Mover {
   /** As the heir: fetches the latest state that `from` has saved of the item. True once this tab is ready to go on from it. */
   async expect(job: JobId, item: number, from: IdentityId): Promise<boolean> {
     if (!this.host.isFreeFor(job)) return false;
-    const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range: [item, item + 1] });
+    const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range: [item, item + 1] }, { timeoutMs: 60_000 });
     const latest = found.ok ? found.value.body.checkpoints.find(({ by }) => by === from) : undefined;
     if (latest === undefined) return false;
     return (await this.context.ask(executorContract, 'states', 'create', { job, objects: objectsOf(latest) }, { timeoutMs: fetchMsMax }))

@@ -32,7 +32,7 @@ describe('the size of a part', () => {
     let rounds = 0;
     let size = 0;
     for (; rounds < 12; rounds++) {
-      size = partItems(recent, 10_000_000, 4, rounds, 0);
+      size = partItems(recent, 10_000_000, 4, 0);
       recent.push({ items: size, tookMs: size * itemMs });
     }
     const took = size * itemMs;
@@ -43,47 +43,47 @@ describe('the size of a part', () => {
   it('reaches tens of thousands within seven parts where items do nothing', () => {
     const recent: Measured[] = [];
     for (let i = 0; i < 7; i++) {
-      const size = partItems(recent, 10_000_000, 1, i, 0);
+      const size = partItems(recent, 10_000_000, 1, 0);
       recent.push({ items: size, tookMs: 0 });
     }
     expect(recent.at(-1)!.items).toBeGreaterThan(30_000);
   });
 
   it('grows by all that was measured: four probes of a lone worker are enough for a third of a second', () => {
-    const probes = Array.from({ length: partsAhead(1, 0) }, (_, i) => partItems([], 600, 1, i, 0));
+    const probes = Array.from({ length: partsAhead(1, 0) }, () => partItems([], 600, 1, 0));
     expect(probes).toEqual([1, 1, 1, 1]);
     const recent = probes.map((items) => ({ items, tookMs: 10 }));
-    expect(partItems(recent, 600, 1, 0, 0)).toBe(32);
-    expect(partItems([...recent, { items: 32, tookMs: 320 }], 600, 1, 0, 0)).toBe(99);
+    expect(partItems(recent, 600, 1, 0)).toBe(32);
+    expect(partItems([...recent, { items: 32, tookMs: 320 }], 600, 1, 0)).toBe(99);
     expect([partsAhead(1, measuredMax - 1), partsAhead(1, measuredMax)]).toEqual([4, 8]);
   });
 
   it('grows step by step however many brief parts were measured', () => {
     const brief = Array.from({ length: measuredMax }, () => ({ items: 4, tookMs: 0.2 }));
-    expect(partItems(brief, 1e6, 8, 0, 0)).toBe(8 * 16);
+    expect(partItems(brief, 1e6, 8, 0)).toBe(8 * 16);
   });
 
   it('gives a lone worker the end of a job in one', () => {
     const recent = [{ items: 100, tookMs: 1_000 }];
-    expect(partItems(recent, 80, 1, 0, 0)).toBe(80);
-    expect(partItems(recent, 80, 2, 0, 0)).toBe(20);
-    expect(partItems(recent, 80, 0, 0, 0)).toBe(40);
+    expect(partItems(recent, 80, 1, 0)).toBe(80);
+    expect(partItems(recent, 80, 2, 0)).toBe(20);
+    expect(partItems(recent, 80, 0, 0)).toBe(40);
   });
 
   it('shrinks as soon as items get dearer', () => {
     const cheap = Array.from({ length: measuredMax }, () => ({ items: 1_000, tookMs: 1_000 }));
     const dear = Array.from({ length: 3 }, () => ({ items: 1_000, tookMs: 10_000 }));
-    expect(partItems([...cheap, ...dear], 1e6, 4, 0, 0)).toBeLessThanOrEqual(100);
+    expect(partItems([...cheap, ...dear], 1e6, 4, 0)).toBeLessThanOrEqual(100);
   });
 
   it('spreads the end of a job over all workers, but not in crumbs', () => {
     const recent = [{ items: 100, tookMs: 1_000 }];
-    expect(partItems(recent, 80, 4, 0, 0)).toBe(10);
-    expect(partItems(recent, 8, 4, 0, 0)).toBe(9); // 100 ms of them, all in one
-    expect(partItems([], 6, 8, 7, 0)).toBe(1);
+    expect(partItems(recent, 80, 4, 0)).toBe(10);
+    expect(partItems(recent, 8, 4, 0)).toBe(9); // 100 ms of them, all in one
+    expect(partItems([], 6, 8, 0)).toBe(1);
     // Where an answer takes 300 ms, 600 ms of them: the next is claimed meanwhile.
-    expect(partItems(recent, 80, 4, 0, 300)).toBe(59);
-    expect(partItems(recent, 1e6, 4, 0, 300)).toBe(partItems(recent, 1e6, 4, 0, 0));
+    expect(partItems(recent, 80, 4, 300)).toBe(59);
+    expect(partItems(recent, 1e6, 4, 300)).toBe(partItems(recent, 1e6, 4, 0));
   });
 
   it('fetches a bounded run of input', () => {

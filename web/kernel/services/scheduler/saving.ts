@@ -80,7 +80,7 @@ export class Savings {
   }
 
   async #savedOf({ job, range }: Claim, roundOf: SaverNeeds['roundOf'], policy?: StatePolicy): Promise<Saving['saved']> {
-    const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range });
+    const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range }, { timeoutMs: 60_000 });
     const told = await this.context.ask(queueContract, 'checkpoints', 'query', { job, range });
     const journeyOf = (one: Checkpoint) => {
       const ends = (told.ok ? told.value.body.checkpoints : []).filter(

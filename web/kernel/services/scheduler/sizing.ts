@@ -27,28 +27,26 @@ const crumbMs = 100;
 const crumbRoundTrips = 2;
 const lastSeen = 3;
 const grownFrom = 4;
-/** The sizes of the first parts, before anything is known: several short ones, so that every donor soon reports. */
-const probes = [1, 1, 1, 1, 2, 2, 4, 4];
 
 /**
  * How many items the next part should have, at least 1.
  * @param recent what was measured, latest last
  * @param remaining items that are in no part yet
  * @param workers how many workers share them
- * @param appended how many parts this plan has appended already, because the first ones differ in size
  * @param rttMs the round trip between members
  */
-export function partItems(recent: readonly Measured[], remaining: number, workers: number, appended: number, rttMs: number): number {
+export function partItems(recent: readonly Measured[], remaining: number, workers: number, rttMs: number, partMs = partTargetMs): number {
   // A single worker has nobody to wait for.
   const share = Math.max(1, Math.ceil(remaining / (workers === 1 ? 1 : 2 * Math.max(1, workers))));
   const known = recent.slice(-measuredMax).filter(({ items }) => items > 0);
-  if (known.length === 0) return Math.min(share, probes[appended] ?? probes.at(-1)!);
+  // An unmeasured item may take an hour.
+  if (known.length === 0) return 1;
   // The longer of the two averages: parts that are too small cost little, but one that is too large keeps everybody waiting for the last
   // worker.
   const itemMs = Math.max(meanMs(known), meanMs(known.slice(-lastSeen))) + itemOverheadMs;
   const seen = totalOf(known.slice(-grownFrom));
   const growth = seen.tookMs < briefMs ? growBrief : growLonger;
-  const wanted = Math.min(partTargetMs / itemMs, seen.items * growth, recordItemsMax);
+  const wanted = Math.min(partMs / itemMs, seen.items * growth, recordItemsMax);
   return Math.max(1, Math.floor(Math.min(wanted, Math.max(share, Math.max(crumbMs, crumbRoundTrips * rttMs) / itemMs))));
 }
 

@@ -1,6 +1,7 @@
 // How a job is doing in this group: what every member's own kernel says about it, together with the ledger. Any member can answer this.
 import type { JobId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { countItems, union } from '../../lib/range-list.ts';
 import type { ReplyOf } from '../../protocol/contract.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
@@ -46,10 +47,11 @@ export async function standingOf(
   const { jobs } = unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body;
   const summary = jobs.find(({ id }) => id === job);
   if (summary === undefined) throw new FaultError('not-found', 'This job is not known here.');
-  const { loans } = unwrap(await context.ask(ledgerContract, 'loans', 'query', { job })).body;
+  const root =
+    summary.sharding && unwrap(await context.ask(ledgerContract, 'leases', 'query', { job, groups: [context.self.group()] })).body;
   const { records } = unwrap(await context.ask(queueContract, 'records', 'query', { job })).body;
   const count = (state: (typeof records)[number]['state']) => records.filter((record) => record.state === state).length;
-  const lentItems = loans.reduce((sum, { open }) => sum + open.reduce((items, [first, end]) => items + end - first, 0), 0);
+  const lentItems = root === undefined ? 0 : root.leasedItems - countItems(union(root.leases.flatMap(({ shard }) => shard.open)));
   return { ...ledgerFacts(summary), waiting: count('waiting'), claimed: count('claimed'), lentItems, members: await Promise.all(asked) };
 }
 

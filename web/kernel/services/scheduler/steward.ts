@@ -1,5 +1,5 @@
 // What the steward of a job appends (rules 7 and 8): items that nobody has decided and that no living record covers. Pure.
-import type { IdentityId } from '../../lib/ids.ts';
+import type { EventId, IdentityId } from '../../lib/ids.ts';
 import type { Said } from '../../protocol/votes.ts';
 import type { InputBatch } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
@@ -13,6 +13,7 @@ export interface Undecided {
   readonly failedBy: readonly IdentityId[];
   /** Somebody has computed exactly these items, so that others must compute them together as well (rule 14). */
   readonly said?: Said | undefined;
+  readonly shard?: EventId | undefined;
 }
 
 export interface Situation {
@@ -29,6 +30,10 @@ export interface Situation {
   /** The round trip between members. */
   readonly rttMs: number;
   readonly recent: readonly Measured[];
+  /** Default `partTargetMs`. */
+  readonly partMs?: number;
+  /** Smaller parts would fill the ledger before the job ends. */
+  readonly partItemsMin?: number;
 }
 
 /** One call of the queue's append, which has one round. */
@@ -58,10 +63,10 @@ const partsTogether = 3;
  * How long a record may stay undecided, while there are workers, before it no longer counts as queued (rule 7). Its holders and its owner
  * might answer and renew for ever and do nothing else. Appending the items again costs work, but never results.
  */
-export function patienceWith(items: number, itemMsMax: number, recent: readonly Measured[]): number {
+export function patienceWith(items: number, itemMsMax: number, recent: readonly Measured[], partItemsMin = 1): number {
   const measured = recent.filter((one) => one.items > 0).map((one) => one.tookMs / one.items);
   const itemMs = measured.length === 0 ? itemMsMax : Math.min(itemMsMax, Math.max(...measured));
-  return patienceMs + 2 * Math.min(items * itemMs, Math.max(itemsTogether * itemMs, partsTogether * partTargetMs));
+  return patienceMs + 2 * Math.min(items * itemMs, Math.max(itemsTogether * partItemsMin * itemMs, partsTogether * partTargetMs));
 }
 
 /** Appends nothing while half of what should be waiting is waiting, so that appends come in batches. */
@@ -75,7 +80,8 @@ export function planAppends(situation: Situation): Append[] {
   for (const { range, round, failedBy, said } of open) {
     let first = range[0];
     while (first < range[1] && situation.waiting + appended < ahead) {
-      const sized = partItems(situation.recent, remaining, situation.workers, appended, situation.rttMs);
+      const timed = partItems(situation.recent, remaining, situation.workers, situation.rttMs, situation.partMs);
+      const sized = situation.recent.length === 0 ? timed : Math.max(timed, situation.partItemsMin ?? 1);
       const items = failedBy.length > 0 ? Math.min(sized, retryItems) : sized;
       const end =
         said === undefined ? Math.min(range[1], first + items, Math.max(first + 1, batchEnd(situation.batches, first))) : range[1];

@@ -2,10 +2,10 @@
 import type { GroupId, JobId, PeerId, RecordId } from '../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { rendezvousRank } from '../../lib/rendezvous.ts';
-import { exportLeaseMs, homelessAfterMs, stewardDelayMs } from '../../limits.ts';
+import { shardPartTargetMs, stewardDelayMs } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
 import type { GroupsView } from '../../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { isDormant, ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import { queueContract, type RecordView } from '../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
@@ -13,7 +13,6 @@ import type { InputBatch } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
 import { Allocator, type Words } from './allocate.ts';
-import { isAtHome, LoanWatch, lentTo, type Loan } from './loans.ts';
 import { middleRttMs } from './middle-rtt.ts';
 import { isOpen } from './open-jobs.ts';
 import { measuredMax, type Measured } from './sizing.ts';
@@ -45,9 +44,6 @@ interface Care {
   readonly recent: Measured[];
   /** Since when each record has been here while there were workers. */
   readonly since: Map<RecordId, number>;
-  readonly loans: LoanWatch;
-  /** Since when nothing was heard of its home; undefined while it is heard. */
-  homelessSince: number | undefined;
   lookedAt: number;
   /** Since when parts have been missing; undefined while none are. */
   needSince: number | undefined;
@@ -122,6 +118,8 @@ export class Stewardship {
   }
 
   setJobs(jobs: ReadonlyMap<JobId, JobSummary>): void {
+    for (const { id, sharding } of jobs.values())
+      if ((sharding?.here ?? 0) > (this.#jobs.get(id)?.sharding?.here ?? 0) && this.#rank(id) === 0) this.#lookSoon(id);
     this.#jobs = new Map(jobs);
     this.#knowsSince = Math.min(this.#knowsSince, this.context.platform.clock.now());
     for (const id of this.#cares.keys()) {
@@ -162,7 +160,11 @@ export class Stewardship {
 
   #isOpen(id: JobId): boolean {
     const job = this.#jobs.get(id);
-    return job !== undefined && isOpen(job);
+    return job !== undefined && isOpen(job) && (!isDormant(job) || this.#isStranded(job));
+  }
+
+  #isStranded({ away, home, manifest }: JobSummary): boolean {
+    return away === true && home === this.#lone && manifest.submitter === this.context.self.identity;
   }
 
   #careFor(id: JobId): Care {
@@ -174,8 +176,6 @@ export class Stewardship {
           knownAt: this.context.platform.clock.now(),
           recent: [],
           since: new Map(),
-          loans: new LoanWatch(),
-          homelessSince: undefined,
           lookedAt: -Infinity,
           needSince: undefined,
           busy: false,
@@ -233,7 +233,7 @@ export class Stewardship {
     care.busy = true;
     care.lookedAt = clock.now();
     try {
-      await this.#rehome(job, care);
+      await this.#rehome(job);
       const planned = await this.#plan(job, care);
       if (!planned.ok) return;
       const { plan, queued } = planned.value;
@@ -265,22 +265,17 @@ export class Stewardship {
 
   async #plan(job: JobId, care: Care) {
     const known = this.#jobs.get(job)!;
-    const decisions = await this.context.ask(ledgerContract, 'decisions', 'lookup', { job, from: 0, max: lookupMax });
+    const decisions = await this.context.ask(ledgerContract, 'decisions', 'lookup', { job, from: 0, max: lookupMax, scope: 'queueable' });
     if (!decisions.ok) return decisions;
     const records = await this.context.ask(queueContract, 'records', 'query', { job });
     if (!records.ok) return records;
-    const loans = await this.context.ask(ledgerContract, 'loans', 'query', { job });
-    if (!loans.ok) return loans;
-    const atHome = isAtHome(known.home, this.#groups);
-    const undecided = atHome
-      ? decisions.value.body.undecided
-      : lentTo(this.#groups!.answersFor, decisions.value.body.undecided, loans.value.body.loans);
+    const { undecided, partItemsMin = 1 } = decisions.value.body;
     if (care.recent.length === 0 && known.committed > 0 && undecided.length > 0) {
       await this.#measure(job, Math.max(0, undecided[0]!.range[0] - lookBackItems), 256);
     }
     const batches = await this.#batches(known, undecided);
     if (!batches.ok) return batches;
-    const promising = this.#promising(records.value.body.records, care, known.manifest.itemMs);
+    const promising = this.#promising(records.value.body.records, care, known.manifest.itemMs, partItemsMin);
     const now = this.context.platform.clock.now();
     const live = await withoutOvertaken(
       this.context,
@@ -292,52 +287,20 @@ export class Stewardship {
     const plan = planAppends({
       batches: batches.value,
       undecided,
-      queued: [...live.map(({ range }) => range), ...(atHome ? this.#away(known, care, loans.value.body.loans) : [])],
+      queued: live.map(({ range }) => range),
       waiting: live.filter(({ state }) => state === 'waiting').length,
       workers: this.#workers(),
       rttMs: middleRttMs(this.#members),
       recent: care.recent,
+      partItemsMin,
+      ...(known.sharding !== undefined && { partMs: shardPartTargetMs }),
     });
     return { ok: true as const, value: { plan, queued: live.length } };
   }
 
-  /** What other groups have of the job, which counts as queued. */
-  #away({ manifest }: JobSummary, care: Care, loans: readonly Loan[]): Range[] {
-    const own = this.#groups?.answersFor ?? [];
-    const counting = care.loans.counting(
-      loans.filter(({ to }) => !own.includes(to)),
-      this.context.platform.clock.now(),
-      (peer) => peer === this.context.self.peer || this.#members.some((member) => member.peer === peer),
-      (group) => this.#isHeard(group),
-      (items) => patienceWith(items, manifest.itemMs, care.recent),
-    );
-    return counting.flatMap(({ open }) => open);
-  }
-
-  #isHeard(group: GroupId): boolean {
-    return (
-      this.#groups?.neighbours.some(
-        ({ answersFor, heardMsAgo }) => answersFor.includes(group) && (heardMsAgo ?? Infinity) <= exportLeaseMs,
-      ) === true
-    );
-  }
-
-  /**
-   * If nothing is heard of a job's home any more, because that group was dissolved or is away, the submitter's own tab makes this group its
-   * home.
-   */
-  async #rehome(job: JobId, care: Care): Promise<void> {
-    const known = this.#jobs.get(job);
-    if (known === undefined || this.#groups === undefined || known.manifest.submitter !== this.context.self.identity) return;
-    const now = this.context.platform.clock.now();
-    if (isAtHome(known.home, this.#groups) || this.#isHeard(known.home)) {
-      care.homelessSince = undefined;
-      return;
-    }
-    care.homelessSince ??= now;
-    const wasAlone = known.home === this.#lone && this.#groups.group !== this.#lone;
-    if (now - care.homelessSince < homelessAfterMs && !wasAlone) return;
-    care.homelessSince = undefined;
+  /** A job that was submitted before the directory placed this tab gets its present group as its home. */
+  async #rehome(job: JobId): Promise<void> {
+    if (!this.#isStranded(this.#jobs.get(job)!)) return;
     const body = { kind: 'setting' as const, version: 1, home: this.context.self.group() };
     unwrap(await this.context.ask(ledgerContract, 'events', 'create', { job, body }, { timeoutMs: appendTimeoutMs }));
   }
@@ -351,14 +314,17 @@ export class Stewardship {
   }
 
   /** Records that are not lost, and have not been waiting for longer than parts do. */
-  #promising(records: readonly RecordView[], care: Care, itemMs: number): RecordView[] {
+  #promising(records: readonly RecordView[], care: Care, itemMs: number, partItemsMin: number): RecordView[] {
     const now = this.context.platform.clock.now();
     const before = new Map(care.since);
     care.since.clear();
-    if (this.#workers() > 0) for (const { record } of records) care.since.set(record, before.get(record) ?? now);
+    // A part that waits behind busy workers is not overdue.
+    const allAreBusy = this.#members.every(({ offer }) => offer === null || offer.sandbox.claimed >= offer.sandbox.workersAllowed);
+    for (const { record, state } of this.#workers() > 0 ? records : [])
+      care.since.set(record, state === 'waiting' && allAreBusy ? now : (before.get(record) ?? now));
     return records.filter(({ record, range, state }) => {
       const lain = now - (care.since.get(record) ?? now);
-      return state !== 'lost' && lain <= patienceWith(range[1] - range[0], itemMs, care.recent);
+      return state !== 'lost' && lain <= patienceWith(range[1] - range[0], itemMs, care.recent, partItemsMin);
     });
   }
 
@@ -383,7 +349,7 @@ export class Stewardship {
 
   /** Adds how long the decided items from `from` on took. All spans of one event count as one part. */
   async #measure(job: JobId, from: number, max: number): Promise<void> {
-    const reply = await this.context.ask(ledgerContract, 'decisions', 'query', { job, from, max });
+    const reply = await this.context.ask(ledgerContract, 'decisions', 'query', { job, from, max, view: 'local' });
     if (!reply.ok) return;
     const byEvent = new Map<string, { items: number; tookMs: number }>();
     const first = reply.value.body.spans[0]?.event;

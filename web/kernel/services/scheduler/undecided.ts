@@ -14,7 +14,13 @@ export interface Left {
 }
 
 export async function undecidedOf(bus: Bus, { job, range }: Claim): Promise<Left | undefined> {
-  const reply = await bus.ask(ledgerContract, 'decisions', 'lookup', { job, from: range[0], end: range[1], max: piecesMax });
+  const reply = await bus.ask(ledgerContract, 'decisions', 'lookup', {
+    job,
+    from: range[0],
+    end: range[1],
+    max: piecesMax,
+    scope: 'runnable',
+  });
   if (!reply.ok) return undefined;
   // Clipped, because a ledger may answer with the whole undecided stretch that touches the range.
   const { undecided, long } = reply.value.body;

@@ -43,7 +43,7 @@ export class Unloadable {
   }
 
   async #someDecided(job: JobId): Promise<boolean> {
-    const reply = await this.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 1 });
+    const reply = await this.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 1, view: 'root' });
     return reply.ok && reply.value.body.spans.length > 0;
   }
 }

@@ -180,6 +180,8 @@ export class Worker {
   setJobs(jobs: ReadonlyMap<JobId, JobSummary>): void {
     // The parts of a new job may have been heard of before the job was.
     if ([...jobs.keys()].some((id) => !this.#jobs.has(id))) this.#pace.heard(1);
+    for (const one of this.#inHand.values())
+      if (jobs.get(one.job.id)?.sharding?.version !== this.#jobs.get(one.job.id)?.sharding?.version) void this.#stopIfRevoked(one);
     this.#jobs = new Map(jobs);
     this.#stopRuns(({ claim }) => {
       const job = this.#jobs.get(claim.job);
@@ -258,6 +260,10 @@ export class Worker {
     const ahead = running.filter(({ claim }) => !this.#giver.hasBegun(claim.record));
     const surplus = new Set(ahead.slice(Math.max(0, ahead.length - Math.max(0, running.length - count))));
     this.#stopRuns((one) => surplus.has(one));
+  }
+
+  async #stopIfRevoked(one: InHand): Promise<void> {
+    if ((await undecidedOf(this.context, one.claim))?.pieces.length === 0) this.#stopRuns((other) => other === one);
   }
 
   #stopRuns(which: (one: InHand) => boolean): void {
@@ -357,7 +363,13 @@ export class Worker {
       .filter((job) => mayHaveWork(job, this.#pace.mayBeSome) && this.#excluded(job) === '' && this.#resting.of(job.id) === undefined)
       // A job that this tab was not allocated to is not claimed ahead of need.
       .filter(({ id }) => this.#inHand.size === 0 || this.words.allocated(id) !== false)
-      .map(({ id, manifest, priority }) => ({ id, submitter: manifest.submitter, priority, createdAt: manifest.createdAt }));
+      .map(({ id, manifest: { submitter, createdAt }, priority, sharding }) => ({
+        id,
+        submitter,
+        priority,
+        createdAt,
+        isSharded: !!sharding,
+      }));
     return this.#share.order(wanting);
   }
 

@@ -106,7 +106,7 @@ export class JobUsage {
   async #credits(): Promise<Credit[]> {
     const spans: DecidedSpan[] = [];
     for (;;) {
-      const request = { job: this.job, from: spans.at(-1)?.range[1] ?? 0, max: partsPerAnswerMax };
+      const request = { job: this.job, from: spans.at(-1)?.range[1] ?? 0, max: partsPerAnswerMax, view: 'local' as const };
       const page = unwrap(await this.bus.ask(ledgerContract, 'decisions', 'query', request)).body.spans;
       spans.push(...page);
       if (page.length < partsPerAnswerMax) break;

@@ -1,0 +1,42 @@
+// Calls another group through any of its members. It stays with the member that answered last, so that one link serves all calls.
+import { forgetOldest } from './lib/forget-oldest.ts';
+import type { GroupId, PeerId } from './lib/ids.ts';
+import { failure, type Outcome } from './lib/outcome.ts';
+import { trackerContract } from './protocol/contracts/tracker.ts';
+import type { Bus } from './service.ts';
+
+const cachedContactsMax = 256;
+const contactsTriedMax = 3;
+
+export class GroupCaller {
+  readonly #contacts = new Map<GroupId, PeerId>();
+
+  constructor(private readonly bus: Bus) {}
+
+  /** Suggests a member to try first, if none is known. */
+  suggest(group: GroupId, peer: PeerId | undefined): void {
+    if (peer === undefined || this.#contacts.has(group)) return;
+    this.#contacts.set(group, peer);
+    forgetOldest(this.#contacts, cachedContactsMax);
+  }
+
+  /** Returns the first success, or else the last fault. */
+  async call<T>(group: GroupId, request: (peer: PeerId) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+    if (group === this.bus.self.group()) return request(this.bus.self.peer);
+    const cached = this.#contacts.get(group);
+    let outcome: Outcome<T> = cached === undefined ? failure('unreachable', 'No member of that group is online.') : await request(cached);
+    if (outcome.ok) return outcome;
+    const found = await this.bus.ask(trackerContract, 'contacts', 'get', { group });
+    const others = found.ok ? found.value.body.contacts.filter((peer) => peer !== cached) : [];
+    // Without the server the old contact may be the only way there.
+    if (found.ok && found.value.body.online) this.#contacts.delete(group);
+    for (const peer of others.slice(0, contactsTriedMax)) {
+      outcome = await request(peer);
+      if (!outcome.ok) continue;
+      this.#contacts.delete(group);
+      this.suggest(group, peer);
+      break;
+    }
+    return outcome;
+  }
+}

@@ -1,0 +1,113 @@
+// The ledger's resources for sharded jobs (rule 13).
+import * as v from 'valibot';
+import { eventsPerExchangeMax, eventsPerJobMax } from '../../limits.ts';
+import { operation } from '../contract.ts';
+import { aboutPart, clockSchema, signedEventSchema } from '../event.ts';
+import {
+  amount,
+  bufferIndex,
+  eventIdSchema,
+  groupIdSchema,
+  jobIdSchema,
+  listOf,
+  natural,
+  objectIdSchema,
+  peerIdSchema,
+  rangeSchema,
+  text,
+} from '../schemas.ts';
+import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, previousGroupsMax, shardSchema } from '../shard.ts';
+import { answersForMax } from './groups.ts';
+import { reportsMax } from './shards.ts';
+
+export const freeSpansMax = 2_048;
+/** Parts in one bundle. */
+export const exportedSpansMax = 3_000;
+
+const shardStatusSchema = v.strictObject({
+  shard: shardSchema,
+  /** The open items that are undecided. */
+  pending: fragmentsSchema,
+  /** Pending items of a checked job that already have a vote. */
+  voted: fragmentsSchema,
+  failed: natural,
+  /** The shard's ledger has reached a limit. */
+  full: v.boolean(),
+  unloadable: text(2_000),
+  /** Time since an agent last confirmed the shard. */
+  silentMs: amount,
+});
+export type ShardStatus = v.InferOutput<typeof shardStatusSchema>;
+
+const rootStatusSchema = v.strictObject({
+  /** Open leases. `needed` are their items that nobody else has decided. */
+  leases: listOf(v.strictObject({ shard: shardSchema, needed: fragmentsSchema }), eventsPerJobMax),
+  /** The lowest items that are undecided and not leased. */
+  free: listOf(v.strictObject({ ...aboutPart, voted: v.boolean() }), freeSpansMax),
+  leasedItems: natural,
+  undecidedItems: natural,
+  eventsLeft: natural,
+  spentMs: amount,
+  itemMs: v.nullable(amount),
+  homes: homesSchema,
+});
+export type RootStatus = v.InferOutput<typeof rootStatusSchema>;
+
+export const shardResources = {
+  /** The member that coordinates `job`; without one, the group's agent. */
+  leaders: { get: operation('local', v.strictObject({ job: v.optional(jobIdSchema) }), v.strictObject({ peer: peerIdSchema })) },
+  /** The root ledger's view. */
+  leases: {
+    /** With `groups`, only their leases and no free items. */
+    query: operation(
+      'local',
+      v.strictObject({ job: jobIdSchema, groups: v.optional(listOf(groupIdSchema, answersForMax)) }),
+      rootStatusSchema,
+    ),
+    /** Groups that had these items before, and may hold their checkpoints. */
+    lookup: operation(
+      'local',
+      v.strictObject({ job: jobIdSchema, ranges: fragmentsSchema }),
+      v.strictObject({ groups: listOf(groupIdSchema, previousGroupsMax) }),
+    ),
+  },
+  settings: {
+    /** The settings that `clock` lacks, as many as fit in a message. */
+    query: operation(
+      'local',
+      v.strictObject({ job: jobIdSchema, clock: clockSchema }),
+      v.strictObject({ events: listOf(signedEventSchema, eventsPerExchangeMax) }),
+    ),
+  },
+  /** The shards that this group computes. */
+  shards: {
+    query: operation(
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({ shards: listOf(shardStatusSchema, reportsMax), homes: homesSchema, clock: clockSchema }),
+    ),
+    /** Opens, shrinks or closes shards. A local call is passed on to all members, who say which of them are `closed` already. */
+    update: operation(
+      'member',
+      v.strictObject({ job: jobIdSchema, homes: homesSchema, shards: listOf(shardSchema, reportsMax) }),
+      v.strictObject({ closed: listOf(eventIdSchema, reportsMax) }),
+    ),
+  },
+  bundles: {
+    /** The contents of a shard's next bundle: its signed events, and for each decided range the objects that hold its values. */
+    get: operation(
+      'local',
+      v.strictObject({ job: jobIdSchema, lease: eventIdSchema }),
+      v.strictObject({
+        header: bufferIndex,
+        spans: listOf(v.strictObject({ range: rangeSchema, results: v.array(objectIdSchema) }), exportedSpansMax),
+      }),
+    ),
+    /** Fetches a bundle's events and folds them. Fault: 'malformed' if they do not decide the delivered ranges. */
+    lookup: operation(
+      'local',
+      v.strictObject({ job: jobIdSchema, delivery: deliverySchema }),
+      v.strictObject({ failed: gapsSchema, tookMs: amount }),
+    ),
+  },
+};

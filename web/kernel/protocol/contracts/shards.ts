@@ -1,0 +1,87 @@
+// Work between groups (rule 13). Each group's agent calls any member of a job's home, which forwards to the job's coordinator.
+import * as v from 'valibot';
+import { eventsPerExchangeMax } from '../../limits.ts';
+import { contract, operation } from '../contract.ts';
+import { clockSchema, signedEventSchema } from '../event.ts';
+import { signedJobSchema } from '../job-manifest.ts';
+import { amount, empty, eventIdSchema, groupIdSchema, identityIdSchema, jobIdSchema, listOf, natural, positive, text } from '../schemas.ts';
+import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, shardSchema, shardsPerGroupMax } from '../shard.ts';
+import { answersForMax } from './groups.ts';
+
+export const offersMax = 32;
+/** A merged group has the shards of both halves. */
+export const reportsMax = 4 * shardsPerGroupMax;
+
+const jobOfferSchema = v.strictObject({ job: jobIdSchema, submitter: identityIdSchema, priority: v.number(), createdAt: amount });
+export type JobOffer = v.InferOutput<typeof jobOfferSchema>;
+
+const shardReportSchema = v.strictObject({
+  lease: eventIdSchema,
+  /** What the group still holds. It gives up the rest of the lease. */
+  open: fragmentsSchema,
+  /** The undecided subset of `open`, and the subset of that on which nobody has started. */
+  pending: fragmentsSchema,
+  unstarted: fragmentsSchema,
+});
+export type ShardReport = v.InferOutput<typeof shardReportSchema>;
+
+const heartbeatSchema = v.strictObject({
+  job: jobIdSchema,
+  /** The caller's group, then those that were merged into it. */
+  groups: v.pipe(listOf(groupIdSchema, answersForMax), v.minLength(1)),
+  /** Workers that are willing to run the job, and how many identities they belong to. */
+  workers: natural,
+  identities: natural,
+  wantsMore: v.boolean(),
+  shards: listOf(shardReportSchema, reportsMax),
+  /** Why the group could not load the job's code; '' if it could. */
+  unloadable: text(2_000),
+});
+export type Heartbeat = v.InferOutput<typeof heartbeatSchema>;
+
+const grantSchema = v.strictObject({
+  /** All of the group's open leases. */
+  shards: listOf(shardSchema, reportsMax),
+  homes: homesSchema,
+  itemMs: v.nullable(amount),
+  /** A delivery from an unfinished shard must have this many items, to spare the root ledger. */
+  deliveryItemsMin: positive,
+  activeGroups: natural,
+});
+export type Grant = v.InferOutput<typeof grantSchema>;
+
+export const shardsContract = contract({
+  name: 'shards',
+  resources: {
+    /** Jobs of this group that need more workers. */
+    offers: { query: operation('member', empty, v.strictObject({ offers: listOf(jobOfferSchema, offersMax) })) },
+    heartbeats: {
+      /**
+       * Renews the caller's leases and may add one. `clock` is that of the caller's copy of the job, or null if it has none; the reply has
+       * the manifest and settings that it lacks. Fault: 'conflict' if the job is not at home here.
+       */
+      update: operation(
+        'member',
+        v.strictObject({ heartbeat: heartbeatSchema, clock: v.nullable(clockSchema) }),
+        v.strictObject({
+          grant: grantSchema,
+          manifest: v.nullable(signedJobSchema),
+          settings: listOf(signedEventSchema, eventsPerExchangeMax),
+        }),
+      ),
+      /** From a member of the home group to the coordinator. */
+      insert: operation('member', heartbeatSchema, grantSchema),
+    },
+    deliveries: {
+      /** Verifies a bundle, has a second group back it up, and records it. Faults: 'malformed' if it is invalid, 'conflict'. */
+      create: operation('member', v.strictObject({ job: jobIdSchema, delivery: deliverySchema }), empty),
+      /** From the member that has verified it to the coordinator. */
+      insert: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema, delivery: deliverySchema, failed: gapsSchema, tookMs: amount }),
+        empty,
+      ),
+    },
+  },
+  publishes: {},
+});

@@ -1,0 +1,111 @@
+// Resolves the deliveries of a root ledger to the parts behind them, by fetching and verifying their bundles.
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { countItems, intersect, subtract } from '../../lib/range-list.ts';
+import type { Platform } from '../../platform.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { DecidedSpan } from '../../protocol/contracts/ledger.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { Delivery } from '../../protocol/shard.ts';
+import type { Bus } from '../../service.ts';
+import { decidedSpansIn, openHeader, resultsOf } from './bundle-header.ts';
+import type { JobLog } from './job-log.ts';
+import { rangesOf } from './job-router.ts';
+import type { ComputedBody } from './packed-events.ts';
+
+const cachedBundlesMax = 32;
+const readAhead = 6;
+const fetchTimeoutMs = 60_000;
+/** How long an unreachable bundle is not asked for again. */
+const retryAfterMs = 5_000;
+
+export function deliveryOf({ part, round, range, result, shard }: ComputedBody): Delivery | undefined {
+  return (
+    shard && {
+      lease: shard.lease,
+      ...(part && { part }),
+      round,
+      ranges: subtract([range], shard.gaps),
+      bundle: result,
+      groups: shard.groups,
+    }
+  );
+}
+
+export class BundleReader {
+  readonly #cache = new Map<string, { readonly log: Promise<Outcome<JobLog>>; expiresAt: number }>();
+
+  constructor(
+    private readonly platform: Platform,
+    private readonly bus: Bus,
+  ) {}
+
+  /** Faults: 'malformed' if the bundle is invalid; any other if it cannot be fetched now. */
+  async open(root: JobLog, delivery: Delivery): Promise<Outcome<JobLog>> {
+    const { clock } = this.platform;
+    const key = JSON.stringify([root.id, delivery]);
+    const cached = this.#cache.get(key);
+    const entry =
+      cached !== undefined && clock.now() < cached.expiresAt ? cached : { log: this.#load(root, delivery), expiresAt: Infinity };
+    this.#cache.delete(key);
+    this.#cache.set(key, entry);
+    forgetOldest(this.#cache, cachedBundlesMax);
+    const log = await entry.log;
+    if (!log.ok) entry.expiresAt = Math.min(entry.expiresAt, clock.now() + retryAfterMs);
+    return log;
+  }
+
+  /** What the root ledger records of a valid delivery. */
+  async verify(root: JobLog, delivery: Delivery): Promise<Outcome<{ failed: [number, number][]; tookMs: number }>> {
+    const log = await this.#load(root, delivery);
+    if (!log.ok) return log;
+    let tookMs = 0;
+    for (const { event } of log.value.computed()) {
+      const { range, tookMs: partMs } = event.body;
+      tookMs += Math.min(partMs / countItems([range]), root.manifest.itemMs) * countItems(intersect([range], delivery.ranges));
+    }
+    return success({ failed: rangesOf(decidedSpansIn(log.value, delivery.ranges).filter(({ outcome }) => outcome === 'failed')), tookMs });
+  }
+
+  /** Like the fold's `decidedSpans`, with each delivery replaced by its parts. */
+  async decidedSpans(root: JobLog, [from, end]: Range, max: number): Promise<DecidedSpan[]> {
+    const coarse = root.fold.decidedSpans(from, root.fold.decidedSpans(from, max, end).length + readAhead);
+    const deliveries = new Map<string, Delivery>();
+    for (const { event, shard } of coarse)
+      if (shard !== undefined && !deliveries.has(event)) deliveries.set(event, deliveryOf(root.computedBody(event))!);
+    const upcoming = [...deliveries.values()];
+    const logs = new Map<Delivery, Outcome<JobLog>>();
+    const spans: DecidedSpan[] = [];
+    for (const span of coarse) {
+      if (spans.length >= max || span.range[0] >= end) break;
+      const delivery = deliveries.get(span.event);
+      if (delivery !== undefined && !logs.has(delivery)) {
+        for (const next of upcoming.slice(logs.size + 1, logs.size + readAhead)) void this.open(root, next);
+        logs.set(delivery, await this.open(root, delivery));
+      }
+      for (const part of delivery === undefined ? [span] : partsOf(span, logs.get(delivery)!, end)) spans.push(part);
+    }
+    return spans.slice(0, max);
+  }
+
+  async #load(root: JobLog, delivery: Delivery): Promise<Outcome<JobLog>> {
+    const { bundle: id, groups, ranges } = delivery;
+    const reply = await this.bus.ask(blocksContract, 'bundles', 'get', { id, groups }, { timeoutMs: fetchTimeoutMs });
+    if (!reply.ok) return reply;
+    const { body, buffers } = reply.value;
+    const log = await openHeader(this.platform, root, delivery, buffers[body.header]!);
+    if (log === undefined) return failure('malformed', 'The events in the bundle do not decide the delivered items.');
+    const objects = new Set(body.objects);
+    const isComplete = decidedSpansIn(log, ranges).every((span) => resultsOf(span).some((result) => objects.has(result)));
+    return isComplete ? success(log) : failure('malformed', 'The bundle lacks results of the delivered items.');
+  }
+}
+
+function partsOf(span: DecidedSpan, log: Outcome<JobLog>, end: number): DecidedSpan[] {
+  const { range, outcome, accepted } = span;
+  const shard = span.shard!;
+  if (!log.ok) return [{ ...span, shard: { ...shard, problem: log.fault.code === 'malformed' ? 'invalid' : 'unreachable' } }];
+  const parts = decidedSpansIn(log.value, [[range[0], Math.min(range[1], end)]]);
+  if (parts.some((part) => part.outcome !== outcome)) return [{ ...span, shard: { ...shard, problem: 'invalid' } }];
+  return parts.map((part) => ({ ...part, accepted, shard, ...(part.checked && { checked: { ...part.checked, provisional: false } }) }));
+}

@@ -1,0 +1,171 @@
+// Keeps one job's root ledger in step between groups, and moves its home when that is lost (rule 13).
+//
+//   home      pushes to its standbys, replaces those that are silent, and looks for a rival home after a partition
+//   standby   polls the home, and takes over after a timeout that grows with its rank
+//   follower  polls the home; only the submitter takes over, after all standbys
+import { backOffMs } from '../../lib/back-off.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import { rankByRendezvous } from '../../lib/rendezvous.ts';
+import { takeoverAfterMs } from '../../limits.ts';
+import type { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
+import { isShardable } from '../../protocol/job-manifest.ts';
+import { standbysMax } from '../../protocol/shard.ts';
+import type { ServiceContext } from '../../service.ts';
+import { jobKey, type GroupSync } from './group-sync.ts';
+import type { JobLog } from './job-log.ts';
+import type { Roles } from './roles.ts';
+import type { Writer } from './writer.ts';
+
+const pollMs = 1_000;
+const idlePollMs = 5_000;
+const rivalSearchMs = 15_000;
+const standbyLostMs = 60_000;
+/** A job that is not sharded gets standbys only after it has had work for this long. */
+const unprotectedMs = 30_000;
+const backoffMsMax = 60_000;
+
+export interface ReplicaHost {
+  readonly context: ServiceContext<typeof ledgerContract>;
+  readonly roles: Roles;
+  readonly groups: GroupSync;
+  readonly writer: Writer;
+}
+
+/** This tab's exchanges with one other group. */
+interface Link {
+  answeredAt: number;
+  dueAt: number;
+  failures: number;
+  /** The log's version before the last exchange that succeeded. */
+  version: number;
+  busy: boolean;
+}
+
+export class Replica {
+  readonly #links = new Map<GroupId, Link>();
+  #searchAt: number;
+  #busySince: number;
+  #writing = false;
+
+  constructor(
+    private readonly host: ReplicaHost,
+    private readonly log: JobLog,
+  ) {
+    this.#busySince = this.#now;
+    this.#searchAt = this.#now + idlePollMs;
+  }
+
+  /** An ended job needs no more exchanges once its partners have everything, or have been given up. */
+  get isSettled(): boolean {
+    const isDone = ({ version, failures }: Link) => version === this.log.version || failures >= 4;
+    return this.log.ended && [...this.#links.values()].every(isDone);
+  }
+
+  /** Makes the next tick push this tab's new events. */
+  flush(): void {
+    for (const link of this.#links.values()) if (link.failures === 0) link.dueAt = 0;
+  }
+
+  tick(): void {
+    const { log } = this;
+    const { roles } = this.host;
+    const isHome = roles.isHome(log);
+    if (!this.#hasWork) this.#busySince = this.#now;
+    const partners = (isHome ? [...log.fold.homes, ...this.#candidates()] : log.fold.homes.slice(0, 1)).filter(
+      (group) => !roles.answersFor(group),
+    );
+    for (const group of this.#links.keys()) if (!partners.includes(group)) this.#links.delete(group);
+    for (const group of partners) void this.#poll(group);
+    const isHomeSilent = !isHome && [...this.#links.values()].some(({ failures }) => failures > 0);
+    if (this.#now >= this.#searchAt && (isHomeSilent || (isHome && !log.ended))) void this.#search(isHome ? rivalSearchMs : idlePollMs);
+    if (log.ended || this.#writing) return;
+    this.#writing = true;
+    void (isHome ? this.#appointStandbys() : this.#takeOverIfLost()).finally(() => (this.#writing = false));
+  }
+
+  get #now(): number {
+    return this.host.context.platform.clock.now();
+  }
+
+  get #hasWork(): boolean {
+    const { fold } = this.log;
+    return fold.committed + fold.failed < fold.items;
+  }
+
+  async #poll(group: GroupId): Promise<void> {
+    const link = this.#links.get(group) ?? { answeredAt: this.#now, dueAt: 0, failures: 0, version: -1, busy: false };
+    this.#links.set(group, link);
+    if (link.busy || this.#now < link.dueAt) return;
+    link.busy = true;
+    const { version } = this.log;
+    if (await this.host.groups.sync(this.log, group)) Object.assign(link, { answeredAt: this.#now, failures: 0, version });
+    else link.failures++;
+    const isUrgent = this.#hasWork && !this.host.roles.isHome(this.log);
+    const retryMs = backOffMs(link.failures, pollMs, this.#silentMs(group) < standbyLostMs ? idlePollMs : backoffMsMax);
+    link.dueAt = this.#now + (link.failures > 0 ? retryMs : isUrgent ? pollMs : idlePollMs);
+    link.busy = false;
+  }
+
+  /** 0 until an exchange has failed, so that a tab that was frozen does not blame the others. */
+  #silentMs(group: GroupId): number {
+    const link = this.#links.get(group);
+    return link === undefined || link.failures === 0 ? 0 : this.#now - link.answeredAt;
+  }
+
+  /** Asks other holders of the job, which may know of a takeover. */
+  async #search(againMs: number): Promise<void> {
+    const { groups, roles } = this.host;
+    const { fold, id } = this.log;
+    this.#searchAt = Infinity;
+    const isOther = (group: GroupId) => !roles.answersFor(group) && !this.#links.has(group);
+    const found = await this.host.context.ask(trackerContract, 'groups', 'lookup', { key: jobKey(id) });
+    const announcers = found.ok && found.value.body.online ? found.value.body.groups.map(({ group }) => group) : [];
+    const others = new Set([...[fold.settings.home, ...fold.homes].filter(isOther), ...announcers.filter(isOther).slice(0, 2)]);
+    await Promise.all([...others].map((group) => groups.sync(this.log, group)));
+    this.#searchAt = this.#now + againMs;
+  }
+
+  #liveStandbys(): GroupId[] {
+    return this.log.fold.homes.filter((group) => !this.host.roles.answersFor(group) && this.#silentMs(group) < standbyLostMs);
+  }
+
+  /** Neighbours to fill the vacancies among the standbys. Those that fail stay in the list, but take no place. */
+  #candidates(): GroupId[] {
+    const { fold, manifest, id, ended } = this.log;
+    if (!isShardable(manifest) || ended || (fold.leases.version === 0 && this.#now - this.#busySince < unprotectedMs)) return [];
+    const neighbours = (this.host.roles.view?.neighbours ?? [])
+      .filter(({ up, answersFor }) => up && !fold.homes.some((group) => answersFor.includes(group)))
+      .map(({ group }) => group);
+    let vacancies = standbysMax - this.#liveStandbys().length;
+    return rankByRendezvous(`standby ${id}`, neighbours).filter((group) => vacancies > 0 && (this.#silentMs(group) > 0 || vacancies-- > 0));
+  }
+
+  async #appointStandbys(): Promise<void> {
+    const ready = this.#candidates().filter((group) => (this.#links.get(group)?.version ?? -1) >= 0 && this.#silentMs(group) === 0);
+    if (ready.length > 0 || !this.host.roles.answersFor(this.log.fold.homes[0]!))
+      await this.#claimHome([...this.#liveStandbys(), ...ready]);
+  }
+
+  async #takeOverIfLost(): Promise<void> {
+    const { context, roles, writer } = this.host;
+    const { fold, manifest } = this.log;
+    const [home, ...standbys] = fold.homes as [GroupId, ...GroupId[]];
+    const rank = roles.standbyRank(this.log) ?? (manifest.submitter === context.self.identity ? standbysMax + 1 : Infinity);
+    if (this.#silentMs(home) < rank * takeoverAfterMs) return;
+    if (isShardable(manifest)) return this.#claimHome(standbys.filter((group) => !roles.answersFor(group)));
+    // An older job moves for good, so its home must be gone and not merely out of this tab's reach.
+    const found = await context.ask(trackerContract, 'contacts', 'get', { group: home });
+    if (found.ok && found.value.body.online && found.value.body.contacts.length > 0) {
+      this.#links.delete(home);
+      return;
+    }
+    await writer.write(this.log, { kind: 'setting', version: 1, home: context.self.group() });
+  }
+
+  async #claimHome(standbys: readonly GroupId[]): Promise<void> {
+    const groups = [this.host.context.self.group(), ...standbys.slice(0, standbysMax)];
+    await this.host.writer.write(this.log, { kind: 'homed', term: this.log.fold.term + 1, groups });
+    this.flush();
+  }
+}

@@ -1,0 +1,100 @@
+// Decides which jobs this tab replicates between groups, and drives their replicas.
+import type { GroupId } from '../../lib/ids.ts';
+import type { Cancel } from '../../platform.ts';
+import { isShardable } from '../../protocol/job-manifest.ts';
+import type { Book } from './book.ts';
+import { DataBackup } from './data-backup.ts';
+import type { Election } from './election.ts';
+import type { JobLog } from './job-log.ts';
+import type { Relations } from './relations.ts';
+import { Replica, type ReplicaHost } from './replica.ts';
+
+const tickMs = 500;
+
+export class Replication {
+  /** Jobs that are unfinished, or have changed since their last exchange. */
+  readonly #active = new Map<JobLog, { replica?: Replica | undefined; readonly backup: DataBackup }>();
+  #handover: { readonly heir: GroupId; readonly sent: WeakMap<JobLog, number>; busy: boolean } | undefined;
+  #timer: Cancel | undefined;
+  #running = false;
+
+  constructor(
+    private readonly host: ReplicaHost,
+    private readonly book: Book,
+    private readonly election: Election,
+    private readonly relations: Relations,
+  ) {}
+
+  start(): void {
+    this.#running = true;
+    for (const log of this.book.logs()) if (!log.ended) this.changed(log);
+  }
+
+  stop(): void {
+    this.#running = false;
+    this.#timer?.();
+    this.#timer = undefined;
+    this.#active.clear();
+  }
+
+  changed(log: JobLog): void {
+    if (!this.#active.has(log)) this.#active.set(log, { backup: new DataBackup(this.host.context, log) });
+    this.#schedule();
+  }
+
+  /** Sends a change to the job's home before the caller, who may close the tab next, is told that it was made. */
+  async push(log: JobLog): Promise<void> {
+    if (this.host.roles.isHome(log)) return this.#active.get(log)?.replica?.flush();
+    await this.host.groups.sync(log, log.fold.homes[0]!);
+  }
+
+  /** While this group drains, its ledgers follow its data to `heir`. */
+  handOverTo(heir: GroupId | null): void {
+    if (heir !== this.#handover?.heir) this.#handover = heir === null ? undefined : { heir, sent: new WeakMap(), busy: false };
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (!this.#running || (this.#active.size === 0 && this.#handover === undefined)) return;
+    this.#timer ??= this.host.context.platform.clock.after(tickMs, () => {
+      this.#timer = undefined;
+      this.#tick();
+      void this.#handOver();
+      this.#schedule();
+    });
+  }
+
+  #tick(): void {
+    const { context, roles } = this.host;
+    for (const [log, entry] of this.#active) {
+      const isKept = this.book.get(log.id) === log && log.denial === undefined;
+      entry.replica = isKept && this.#isResponsible(log) ? (entry.replica ?? new Replica(this.host, log)) : undefined;
+      entry.replica?.tick();
+      if (entry.replica !== undefined && roles.standbyRank(log) !== undefined) entry.backup.asStandby();
+      if (isKept && log.manifest.submitter === context.self.identity) entry.backup.asSubmitter();
+      if (!isKept || (entry.replica?.isSettled ?? log.ended)) this.#active.delete(log);
+    }
+    const relations = this.relations.takeChanged();
+    if (relations !== undefined) context.publish('relations', { relations });
+  }
+
+  #isResponsible(log: JobLog): boolean {
+    const { roles } = this.host;
+    if (roles.isHome(log)) return (log.fold.term > 0 || (roles.view?.neighbours.length ?? 0) > 0) && this.election.isLeader(log);
+    if (roles.isFollowed(log)) return true;
+    return (!isShardable(log.manifest) || roles.standbyRank(log) !== undefined) && this.election.isLeader(log);
+  }
+
+  async #handOver(): Promise<void> {
+    const handover = this.#handover;
+    if (handover === undefined || handover.busy) return;
+    handover.busy = true;
+    for (const log of [...this.book.logs()]) {
+      const { version } = log;
+      if (handover.sent.get(log) === version || log.denial !== undefined || this.host.roles.isPartial(log)) continue;
+      if (!this.#running || handover !== this.#handover) break;
+      if (await this.host.groups.sync(log, handover.heir)) handover.sent.set(log, version);
+    }
+    handover.busy = false;
+  }
+}

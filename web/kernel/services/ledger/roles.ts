@@ -1,0 +1,43 @@
+// What this group and this tab are to a job: its home, a standby, a follower, or none of these.
+import type { GroupId } from '../../lib/ids.ts';
+import type { GroupsView } from '../../protocol/contracts/groups.ts';
+import { isShardable } from '../../protocol/job-manifest.ts';
+import type { Self } from '../../service.ts';
+import type { JobLog } from './job-log.ts';
+
+export class Roles {
+  view: GroupsView | undefined;
+  readonly #followed = new WeakSet<JobLog>();
+
+  constructor(private readonly self: Self) {}
+
+  /** A kernel without the groups service answers for everything. */
+  answersFor(group: GroupId): boolean {
+    return this.view === undefined || group === this.self.group() || this.view.answersFor.includes(group);
+  }
+
+  /** Anybody can sign a takeover, so none deposes the home that the submitter has named. */
+  isHome({ fold }: JobLog): boolean {
+    return this.answersFor(fold.settings.home) || this.answersFor(fold.homes[0]!);
+  }
+
+  /** 1 for the first standby, and so on; undefined if this group is none. */
+  standbyRank({ fold }: JobLog): number | undefined {
+    const rank = fold.homes.findIndex((group) => this.answersFor(group));
+    return rank > 0 ? rank : undefined;
+  }
+
+  follow(log: JobLog): void {
+    this.#followed.add(log);
+  }
+
+  /** Whether somebody in this tab cares about the job. */
+  isFollowed(log: JobLog): boolean {
+    return log.manifest.submitter === this.self.identity || this.#followed.has(log);
+  }
+
+  /** Nobody keeps this copy up to date. A group that only computes shards of a job has just its manifest and settings. */
+  isPartial(log: JobLog): boolean {
+    return isShardable(log.manifest) && !this.isHome(log) && this.standbyRank(log) === undefined && !this.isFollowed(log) && !log.ended;
+  }
+}

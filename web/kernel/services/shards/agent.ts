@@ -1,0 +1,134 @@
+// The one member that finds work for its group: it hears from the tracker who needs workers, and chooses among their jobs.
+import type { GroupId, JobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
+import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
+import { assumeWilling } from './census.ts';
+import { undecidedOf } from './demand.ts';
+import { isRunning, leaderOf, remoteTimeoutMs, type ShardHost } from './host.ts';
+import { inFairOrder } from './offer-order.ts';
+import { Session } from './session.ts';
+
+/** Donors divide their time among the jobs in the group. With more submitters than this, groups take turns among them. */
+const submittersMax = 4;
+const rotateEveryMs = 120_000;
+const sessionsMax = 16;
+const offersEveryMs = 10_000;
+/** A shard that the agent has not confirmed for this long is one that it does not know, so its holder tells it. */
+const unconfirmedMs = 15_000;
+
+interface Source {
+  readonly version: string;
+  offers: readonly JobOffer[];
+  dueAt: number;
+}
+
+export class Agent {
+  readonly #sessions = new Map<JobId, Session>();
+  #sources = new Map<GroupId, Source>();
+  #isSubscribed = false;
+  #remindAt = 0;
+
+  constructor(private readonly host: ShardHost) {}
+
+  get isBusy(): boolean {
+    return this.#sessions.size > 0 || (this.#isSubscribed && this.#sources.size > 0);
+  }
+
+  setDemand(groups: readonly GroupDemand[]): void {
+    const sources = groups.map(({ group, version }) => {
+      const known = this.#sources.get(group);
+      return [group, known?.version === version ? known : { version, offers: known?.offers ?? [], dueAt: 0 }] as const;
+    });
+    this.#sources = new Map(sources);
+  }
+
+  /** @throws FaultError */
+  async tick(): Promise<void> {
+    const { context, jobs, members, view } = this.host;
+    const isNeeded = view.neighbours.length > 0 || [...jobs.values()].some(({ sharding }) => sharding !== undefined);
+    const isLeader = isNeeded && (await leaderOf(this.host)) === context.self.peer;
+    const { workers } = assumeWilling(members);
+    await this.#subscribe(isLeader && workers > 0);
+    if (!isLeader) {
+      this.#sessions.clear();
+      return this.#remindAgent();
+    }
+    if (workers > 0) for (const [group, source] of this.#sources) void this.#refresh(group, source);
+    this.#choose(workers);
+    const holding = new Set([...jobs.values()].filter(({ sharding }) => (sharding?.here ?? 0) > 0).map(({ id }) => id));
+    for (const job of holding) this.#sessionOf(job);
+    for (const [job, session] of this.#sessions) {
+      if (session.isChosen || holding.has(job) || !session.isIdle) await session.tick();
+      else if (!session.isBackingOff) this.#sessions.delete(job);
+    }
+  }
+
+  /** Takes one job of each submitter, and a further one only while the earlier ones leave workers idle. */
+  #choose(workers: number): void {
+    const { context, jobs } = this.host;
+    const own = [...jobs.values()]
+      .filter((job) => !job.away && job.sharding?.active === true && isRunning(job) && undecidedOf(job) > 0)
+      .map(({ id, priority, manifest }) => ({
+        job: id,
+        submitter: manifest.submitter,
+        priority,
+        createdAt: manifest.createdAt,
+        group: context.self.group(),
+      }));
+    const foreign = [...this.#sources].flatMap(([group, { offers }]) => offers.map((offer) => ({ ...offer, group })));
+    const seed = `${context.self.group()} ${Math.floor(context.platform.clock.now() / rotateEveryMs)}`;
+    const chosen = new Set<Session>();
+    const demands = new Map<string, number>();
+    for (const { job, submitter, group } of workers > 0 ? inFairOrder([...own, ...foreign], seed) : []) {
+      const demand = demands.get(submitter) ?? 0;
+      if (chosen.size >= sessionsMax || [...demands.values()].filter((items) => items >= workers).length >= submittersMax) break;
+      if (demand >= workers) continue;
+      const session = this.#sessionOf(job);
+      session.offeredBy(group);
+      if (session.isBackingOff) continue;
+      chosen.add(session);
+      demands.set(submitter, demand + (session.isStarved ? session.pending : workers));
+    }
+    for (const session of this.#sessions.values()) session.isChosen = chosen.has(session);
+  }
+
+  async #refresh(group: GroupId, source: Source): Promise<void> {
+    const { context, caller } = this.host;
+    const { clock } = context.platform;
+    if (clock.now() < source.dueAt) return;
+    source.dueAt = Infinity;
+    const reply = await caller.call(group, (peer) =>
+      context.ask(shardsContract, 'offers', 'query', {}, { peer, timeoutMs: remoteTimeoutMs }),
+    );
+    source.offers = reply.ok ? reply.value.body.offers : [];
+    // The member that answered may lag a moment behind its coordinator.
+    source.dueAt = clock.now() + (reply.ok && source.offers.length === 0 ? offersEveryMs / 5 : offersEveryMs);
+  }
+
+  async #subscribe(subscribed: boolean): Promise<void> {
+    if (subscribed === this.#isSubscribed) return;
+    if ((await this.host.context.ask(trackerContract, 'demand', 'update', { subscribed })).ok) this.#isSubscribed = subscribed;
+  }
+
+  /** Covers an agent that has just joined, and a member that missed the closing of a shard. */
+  async #remindAgent(): Promise<void> {
+    const { context, jobs } = this.host;
+    const { clock, random } = context.platform;
+    if (clock.now() < this.#remindAt) return;
+    this.#remindAt = clock.now() + unconfirmedMs * random.fraction();
+    for (const { id: job, sharding } of jobs.values()) {
+      if ((sharding?.here ?? 0) === 0) continue;
+      const { shards, homes } = unwrap(await context.ask(ledgerContract, 'shards', 'query', { job })).body;
+      const unconfirmed = shards.filter(({ silentMs }) => silentMs > unconfirmedMs).map(({ shard }) => shard);
+      if (unconfirmed.length > 0) await context.ask(ledgerContract, 'shards', 'update', { job, homes, shards: unconfirmed });
+    }
+  }
+
+  #sessionOf(job: JobId): Session {
+    const session = this.#sessions.get(job) ?? new Session(this.host, job);
+    this.#sessions.set(job, session);
+    return session;
+  }
+}

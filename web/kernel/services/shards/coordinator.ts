@@ -1,0 +1,200 @@
+// The one member of a job's home that writes its leases, revocations and deliveries into the root ledger.
+import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
+import { hasEnded } from '../../lib/job-ends.ts';
+import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { countItems, hull, intersect, subtract, type RangeList } from '../../lib/range-list.ts';
+import { uncovered } from '../../lib/uncovered.ts';
+import { groupPeersMax, itemAttemptsMax } from '../../limits.ts';
+import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+import { reportsMax, type Grant, type Heartbeat } from '../../protocol/contracts/shards.ts';
+import type { EventBody } from '../../protocol/event.ts';
+import { hasCheckpoints, quorumOf, type JobManifest } from '../../protocol/job-manifest.ts';
+import { previousGroupsMax, shardRangesMax, shardsPerGroupMax, type Delivery } from '../../protocol/shard.ts';
+import { takeCensus, type Census } from './census.ts';
+import { isRunning, type ShardHost } from './host.ts';
+import { LeaseMonitor } from './lease-monitor.ts';
+import { planShard, smallestShard, type GroupLoad, type JobLoad } from './planner.ts';
+
+/** The most workers that a group is believed to have. */
+const workersMax = 64 * groupPeersMax;
+const censusEveryMs = 2_000;
+
+export class Coordinator {
+  readonly #monitor: LeaseMonitor;
+  /** Changes are serialised, so that two groups that ask at once get different items. */
+  #lock: Promise<unknown> = Promise.resolve();
+  #census: { readonly at: number; readonly taking: Promise<Census> } | undefined;
+  #activeGroups = 0;
+  /** Whether an idle group would get a shard. */
+  hasWork = true;
+
+  constructor(
+    private readonly host: ShardHost,
+    private readonly job: JobId,
+    private readonly manifest: JobManifest,
+  ) {
+    this.#monitor = new LeaseMonitor(host.context.platform.clock, manifest);
+  }
+
+  /** Revokes expired leases. @throws FaultError */
+  async tick(): Promise<void> {
+    const census = await this.#homeCensus();
+    await this.#exclusively(async () => {
+      const status = await this.#status();
+      const expired = this.#monitor.expired(status);
+      for (const { shard } of expired) await this.#revoke(shard.lease, shard.open);
+      const groups = [...this.#monitor.loads(status.leases).values()];
+      this.#activeGroups = groups.length;
+      this.hasWork = planShard(this.#loadOf(status, groups, census), { workers: 1, leases: [], deliveredItems: 0 }) !== undefined;
+    });
+  }
+
+  /** `mayLease`: the job is worth sharding for this caller. @throws FaultError */
+  async heartbeat(heartbeat: Heartbeat, mayLease: boolean): Promise<Grant> {
+    const { groups, wantsMore, identities } = heartbeat;
+    const workers = Math.min(heartbeat.workers, workersMax);
+    const isEligible = mayLease && wantsMore && workers > 0 && identities >= quorumOf(this.manifest);
+    const census = isEligible ? await this.#homeCensus() : undefined;
+    return this.#exclusively(async () => {
+      if (!hasEnded(this.#summary)) await this.#renew(heartbeat, workers);
+      if (heartbeat.unloadable !== '') await this.#reportUnloadable(heartbeat.unloadable);
+      if (census !== undefined && isRunning(this.#summary)) await this.#lease(groups, workers, census);
+      const status = await this.#status(groups);
+      return {
+        shards: hasEnded(this.#summary) ? [] : status.leases.slice(0, reportsMax).map(({ shard }) => shard),
+        homes: status.homes,
+        itemMs: status.itemMs,
+        deliveryItemsMin: smallestShard(status),
+        activeGroups: this.#activeGroups,
+      };
+    });
+  }
+
+  /** Records a verified delivery. One that comes after its lease has expired still counts, unless others were faster. @throws FaultError */
+  record(delivery: Delivery, failed: RangeList, tookMs: number): Promise<void> {
+    const { lease, part, round, bundle, groups } = delivery;
+    return this.#exclusively(async () => {
+      if (hasEnded(this.#summary)) return;
+      const [from, end] = hull(delivery.ranges);
+      const lookup = { job: this.job, from, end, max: 10_000, scope: 'root' as const };
+      const { undecided } = unwrap(await this.host.context.ask(ledgerContract, 'decisions', 'lookup', lookup)).body;
+      const needed = undecided.filter((span) => span.round === round).map(({ range }) => range);
+      // A failure counts only under an open lease, or a repeated delivery would confirm itself.
+      const open = failed.length === 0 ? [] : ((await this.#status()).leases.find(({ shard }) => shard.lease === lease)?.shard.open ?? []);
+      const ranges = subtract(intersect(delivery.ranges, needed), subtract(failed, open)).slice(0, shardRangesMax);
+      if (ranges.length === 0) return;
+      const range = hull(ranges);
+      await this.#write({
+        kind: 'computed',
+        ...(part && { part }),
+        range,
+        failed: intersect(failed, [range]),
+        round,
+        record: null,
+        result: bundle,
+        resultHash: bundle,
+        tookMs: (tookMs * countItems(ranges)) / countItems(delivery.ranges),
+        shard: { lease, gaps: subtract([range], ranges), groups },
+      });
+      this.#monitor.delivered(delivery, failed);
+    });
+  }
+
+  get #summary(): JobSummary {
+    const summary = this.host.jobs.get(this.job);
+    if (summary === undefined) throw new FaultError('not-found', 'The job has expired.');
+    return summary;
+  }
+
+  /** Takes back what the group has given up, and what others have decided meanwhile. */
+  async #renew({ groups, shards }: Heartbeat, workers: number): Promise<void> {
+    for (const { shard, needed } of (await this.#status(groups)).leases) {
+      const report = shards.find(({ lease }) => lease === shard.lease);
+      this.#monitor.heard(shard, workers, report);
+      await this.#revoke(shard.lease, subtract(shard.open, intersect(needed, report?.open ?? needed)));
+    }
+  }
+
+  async #lease(groups: readonly GroupId[], workers: number, census: Census): Promise<void> {
+    const to = groups[0]!;
+    const { deliveredItems, barredUntil } = this.#monitor.group(to);
+    if (this.host.context.platform.clock.now() < barredUntil) return;
+    const status = await this.#status();
+    const loads = [...this.#monitor.loads(status.leases)];
+    const leases = loads.flatMap(([group, load]) => (groups.includes(group) ? load.leases : []));
+    const others = loads.flatMap(([group, load]) => (groups.includes(group) ? [] : [load]));
+    const load = this.#loadOf(status, others, census);
+    const requester = { workers, leases, deliveredItems, failed: this.#monitor.failedIn(to, others.length > 0) };
+    const plan = leases.length < shardsPerGroupMax ? planShard(load, requester) : undefined;
+    if (plan === undefined) return;
+    const { part, round, ranges, stolenFrom } = plan;
+    const previous = (await this.#checkpointHolders(ranges)).filter((group) => group !== to).slice(0, previousGroupsMax);
+    await this.#write({ kind: 'leased', ...(part && { part }), round, ranges, to, workers, previous });
+    if (stolenFrom !== undefined) await this.#revoke(stolenFrom, ranges);
+  }
+
+  #loadOf(status: RootStatus, others: readonly GroupLoad[], { started }: Census): JobLoad {
+    const { undecidedItems, leasedItems, itemMs, spentMs, eventsLeft } = status;
+    const { totalMs = Infinity } = this.manifest;
+    const unleased = uncovered(status.free, started);
+    // Parts that began before the first lease finish here, unless nobody is left to cast their remaining votes.
+    const isVoting = countItems(unleased.map(({ range }) => range)) < countItems(status.free.map(({ range }) => range));
+    return {
+      free: unleased.filter(({ voted }) => !(voted && isVoting)),
+      freeItems: Math.max(1, undecidedItems - leasedItems),
+      undecidedItems,
+      itemMs,
+      eventsLeft,
+      affordableItems: itemMs === null || itemMs === 0 ? Infinity : Math.ceil((totalMs - spentMs) / itemMs) - leasedItems,
+      maySpeculate: !hasCheckpoints(this.manifest),
+      others,
+    };
+  }
+
+  async #checkpointHolders(ranges: RangeList): Promise<GroupId[]> {
+    if (!hasCheckpoints(this.manifest)) return [];
+    const { job, host } = this;
+    const { groups } = unwrap(await host.context.ask(ledgerContract, 'leases', 'lookup', { job, ranges })).body;
+    const { checkpoints } = unwrap(await host.context.ask(queueContract, 'checkpoints', 'query', { job, range: hull(ranges) })).body;
+    return [...new Set([...(checkpoints.length > 0 ? [host.context.self.group()] : []), ...groups])];
+  }
+
+  /** Passes a group's report on, unless the code evidently runs elsewhere. The submitter then confirms it as usual. */
+  async #reportUnloadable(message: string): Promise<void> {
+    const leases = [...this.#monitor.loads((await this.#status()).leases).values()].flatMap((load) => load.leases);
+    const runsElsewhere = leases.some(({ pending, unstarted }) => countItems(unstarted) < countItems(pending));
+    if (this.#summary.state !== 'queued' || runsElsewhere || (await this.#homeCensus()).claims > 0) return;
+    const { unloadable } = unwrap(await this.host.context.ask(ledgerContract, 'decisions', 'get', { job: this.job })).body;
+    for (let reports = unloadable; reports < itemAttemptsMax; reports++) await this.#write({ kind: 'unloadable', message });
+  }
+
+  #homeCensus(): Promise<Census> {
+    const { context, members } = this.host;
+    const now = context.platform.clock.now();
+    if (this.#census === undefined || now - this.#census.at >= censusEveryMs)
+      this.#census = { at: now, taking: takeCensus(context, this.job, members) };
+    return this.#census.taking;
+  }
+
+  async #status(groups?: GroupId[]): Promise<RootStatus> {
+    return unwrap(await this.host.context.ask(ledgerContract, 'leases', 'query', { job: this.job, groups })).body;
+  }
+
+  async #revoke(lease: EventId, ranges: RangeList): Promise<void> {
+    for (let at = 0; at < ranges.length; at += shardRangesMax)
+      await this.#write({ kind: 'revoked', lease, ranges: ranges.slice(at, at + shardRangesMax) });
+  }
+
+  /** Does not wait for other members: an event that is lost with this tab only costs work. */
+  async #write(body: EventBody): Promise<void> {
+    unwrap(await this.host.context.ask(ledgerContract, 'events', 'create', { job: this.job, body, acknowledged: false }));
+  }
+
+  #exclusively<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#lock.then(work);
+    this.#lock = result.catch(() => undefined);
+    return result;
+  }
+}

@@ -1,0 +1,137 @@
+// What a coordinator knows beyond the ledger: who is alive, and how far each lease is. Heartbeats rebuild it after a failover.
+import { backOffMs } from '../../lib/back-off.ts';
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { EventId, GroupId } from '../../lib/ids.ts';
+import { countItems, intersect, union } from '../../lib/range-list.ts';
+import { heartbeatTimeoutMs, itemAttemptsMax } from '../../limits.ts';
+import type { Clock } from '../../platform.ts';
+import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
+import type { ShardReport } from '../../protocol/contracts/shards.ts';
+import { quorumOf, sharedFilesOf, type JobManifest } from '../../protocol/job-manifest.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import { shardFragmentsMax, type Delivery, type Shard } from '../../protocol/shard.ts';
+import { shardMsMax, type GroupLoad, type LeaseLoad } from './planner.ts';
+
+type Lease = RootStatus['leases'][number];
+
+const groupsMax = 4_096;
+/** How long items that failed in a group are kept for another one to confirm. */
+const confirmElsewhereMs = 15_000;
+const slowestBytesPerMs = 100;
+/** How much slower than the job's average a group may be. */
+const slownessMax = 8;
+
+interface LeaseState {
+  readonly seenAt: number;
+  heardAt: number;
+  movedAt: number;
+  deliveredAt: number;
+  workers: number;
+  report: ShardReport | undefined;
+}
+
+interface GroupState {
+  deliveredItems: number;
+  /** Leases in a row that ran out without a delivery. */
+  timeouts: number;
+  barredUntil: number;
+  deliveredAt: number;
+  readonly failed: Map<number, readonly Range[]>;
+}
+
+export class LeaseMonitor {
+  readonly #leases = new Map<EventId, LeaseState>();
+  readonly #groups = new Map<GroupId, GroupState>();
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly manifest: JobManifest,
+  ) {}
+
+  heard(shard: Shard, workers: number, report: ShardReport | undefined): void {
+    const state = this.#lease(shard);
+    state.heardAt = this.clock.now();
+    state.workers = workers;
+    if (report === undefined) return;
+    if (countItems(report.pending) < countItems(state.report?.pending ?? shard.ranges)) state.movedAt = state.heardAt;
+    state.report = report;
+  }
+
+  delivered({ lease, groups, ranges, round }: Delivery, failed: readonly Range[]): void {
+    const now = this.clock.now();
+    const state = this.#leases.get(lease);
+    if (state !== undefined) state.deliveredAt = state.movedAt = now;
+    const group = this.group(groups[0]!);
+    group.deliveredItems += countItems(ranges) - countItems(failed);
+    group.timeouts = 0;
+    group.deliveredAt = now;
+    if (failed.length > 0) group.failed.set(round, union([...(group.failed.get(round) ?? []), ...failed]).slice(-shardFragmentsMax));
+  }
+
+  /** Items, by round, whose failure this group must leave to another to confirm. A group that works alone confirms its own. */
+  failedIn(id: GroupId, othersHaveLeases: boolean): ReadonlyMap<number, readonly Range[]> {
+    const since = this.clock.now() - confirmElsewhereMs;
+    const isContested = othersHaveLeases || [...this.#groups.values()].some(({ deliveredAt }) => deliveredAt > since);
+    return isContested ? this.group(id).failed : new Map();
+  }
+
+  /** Leases whose group is silent, or sends heartbeats but no results. The latter is barred for a while. */
+  expired({ leases, itemMs }: RootStatus): Lease[] {
+    const now = this.clock.now();
+    const open = new Set(leases.map(({ shard }) => shard.lease));
+    for (const lease of this.#leases.keys()) if (!open.has(lease)) this.#leases.delete(lease);
+    return leases.filter(({ shard }) => {
+      const { heardAt, deliveredAt } = this.#lease(shard);
+      if (now - heardAt > heartbeatTimeoutMs) return true;
+      if (now - deliveredAt <= this.#deliveryTimeoutMs(shard, itemMs)) return false;
+      const group = this.group(shard.to);
+      group.deliveredItems = 0;
+      group.barredUntil = now + backOffMs(++group.timeouts, 5 * shardMsMax);
+      return true;
+    });
+  }
+
+  loads(leases: readonly Lease[]): Map<GroupId, GroupLoad> {
+    const now = this.clock.now();
+    const loads = new Map<GroupId, { workers: number; leases: LeaseLoad[] }>();
+    for (const { shard, needed } of leases) {
+      const { workers, report, seenAt, movedAt } = this.#lease(shard);
+      const load = loads.get(shard.to) ?? { workers, leases: [] };
+      loads.set(shard.to, load);
+      const { lease, part, round } = shard;
+      const pending = intersect(needed, report?.pending ?? needed);
+      load.leases.push({
+        lease,
+        part,
+        round,
+        pending,
+        unstarted: intersect(pending, report?.unstarted ?? []),
+        ageMs: now - seenAt,
+        stalledMs: now - movedAt,
+      });
+    }
+    return loads;
+  }
+
+  group(id: GroupId): GroupState {
+    const state = this.#groups.get(id) ?? { deliveredItems: 0, timeouts: 0, barredUntil: 0, deliveredAt: -Infinity, failed: new Map() };
+    this.#groups.set(id, state);
+    forgetOldest(this.#groups, groupsMax);
+    return state;
+  }
+
+  /** Time to fetch the shared files, to compute slowly, and for an item to reach its time limit in every attempt. */
+  #deliveryTimeoutMs({ ranges, workers }: Shard, itemMs: number | null): number {
+    const { manifest } = this;
+    const fetchMs = sharedFilesOf(manifest).reduce((sum, { bytes }) => sum + bytes, 0) / slowestBytesPerMs;
+    const computeMs = Math.ceil(countItems(ranges) / workers) * (itemMs ?? manifest.itemMs);
+    return fetchMs + shardMsMax + slownessMax * computeMs + (itemAttemptsMax + quorumOf(manifest)) * manifest.itemMs;
+  }
+
+  #lease({ lease, workers }: Shard): LeaseState {
+    const now = this.clock.now();
+    const state = this.#leases.get(lease) ?? { seenAt: now, heardAt: now, movedAt: now, deliveredAt: now, workers, report: undefined };
+    this.#leases.set(lease, state);
+    return state;
+  }
+}

@@ -1,0 +1,155 @@
+// Chooses the next shard for a group. Pure.
+//
+// Sizes follow factoring (Hummel, Schonberg and Flynn 1992): a group's share of half the remaining work. When nothing is left, an idle
+// group steals unstarted items, and after that repeats stragglers.
+import type { EventId } from '../../lib/ids.ts';
+import { countItems, subtract, takeFirst, takeLast, union, type RangeList } from '../../lib/range-list.ts';
+import { recordItemsMax } from '../../limits.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import { shardRangesMax } from '../../protocol/shard.ts';
+
+export const shardMsMin = 10_000;
+export const shardMsMax = 60_000;
+/** A group asks for its next shard while it still has this much work, so that it never runs dry. */
+const prefetchMs = 15_000;
+/** A shard takes about four events. Reserving more makes the root's budget shrink more slowly than the remaining work. */
+const reservedEventsPerShard = 16;
+/** What an item costs besides its own time. */
+const itemOverheadMs = 0.02;
+/** A shorter backlog is done before another group could deliver it. */
+const stealAboveMs = 6_000;
+const stragglerAfterMs = 20_000;
+const stragglerAfterItems = 3;
+
+interface Scope {
+  readonly part?: EventId | undefined;
+  readonly round: number;
+}
+
+export interface LeaseLoad extends Scope {
+  readonly lease: EventId;
+  readonly pending: readonly Range[];
+  readonly unstarted: readonly Range[];
+  readonly ageMs: number;
+  /** Time since one of its items was last decided. */
+  readonly stalledMs: number;
+}
+
+export interface GroupLoad {
+  readonly workers: number;
+  readonly leases: readonly LeaseLoad[];
+}
+
+export interface JobLoad {
+  /** The lowest items that nobody has, in ascending order, and how many there are in all. */
+  readonly free: readonly (Scope & { readonly range: Range })[];
+  readonly freeItems: number;
+  readonly undecidedItems: number;
+  /** Null until an item has been measured. */
+  readonly itemMs: number | null;
+  readonly eventsLeft: number;
+  /** How many more items fit in the job's total time. */
+  readonly affordableItems: number;
+  /** False for items with checkpoints, which move instead of starting over. */
+  readonly maySpeculate: boolean;
+  readonly others: readonly GroupLoad[];
+}
+
+export interface Requester extends GroupLoad {
+  readonly deliveredItems: number;
+  /** Items, by round, that have failed in this group and need another's confirmation. */
+  readonly failed?: ReadonlyMap<number, readonly Range[]>;
+}
+
+export interface ShardPlan extends Scope {
+  readonly ranges: RangeList;
+  /** The lease from which the items must be revoked. */
+  readonly stolenFrom?: EventId;
+}
+
+const pendingItems = ({ leases }: GroupLoad): number => leases.reduce((sum, { pending }) => sum + countItems(pending), 0);
+
+/** How many items `workers` compute in `ms`; at least one each. */
+const itemsIn = (ms: number, workers: number, itemMs: number | null): number =>
+  Math.max(workers, itemMs === null ? 0 : Math.floor((workers * ms) / (itemMs + itemOverheadMs)));
+
+export const needsShard = (pending: number, workers: number, itemMs: number | null): boolean =>
+  pending < workers + itemsIn(prefetchMs, workers, itemMs);
+
+/** The size below which the root ledger would fill up before the job ends. */
+export const smallestShard = ({ undecidedItems, eventsLeft }: Pick<JobLoad, 'undecidedItems' | 'eventsLeft'>): number =>
+  Math.max(1, Math.ceil((undecidedItems * reservedEventsPerShard) / Math.max(reservedEventsPerShard, eventsLeft)));
+
+export function planShard(job: JobLoad, requester: Requester): ShardPlan | undefined {
+  const pending = pendingItems(requester);
+  if (!needsShard(pending, requester.workers, job.itemMs)) return undefined;
+  const free = firstScope(job.free, requester);
+  if (free !== undefined) return fresh(job, requester, free);
+  const idle = requester.workers - pending;
+  if (idle <= 0 || job.eventsLeft < 2 * reservedEventsPerShard) return undefined;
+  return steal(job, requester, idle) ?? speculate(job, requester, idle);
+}
+
+const allowedFor = ({ failed }: Requester, round: number, ranges: readonly Range[]): RangeList =>
+  subtract(ranges, failed?.get(round) ?? []);
+
+/** The free items of the first batch and round that has any for this group. */
+function firstScope(free: JobLoad['free'], requester: Requester): ShardPlan | undefined {
+  if (free.length === 0) return undefined;
+  const { part, round } = free[0]!;
+  const isAlike = (span: Scope) => span.part === part && span.round === round;
+  const ranges = allowedFor(requester, round, union(free.filter(isAlike).map(({ range }) => range)));
+  return ranges.length > 0
+    ? { part, round, ranges }
+    : firstScope(
+        free.filter((span) => !isAlike(span)),
+        requester,
+      );
+}
+
+function fresh(job: JobLoad, { workers, deliveredItems }: Requester, free: ShardPlan): ShardPlan | undefined {
+  const allWorkers = job.others.reduce((sum, other) => sum + other.workers, workers);
+  const share = Math.ceil((job.freeItems * workers) / (2 * allWorkers));
+  // Slow start: a group is trusted with more only as it delivers.
+  const wanted = Math.min(share, itemsIn(shardMsMax, workers, job.itemMs), 2 * deliveredItems);
+  const items = Math.min(
+    Math.max(wanted, itemsIn(shardMsMin, workers, job.itemMs), smallestShard(job)),
+    recordItemsMax,
+    job.affordableItems,
+  );
+  return items < 1 ? undefined : { ...free, ranges: takeFirst(free.ranges, items).slice(0, shardRangesMax) };
+}
+
+function steal({ others, itemMs }: JobLoad, requester: Requester, idle: number): ShardPlan | undefined {
+  const { workers } = requester;
+  const victims = others.flatMap((group) => {
+    const lease = group.leases.findLast(({ round, unstarted }) => allowedFor(requester, round, unstarted).length > 0);
+    const surplus = pendingItems(group) - group.workers;
+    if (lease === undefined || surplus <= 0) return [];
+    const rounds = 1 + surplus / group.workers;
+    const isLate = itemMs === null || rounds * itemMs > stealAboveMs || lease.ageMs > shardMsMax || lease.stalledMs > stragglerAfterMs;
+    return isLate
+      ? [{ lease, rounds, items: Math.min(surplus, Math.max(idle, Math.floor((surplus * workers) / (workers + group.workers)))) }]
+      : [];
+  });
+  const [victim] = victims.toSorted((a, b) => b.rounds - a.rounds);
+  if (victim === undefined) return undefined;
+  const { part, round, unstarted, lease } = victim.lease;
+  return { part, round, ranges: takeLast(allowedFor(requester, round, unstarted), victim.items).slice(-shardRangesMax), stolenFrom: lease };
+}
+
+function speculate({ others, itemMs, maySpeculate }: JobLoad, requester: Requester, idle: number): ShardPlan | undefined {
+  if (!maySpeculate || itemMs === null) return undefined;
+  const leases = others.flatMap((group) => group.leases);
+  for (const lease of leases) {
+    if (lease.stalledMs < Math.max(stragglerAfterMs, stragglerAfterItems * itemMs)) continue;
+    // An item that is slow everywhere is repeated only once.
+    const repeated = [...leases, ...requester.leases].flatMap((other) => (other === lease ? [] : other.pending));
+    const ranges = takeFirst(
+      allowedFor(requester, lease.round, subtract(lease.pending, repeated)),
+      itemsIn(shardMsMin, idle, itemMs),
+    ).slice(0, shardRangesMax);
+    if (ranges.length > 0) return { part: lease.part, round: lease.round, ranges };
+  }
+  return undefined;
+}
