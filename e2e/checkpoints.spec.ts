@@ -142,6 +142,7 @@ test('the New job page suggests checkpoints after a trial with a long item', asy
 test('with a seed, Math.random and crypto repeat, also across a checkpoint', async ({ cluster }) => {
   const code = `const { random } = Math;
   const atLoad = random();
+  export const allowRandomAtLoad = true;
   const draw = () => [random(), crypto.getRandomValues(new Uint32Array(1))[0], crypto.randomUUID()];
   export default async (interrupt, task) => {
     const before = task.restored ?? draw();
@@ -163,4 +164,8 @@ test('with a seed, Math.random and crypto repeat, also across a checkpoint', asy
   expect(await interrupted).toEqual([first]);
   // Items of one job share only the number drawn at load.
   expect(new Set([first, second, ...(await run(2, [false]))].flat()).size).toBe(3 * 8 - 1);
+
+  const generator = 'let state = Math.random(); export default () => (state = (state * 997) % 1);';
+  const refused = submitter!.page.evaluate((text) => globalThis.lull.map(text, [0, 1], { seed: 1 }).values(), generator);
+  await expect(refused).rejects.toThrow(/create it inside the function.*allowRandomAtLoad = true/);
 });

@@ -262,7 +262,10 @@ test('SIGTERM keeps the finished results and their warnings, and the seed repeat
 });
 
 test('a seed gives the reduce step the same numbers in the terminal as on the site', async () => {
-  const [code, reduce] = ['export default () => Math.random()', 'export default (all, task) => [...all, Math.random(), task.random()]'];
+  const [code, reduce] = [
+    'export default () => Math.random()',
+    'const atLoad = Math.random(); export default (all, task) => [...all, atLoad + Math.random(), task.random()]',
+  ];
   const running = lull(
     'map',
     await module('draw.mjs', code),

@@ -46,6 +46,7 @@ test('real time continues on the next donor, and sleep is not CPU time', () => {
 test('a checked job ignores real time, and logs that once', () => {
   const { clock, compute, logs } = donor({ checked: true });
   const item = clock();
+  item.read('monotonic');
   const start = item.read('monotonic');
   compute(500);
   item.state();
@@ -59,8 +60,17 @@ test('a seeded job repeats its early readings, then catches up with real time', 
     const item = clock();
     const early = (['wall', 'wall', 'cpu'] as const).map((name) => (compute(step), item.read(name)));
     compute(2_000);
-    expect(item.read('cpu')).toBe(BigInt(2_000 + 3 * step) * ms);
+    expect(item.read('cpu') / ms).toBe(BigInt(2_000 + 3 * step));
     return early;
   });
   expect(fast).toEqual(slow);
+});
+
+test.each([{}, { seeded: true }, { checked: true }] as const)('clock() is near zero and differs between items: %j', (job) => {
+  const sinceStart = (item: ItemClock) => -item.read('monotonic') + item.read('monotonic');
+  for (const read of [sinceStart, (item: ItemClock) => item.read('cpu')]) {
+    const readings = Array.from({ length: 5_000 }, (_, index) => read(donor(job).clock(index)));
+    expect(new Set(readings).size).toBe(5_000);
+    expect(readings.filter((reading) => reading <= 0n || reading > 3n * ms)).toEqual([]);
+  }
 });

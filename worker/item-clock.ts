@@ -35,6 +35,8 @@ const millisecond = 1_000_000n;
 const second = 1_000_000_000n;
 /** A seeded item starts in virtual time, until either limit is reached: a generator is not always seeded from the very first reading. */
 const startup = { real: 100n * millisecond, virtual: millisecond };
+/** About a millisecond, the resolution that the clocks report. */
+const skewBits = 20;
 
 const notices = {
   date: 'Lull: the date is not the real one. Each item has its own, so that time-based seeds differ.',
@@ -47,6 +49,8 @@ export class ItemClock {
   readonly origin: bigint;
   readonly #state: ClockState;
   readonly #startedMs: number;
+  /** Start-up time that is unique to the item, so that `srand(clock())` differs between items. */
+  readonly #skew: bigint;
 
   constructor(
     private readonly options: ClockOptions,
@@ -54,6 +58,7 @@ export class ItemClock {
     saved?: ClockState,
   ) {
     this.origin = originOf(options, index);
+    this.#skew = BigInt(permuted(options.seed, index, skewBits));
     this.#state = { running: 0n, slept: 0n, wall: null, monotonic: null, logged: [], ...saved };
     this.#startedMs = options.elapsed() - Number(this.#state.running) / 1e6;
     for (const notice of this.#state.logged) this.#log(notice);
@@ -64,7 +69,11 @@ export class ItemClock {
     if (name === 'wall') this.#notify('date');
     if (this.options.checked) this.#notify('checked');
     else if (this.options.seeded) this.#notify('seeded');
-    return this.elapsed() + this.offset(name);
+    const startsMonotonic = name === 'monotonic' && this.#state.monotonic === null;
+    const reading = this.elapsed() + this.offset(name);
+    // wasi-libc's clock() subtracts the first monotonic reading, which cancels the origin.
+    if (startsMonotonic) this.#state.monotonic = this.offset(name) + this.#skew;
+    return reading;
   }
 
   /** Time since the item began, including sleeps. Advances virtual time like a reading, but starts no clock and logs nothing. */
@@ -76,7 +85,7 @@ export class ItemClock {
   /** How far a clock is ahead of `elapsed()`. Starts that clock. */
   offset(name: ClockName): bigint {
     const { running, slept } = this.#state;
-    return name === 'cpu' ? -slept : (this.#state[name] ??= this.origin - running - slept);
+    return name === 'cpu' ? this.#skew - slept : (this.#state[name] ??= this.origin - running - slept);
   }
 
   /** Returns at once, with the clocks moved forward: nothing outside an item can change while it waits. */
@@ -126,18 +135,23 @@ export class ItemClock {
 }
 
 /** 388 days: wide enough that two jobs rarely share a second. */
-const windowSeconds = 2 ** 25;
+const windowBits = 25;
 
 /** A second before the job's epoch that no other item has, plus a random fraction. */
 function originOf({ seed, epochMs }: ClockOptions, index: number): bigint {
-  // A keyed permutation, as every step is invertible. Evenly spaced seeds would correlate the streams of linear generators such as rand().
-  const key = itemRandom(seed, -1, undefined, 'clock');
-  let shuffled = index % windowSeconds;
-  for (let round = 0; round < 4; round++) {
-    shuffled = Math.imul(shuffled ^ (key() * windowSeconds), 0x9e37_79b1) & (windowSeconds - 1);
-    shuffled ^= shuffled >>> 13;
-  }
-  const secondsBack = index - (index % windowSeconds) + shuffled;
+  const secondsBack = index - (index % 2 ** windowBits) + permuted(seed, index, windowBits);
   const seconds = BigInt.asUintN(32, BigInt(Math.floor(epochMs / 1_000) - secondsBack));
   return seconds * second + BigInt(Math.floor(itemRandom(seed, index, undefined, 'clock')() * 1e9));
+}
+
+/** A keyed permutation of the index's low bits. Evenly spaced seeds would correlate the streams of linear generators such as rand(). */
+function permuted(seed: string, index: number, bits: number): number {
+  const size = 2 ** bits;
+  const key = itemRandom(seed, -1, undefined, 'clock');
+  let value = index % size;
+  for (let round = 0; round < 4; round++) {
+    value = Math.imul(value ^ (key() * size), 0x9e37_79b1) & (size - 1);
+    value ^= value >>> 13;
+  }
+  return value;
 }

@@ -53,6 +53,9 @@ const prober = new Prober(clockNow);
 const restMsMin = 20;
 /** An item that reads `task.now()` this often is probably trying to measure time. */
 const pollingReadings = 100;
+const randomAtLoadRefusal =
+  'The module draws random numbers while it loads. With a seed, a generator created there would repeat in every worker: create it inside ' +
+  "the function. If they are only constants or a library's id, add `export const allowRandomAtLoad = true`.";
 
 /** Stands in stacks as the name of a random blob: else the same error would read differently everywhere. */
 let codeUrl = '';
@@ -145,11 +148,17 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
       elapsed: clockNow,
       pause,
     };
+    let draws = 0;
     if (seeded && engine === undefined) {
       globalRandom = itemRandom(seed, -1, undefined, 'globals');
-      seedGlobals(globalThis, () => globalRandom!());
+      seedGlobals(globalThis, () => {
+        draws++;
+        return globalRandom!();
+      });
     }
     const program = await start(around);
+    // Whether a number became a constant or the seed of a generator cannot be observed, so the author has to say.
+    if (draws > 0 && !program.allowRandomAtLoad && !job.runsOnce) throw new LoadError(randomAtLoadRefusal);
     const meter = program.meter ?? new Meter({ files: true });
     task = { program, args: (program.decode ?? decodeValue)(job.args), files: new SharedFiles(shared, read, meter.files), job, meter };
     post({ t: 'ready' });

@@ -18,6 +18,8 @@ export interface Program {
   setLayers?(layers: readonly Layer[]): void;
   /** Replaces the default decoding of items and args. An engine is a bundle of its own, so it shares no module state with the runtime. */
   readonly decode?: (bytes: Uint8Array) => unknown;
+  /** The code declares that random numbers drawn while it loads only become constants. */
+  readonly allowRandomAtLoad?: boolean;
   /** Absent: only what `task.read` and `task.text` give is counted. */
   readonly meter?: Meter;
   /** The size of a memory that all items share. It is metered after each item. */

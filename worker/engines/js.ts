@@ -5,11 +5,11 @@ import type { Engine, Program } from './engine.ts';
 
 export const js: Engine = {
   async open({ url, app, epochMs, seed }) {
-    const load = () => import(/* @vite-ignore */ url) as Promise<{ default?: unknown } & AppModule>;
+    const load = () => import(/* @vite-ignore */ url) as Promise<{ default?: unknown; allowRandomAtLoad?: unknown } & AppModule>;
     if (app) return appOf(load, { at: epochMs, chance: seed });
     const module = await load();
     if (typeof module.default !== 'function')
       throw new LoadError('The code has no default function: it must have `export default (item, task) => ...`.');
-    return { run: module.default as Program['run'] };
+    return { run: module.default as Program['run'], allowRandomAtLoad: module.allowRandomAtLoad === true };
   },
 };

@@ -25,5 +25,5 @@ export function semanticsOf(jobId: string, manifest: Described): Semantics {
 /** The reduce step runs with index 0, so it needs a seed of its own not to repeat the first item's random numbers. */
 export function reduceSemanticsOf(jobId: string, manifest: Described): Semantics {
   const semantics = semanticsOf(jobId, manifest);
-  return { ...semantics, seed: hashOf(`lull reduce ${semantics.seed}`) };
+  return { ...semantics, seed: hashOf(`lull reduce ${semantics.seed}`), runsOnce: true };
 }

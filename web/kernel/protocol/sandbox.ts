@@ -30,6 +30,8 @@ export interface Semantics {
   readonly checked?: true;
   /** Version 3 only: `seed` and `epochMs` derive from the user's `seed` option alone. */
   readonly seeded?: true;
+  /** A reduce step: the code is loaded and called only once. */
+  readonly runsOnce?: true;
 }
 
 export interface SandboxJob extends Semantics {

@@ -117,6 +117,7 @@ const ownProgram = {
       version: v.exactOptional(v.literal(3)),
       checked: v.exactOptional(v.literal(true)),
       seeded: v.exactOptional(v.literal(true)),
+      runsOnce: v.exactOptional(v.literal(true)),
     }),
   ),
   /** What it may read: an object of the network, or bytes that come along in a buffer. */
