@@ -1,6 +1,7 @@
 // What manifest version 3 changes in the Python engine. Functions and values sent by lull.py are tested in web/python.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pack, unpack } from '../../web/kernel/lib/packed.ts';
+import { parseJsonForPython } from '../../web/kernel/lib/python/json.ts';
 import { rounded } from '../../web/kernel/lib/rounded.ts';
 import { encodeRow } from '../../web/kernel/lib/table-row.ts';
 import { decodeForPython, decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
@@ -34,7 +35,7 @@ const encoded = (expression: string) => python.runEncoded(encodeValue(expression
 
 test('JavaScript reads the same values as in version 2', async () => {
   const expression = `[
-    None, 2.0, -0.0, 2**53 + 1, -(10**30), "é😀", b"ab", bytearray(2), (1, (2,)), [0.5] * 20, range(5, 0, -2), frozenset([1]),
+    None, __import__("math").nan, 2.0, -0.0, 2**53 + 1, -(10**30), "é😀", b"ab", bytearray(2), (1, (2,)), [0.5] * 20, range(5, 0, -2), frozenset([1]),
     {1: "x", (1, 2): None}, {"10": 1, "9": 2}, {"9": 1, "a": 3}, {"__proto__": 1}, Counter("aab"), defaultdict(lambda: 0, a=1),
     date(26, 1, 2), datetime(2026, 1, 2, 3, 4, 5, 6000, timezone(timedelta(hours=1))), array("d", [1.5]), array("h", [1]),
     memoryview(b"a"), Color.RED, Point(1), namedtuple("P", "x")(1), js.Float32Array.new(2), js.BigInt(1), [[1]] * 2]`;
@@ -55,6 +56,15 @@ test('a reduce step and table rows get exact types', async () => {
     { column: '1', value: 2, text: '2', float: false },
   ]);
   expect(decodeValue(await python.runEncoded(row))).toBe("{'dose': 2.0, '1': 2}");
+});
+
+test('JSON input arrives as json.loads reads it, and pages still read it', async () => {
+  await open(evaluating);
+  for (const text of ['2.0', '1e+16', '1000000000000000000', '{"2": 1, "1": "é"}', `[${'0.5, '.repeat(99)}-0.0]`, '[1, 2.5]']) {
+    const item = encodeValue(parseJsonForPython(text));
+    expect(decodeValue(await python.runEncoded(item))).toBe(text.replaceAll('"', "'"));
+    expect(decodeValue(item)).toEqual(JSON.parse(text));
+  }
 });
 
 test('checks with a tolerance round the floats inside Python values', async () => {
@@ -120,4 +130,29 @@ def run(item, task):
   await open(code, { checked: true });
   const [, ...uninterrupted] = (await python.run(0)) as unknown[];
   expect(await python.run(0)).toEqual([true, ...uninterrupted]);
+});
+
+test.each([
+  { generator: 'left out', step: 'total += rng.random()', saved: 'None', resumes: false },
+  { generator: 'left out, in an object', step: 'total += model.rng.random()', saved: 'rng', resumes: false },
+  { generator: 'saved', step: 'total += rng.random()', saved: 'rng', resumes: true },
+  { generator: 'pickled', step: 'total += rng.random()', saved: 'pickle.dumps(rng)', resumes: true },
+  { generator: 'used only for the setup', step: 'total += setup', saved: 'None', resumes: true },
+  { generator: 'created for each step', step: 'rng = random.Random(at); total += rng.random()', saved: 'None', resumes: true },
+])('a move does not change the result if a local generator is $generator', async ({ step, saved, resumes }) => {
+  await open(`
+import pickle, random, types
+def save(task, *state): task.checkpoint(state)
+def run(item, task):
+    rng, model = random.Random(1), types.SimpleNamespace(rng=random.Random(2))
+    setup = rng.random()
+    first, total, saved = task.restored or (0, 0, None)
+    rng = pickle.loads(saved) if isinstance(saved, bytes) else saved or rng
+    for at in range(first, 6):
+        ${step}
+        if at < 3: save(task, at + 1, total, ${saved})
+    return [first, total]`);
+  const [, total] = (await python.run(0)) as number[];
+  expect(python.logs.join()).toMatch(resumes ? /^$/ : /lack the random generator in '(rng|model)' of run/);
+  expect(await python.run(0)).toEqual([resumes ? 3 : 0, total]);
 });

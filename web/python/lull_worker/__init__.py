@@ -8,12 +8,15 @@ import os
 import pathlib
 import random
 import sys
+from collections.abc import Iterable
+from types import FrameType
 from typing import Any, Callable
 
 from lull._modules import is_installed
 from lull._values.registry import Reduced
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
 from lull_worker.loader import Loader
+from lull_worker.local_generators import LocalGenerators
 from lull_worker.streams import Streams
 
 _NUMPY_NOTICE = (
@@ -54,12 +57,17 @@ class Worker:
         roots = [module, args, *_loader.objects.values()]
         self.streams = Streams(roots, _loader.default_seeds, _loader.salt)
 
-    def checkpoint(self, state: Any) -> list[bytes]:
-        return [self._encode_checkpoint(part) for part in (state, self.streams.snapshot())]
+    def checkpoint(self, state: Any, callers: Iterable[FrameType]) -> list[bytes] | None:
+        """None if resuming from this state could change the item's result."""
+        encoded = self._encode_checkpoint(state)
+        if not self._local_generators.can_resume_from(encoded, callers):
+            return None
+        return [encoded, self._encode_checkpoint(self.streams.snapshot())]
 
     def begin_item(self, index: int, checkpoint: list[bytes] | None) -> Any:
         """Returns the state that the item resumes from."""
         self.streams.begin_item(index)
+        self._local_generators = LocalGenerators(self.streams.generator_ids)
         if index == 0 and "numpy" in sys.modules and sys.maxsize < 2**32:
             print(_NUMPY_NOTICE, file=sys.stderr)
         if index == 0 and self.streams.replaces_captured:
@@ -67,6 +75,10 @@ class Worker:
         parts = [self.decode_untrusted(part) for part in checkpoint or ()]
         state, self._saved_generators = parts or (None, None)
         return state
+
+    def end_item(self, index: int) -> None:
+        self._local_generators.report_draws()
+        self.streams.end_item(index)
 
     def resume_generators(self) -> None:
         if self._saved_generators is not None:

@@ -15,6 +15,7 @@ from lull._values.instances import attributes_of
 
 # A collection whose first elements lead to no generator is taken to be plain data.
 _SAMPLE = 32
+_NEAREST = 200
 _ATOMS = frozenset((int, float, str, bytes, bool, type(None)))
 _COLLECTIONS = (list, tuple, dict)
 
@@ -33,6 +34,12 @@ def find_generators(roots: list[Any], ignored: list[Any]) -> tuple[list[Any], li
             if len(inside) > 1:
                 indexed.update(inside)
     return [one for key, one in found.items() if key not in indexed], list(indexed.values())
+
+
+def generators_in(value: Any) -> list[Any]:
+    """Those that a variable holds. This runs at every checkpoint, so the search is bounded."""
+    nearest = _reachable([value], lambda v: [*_state(v), *_sample(v)])
+    return [one for one in itertools.islice(nearest, _NEAREST) if is_generator(one)]
 
 
 def _reachable(start: Iterable[Any], children: Callable[[Any], Iterable[Any]]) -> Iterator[Any]:

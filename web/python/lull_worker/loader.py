@@ -22,6 +22,7 @@ from lull._errors import ItemError, LullError, LullWarning
 from lull._file import File
 from lull._shipping.definition import Definition, compile_definition
 from lull._values.instances import set_attribute
+from lull._values.nans import nan_for
 from lull._values.registry import build
 from lull_worker.classes import ClassLoader
 
@@ -30,6 +31,11 @@ class _Unpickler(pickle.Unpickler):
     def __init__(self, stream: io.BytesIO, loader: Loader) -> None:
         super().__init__(stream)
         self._loader = loader
+
+    def persistent_load(self, key: str | int) -> Any:
+        if isinstance(key, int):
+            self._loader.objects.setdefault(key, float("nan"))
+        return nan_for(key, self._loader.objects)
 
     def find_class(self, module: str, name: str) -> Any:
         if name == "_lull_step":

@@ -38,6 +38,7 @@ class Streams:
             for generator in indexed:
                 seed_generator(generator, _base_seed(generator, salt))
         self._indexed = [(generator, generator_state(generator)) for generator in indexed]
+        self.generator_ids = {id(generator) for generator in (*shared, *indexed)}
         self._owners: dict[int, int] = {}
         self._begun: set[int] = set()
         self._previous_failed = False

@@ -26,7 +26,9 @@ with tempfile.TemporaryDirectory() as folder:
     exec(job["code"], vars(module))
     worker.prepare(module, None)
     saved = [None]
-    task = types.SimpleNamespace(checkpoint=lambda state: saved.append(worker.checkpoint(state)))
+    task = types.SimpleNamespace(
+        checkpoint=lambda state: saved.append(worker.checkpoint(state, [sys._getframe(1)]))
+    )
     results = []
     for index, item in job["items"]:
         task.restored = worker.begin_item(index, saved[-1])

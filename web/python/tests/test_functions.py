@@ -10,6 +10,7 @@ import linecache
 import pathlib
 import re
 import sys
+import threading
 import types
 
 import pytest
@@ -413,3 +414,14 @@ def test_finds_the_source_of_real_code():
     for function in functions:
         if function.__code__.co_name != "__annotate__":
             assert find_definition(function).name == function.__code__.co_name
+
+
+def test_parsing_does_not_silence_the_warnings_of_other_threads(monkeypatch):
+    def warn_meanwhile(_source):
+        thread = threading.Thread(target=lull._errors.warn, args=["from another job"])
+        thread.start()
+        thread.join()
+
+    with pytest.warns(lull.LullWarning, match="another job"), monkeypatch.context() as patch:
+        patch.setattr(ast, "parse", warn_meanwhile)
+        lull._shipping.definition.parse_quietly("")

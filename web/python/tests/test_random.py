@@ -105,3 +105,25 @@ def test_generators_that_would_repeat_are_refused(network):
         lull.map(lambda _: pair[0].random(), range(2))
     with pytest.raises(lull.LullError, match=r"items\[1\]\[1\] is a random generator"):
         lull.map(len, [(0, pair[0]), (1, pair[0])])
+
+
+@pytest.mark.parametrize(
+    ("kind", "state", "resumes"),
+    [
+        ("default_rng", "1", False),
+        ("default_rng", "rng", True),
+        ("default_rng", "rng.bit_generator.state", True),
+        ("RandomState", "rng", True),
+        ("RandomState", "rng.get_state()", True),
+    ],
+)
+def test_a_checkpoint_needs_the_local_numpy_generator(scientific, kind, state, resumes):
+    code = f"""
+import numpy as np
+def run(item, task):
+    rng = np.random.{kind}(1)
+    for _ in range(3):
+        task.checkpoint([rng.random(), {state}])
+    return task.restored is not None
+"""
+    assert lull.map(code, range(2)) == [False, resumes]

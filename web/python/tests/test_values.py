@@ -1,6 +1,7 @@
 """What results may contain, what strangers cannot do with them, and how pages show them."""
 
 import enum
+import math
 import os
 import pickle
 import random
@@ -188,3 +189,20 @@ def doubling(levels):
 )
 def test_javascript_sees_labels_and_all_rows(pyodide, value, shown):
     assert pyodide(show={"lull:python": Encoder({}).encode(value)}) == shown
+
+
+@pytest.mark.parametrize("donor", ["network", "scientific"])
+def test_nans_keep_their_identity(request, donor):
+    request.getfixturevalue(donor)
+    known = [math.nan, np.nan, float("nan")]
+
+    def classify(x):
+        return x in [math.nan], [x is one for one in known]
+
+    items = [*known, float("nan")]
+    assert lull.map(classify, items) == [classify(x) for x in items]
+    assert lull.map(lambda at: known[at], range(3)) == known
+
+
+def test_numpys_nan_is_that_of_the_donor(scientific):
+    assert lull.map(lambda x: x is np.nan, [np.nan, math.nan]) == [True, False]

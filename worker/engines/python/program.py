@@ -71,7 +71,10 @@ class Task:
     def checkpoint(self, state):
         """Saves the state. It is on its way when this returns; `await` works, too."""
         try:
-            outside.checkpoint(to_js(worker.checkpoint(state)) if worker else sent([state, chance()]))
+            if not worker:
+                outside.checkpoint(sent([state, chance()]))
+            elif parts := worker.checkpoint(state, job_frames(sys._getframe(1))):
+                outside.checkpoint(to_js(parts))
         except UnsupportedValue as error:
             raise TypeError(f"The state cannot be saved: {error.describe('state')}.") from None
         except ResultError as error:
@@ -93,6 +96,13 @@ class Saved:
 
 SAVED = Saved()
 task = Task()
+
+
+def job_frames(frame):
+    """The call stack from `frame` up to the job's function."""
+    while frame is not None and frame.f_code.co_filename not in (__file__, "lull_worker.py"):
+        yield frame
+        frame = frame.f_back
 
 
 def chance():
@@ -213,7 +223,7 @@ def result(value: object) -> object:
     """What program.ts gets for an item's return value."""
     if not worker:
         return sent(value)
-    worker.streams.end_item(task.index)
+    worker.end_item(task.index)
     kind = type(value)
     if kind is bool or (kind is int and abs(value) < SAFE_INTEGER_MAX) or (kind is str and value.isascii()):
         return value

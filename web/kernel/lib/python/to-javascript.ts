@@ -104,6 +104,7 @@ const converters: Converters = {
   floats: ([data]: [unknown]) => Array.from(typedArray('f8', data)),
   int: ([hex]: [string]) => (hex.length > hexDigitsMax ? hex : hex.startsWith('-') ? -BigInt(hex.slice(1)) : BigInt(hex)),
   str: ([data]: [unknown]) => Array.from(typedArray('u2', data), (unit) => String.fromCharCode(unit as number)).join(''),
+  nan: () => NaN,
   complex: ([real, imag]: number[]) => ({ real, imag }),
   range: (parts: (number | bigint)[], allocate) => {
     const [start, stop, step] = parts.map(BigInt) as [bigint, bigint, bigint];
@@ -123,6 +124,7 @@ const converters: Converters = {
   instance: instanceOf,
   reference: second,
   pickle: second,
+  json: second,
   ...Object.fromEntries(
     'bytearray Counter OrderedDict defaultdict deque namespace iso-week struct_time zone Decimal UUID path type'
       .split(' ')

@@ -4,9 +4,11 @@ from __future__ import annotations
 import __future__
 
 import ast
+import contextlib
+import threading
 import types
 import warnings
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 
@@ -41,10 +43,20 @@ def parse_definition(definition: Definition) -> Any:
     return node
 
 
+_filters_lock = threading.RLock()
+
+
+@contextlib.contextmanager
+def _without_syntax_warnings() -> Iterator[None]:
+    """Python reported them when it first read the source. All threads share these filters."""
+    with _filters_lock, warnings.catch_warnings():
+        warnings.simplefilter("ignore", SyntaxWarning)
+        warnings.simplefilter("ignore", DeprecationWarning)
+        yield
+
+
 def parse_quietly(source: str) -> ast.Module:
-    """Python has reported any SyntaxWarning when it first read this source."""
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
+    with _without_syntax_warnings():
         return ast.parse(source)
 
 
@@ -65,8 +77,7 @@ def compile_definition(definition: Definition, imported: Iterable[str] = ()) -> 
     module.body.append(scope)
     flags = __future__.annotations.compiler_flag if definition.postponed_annotations else 0
     code: types.CodeType
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
+    with _without_syntax_warnings():
         code = compile(ast.fix_missing_locations(module), definition.file, "exec", flags, True)
     for _ in range(2 if definition.enclosing_class is None else 3):
         code = next(inner for inner in code.co_consts if isinstance(inner, types.CodeType))

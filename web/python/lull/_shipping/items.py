@@ -16,6 +16,7 @@ from lull._shipping.pickler import PICKLE_PROTOCOL, JobPickler
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
 from lull._values.instances import class_kind
+from lull._values.nans import is_nan, nan_key
 from lull._values.registry import Reduced, UnsupportedValue, with_article
 
 
@@ -93,6 +94,9 @@ class _ItemPickler(pickle.Pickler):
     def __init__(self, output: io.BytesIO, encoder: ItemEncoder) -> None:
         super().__init__(output, PICKLE_PROTOCOL)
         self._encoder = encoder
+
+    def persistent_id(self, value: Any) -> str | int | None:
+        return nan_key(value, self._encoder.job.numbers) if is_nan(value) else None
 
     def reducer_override(self, value: Any) -> Any:
         if type(value) in (Step, Lazy) or value is _lull_step:

@@ -33,6 +33,7 @@ from lull._shipping.source import find_definition
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.wrappers import reduce_wrapper
 from lull._values.encoder import reduce_library_value
+from lull._values.nans import is_nan, nan_key
 
 PICKLE_PROTOCOL = 5
 
@@ -93,6 +94,10 @@ class JobPickler(pickle.Pickler):
             if not steps:
                 return
             self.dump(steps)
+
+    def persistent_id(self, value: Any) -> str | int | None:
+        """The only hook that pickle calls for floats."""
+        return (nan_key(value, {}) or self.number(value)) if is_nan(value) else None
 
     def reducer_override(self, value: Any) -> Any:
         if type(value) in (Step, Lazy) or value is _lull_step:

@@ -17,6 +17,7 @@ from lull._values.instances import (
     substitute_class,
 )
 from lull._values.msgpack import unpack
+from lull._values.nans import nan_for
 from lull._values.registry import build, require_type
 
 
@@ -60,6 +61,8 @@ class Decoder:
             return self._objects.get(parts[0])
         if tag == "pickle":
             raise ValueError("a pickle is loaded only by donors, as part of their input")
+        if tag == "nan":
+            return nan_for(parts[0], self._objects)
         if tag == "class":
             return self._class(*parts)
         return build(tag, *parts)

@@ -12,6 +12,7 @@ from typing import Any
 from lull._modules import is_own_module
 from lull._values.instances import attributes_of, class_kind, content_of, field_names
 from lull._values.msgpack import FloatBuffer, pack
+from lull._values.nans import nan_key
 from lull._values.numpy_values import reduce_numpy
 from lull._values.pandas_values import reduce_pandas
 from lull._values.registry import NoneType, Reduced, UnsupportedValue, with_article
@@ -73,6 +74,9 @@ class Encoder:
 
     def _node(self, value: Any, depth: int) -> Any:
         kind = type(value)
+        if kind is float and value != value:
+            identity = nan_key(value, self._references)
+            return value if identity is None else ["nan", identity]
         if (
             kind in _SCALARS
             or (kind is int and -SAFE_INTEGER_MAX <= value <= SAFE_INTEGER_MAX)

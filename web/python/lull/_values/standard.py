@@ -7,6 +7,7 @@ import collections
 import datetime
 import decimal
 import fractions
+import json
 import pathlib
 import random
 import time
@@ -162,4 +163,5 @@ register("Random", _build_random, tuple)
 register("File", File, str, bytes, str)
 register("path", lambda text, kind: _PATHS[kind](text), str, str)
 register("javascript", lambda _: "<JavaScript value>", bytes)
+register("json", lambda text, _shown: json.loads(text), str, str)
 register("type", _FACTORIES.__getitem__, str)

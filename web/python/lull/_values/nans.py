@@ -1,0 +1,31 @@
+"""NaN equals nothing, so `x in [math.nan]` and dictionary lookups depend on its identity."""
+
+from __future__ import annotations
+
+import math
+import sys
+from collections.abc import Mapping
+from typing import Any
+
+_NUMPY_SUBSTITUTE = float("nan")
+
+
+def is_nan(value: Any) -> bool:
+    return type(value) is float and value != value
+
+
+def nan_key(value: float, references: Mapping[int, int]) -> str | int | None:
+    """The library that defines this NaN, or its number if it was sent with the function."""
+    if value is math.nan:
+        return "math"
+    return "numpy" if value is _numpy_nan() else references.get(id(value))
+
+
+def nan_for(key: str | int, objects: Mapping[int, Any]) -> Any:
+    if isinstance(key, int):
+        return objects.get(key, float("nan"))
+    return {"math": math.nan, "numpy": _numpy_nan()}[key]
+
+
+def _numpy_nan() -> float:
+    return getattr(sys.modules.get("numpy"), "nan", _NUMPY_SUBSTITUTE)
