@@ -70,7 +70,7 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
             <FilterField
               value={filter}
               change={setFilter}
-              placeholder="words, or #17 for one item"
+              placeholder="words, or item #17"
               found={shown.length}
               all={lines.length}
               noun="line"

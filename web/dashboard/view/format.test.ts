@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { rowOf } from '../../kernel/lib/table-row.ts';
 import { about, bytes, count, duration, items, numberFormats, percent, plural, pretty, rate, short, ticking, timeLeft } from './format.ts';
 
 describe('numbers as a person says them', () => {
@@ -110,4 +111,13 @@ describe('a value to read', () => {
     expect([undefined, 10n, Number.NaN].map((value) => pretty(value))).toEqual(['nothing', '10n', 'NaN']);
     expect(pretty([new Int16Array([-1]), Infinity])).toBe('[\n  [\n    -1\n  ],\n  "Infinity"\n]');
   });
+});
+
+it('shows a table row in column order, with numbers as written', () => {
+  const row = rowOf([
+    { column: 'version', value: 1.1, text: '1.10', float: true },
+    { column: '2020', value: 'a', text: 'a', float: false },
+  ]);
+  expect(short(row)).toBe('{ version: 1.10, 2020: "a" }');
+  expect(pretty(row)).toBe('{\n  "version": 1.10,\n  "2020": "a"\n}');
 });

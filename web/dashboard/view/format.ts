@@ -1,6 +1,8 @@
 // Numbers and durations as a person would say them. Units follow after a space.
 import { bytesIn, isNumbers } from '../../kernel/lib/bytes-in.ts';
 import { isFile, isPicture } from '../../kernel/lib/files.ts';
+import { cellsOf } from '../../kernel/lib/table-row.ts';
+import type { TableCell } from '../../kernel/lib/table-cell.ts';
 
 export interface NumberFormats {
   count(n: number): string;
@@ -115,7 +117,8 @@ export function items(range: readonly [number, number]): string {
 
 /** A value on one line, at most `max` characters; bytes by their number, as nobody reads them. */
 export function short(value: unknown, max = 90): string {
-  const text = inline(value, 0);
+  const fields = cellsOf(value)?.map((cell) => `${cell.column}: ${asWritten(cell)}`);
+  const text = fields ? `{ ${fields.join(', ')} }` : inline(value, 0);
   return text.length > max ? `${text.slice(0, max - 1)}…` : text;
 }
 
@@ -133,9 +136,13 @@ export function pretty(value: unknown, max = 8_000): string {
     const data = bytesIn(each);
     return data === undefined ? each : `(${bytes(data.length)} of data)`;
   };
-  const text = JSON.stringify(value, seen, 2);
+  const fields = cellsOf(value)?.map((cell) => `  ${JSON.stringify(cell.column)}: ${asWritten(cell)}`);
+  const text = fields ? `{\n${fields.join(',\n')}\n}` : JSON.stringify(value, seen, 2);
   return text.length > max ? `${text.slice(0, max)}\n…` : text;
 }
+
+/** A number in an input table keeps its spelling, such as 1.10. */
+const asWritten = ({ value, text }: TableCell) => (typeof value === 'number' ? text : JSON.stringify(value));
 
 /** A file or a picture, by what people know of it. */
 function heldIn(value: unknown): string | undefined {
