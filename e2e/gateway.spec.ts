@@ -1,6 +1,7 @@
-// The gateway as a SOAP client of somebody else's making sees it. All else that it does is in the examples of the guide, which sdk-examples.spec.ts runs.
+// The gateway as a SOAP client of somebody else's making sees it, and its shutdown. All else that it does is in the examples of the guide, which sdk-examples.spec.ts runs.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,6 +43,32 @@ test('zeep runs jobs, with data by reference, and reads what went wrong', async 
       env: { ...env, LULL_GATEWAY: address, PYTHONIOENCODING: 'utf-8' },
     });
     expect(stdout).toBe(`['"2 é<"', '"4 é<"']\n['36']\nenv:Sender Item 0: never\n`);
+  } finally {
+    gateway.kill();
+    await ended;
+    await rm(folder, { recursive: true });
+  }
+});
+
+test('an attached gateway finishes open requests after its parent has gone, then exits', async ({ cluster }) => {
+  const { page } = await cluster.join();
+  const folder = await mkdtemp(join(tmpdir(), 'lull-gateway-'));
+  const addressFile = join(folder, 'lull', 'gateway');
+  const env = { ...process.env, XDG_CONFIG_HOME: folder, LULL_URL: cluster.server.url, LULL_IDENTITY: join(folder, 'identity') };
+  const gateway = spawn(process.execPath, [program, 'gateway', '--attached'], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const ended = once(gateway, 'exit');
+  try {
+    await once(gateway.stdout, 'data');
+    const { origin, password } = new URL(/^LULL_GATEWAY=(.*)$/m.exec(await readFile(addressFile, 'utf8'))![1]!);
+    const headers = { authorization: `Bearer ${password}`, 'content-type': 'application/json', connection: 'close' };
+    const body = JSON.stringify({ code: 'export default (n) => n * 2', inputs: [1, 2] });
+    const response = fetch(`${origin}/jobs?form=json`, { method: 'POST', headers, body });
+    await expect.poll(async () => (await fetch(`${origin}/jobs`, { headers })).json()).toHaveLength(1);
+    gateway.stdin.end();
+    await expect.poll(() => existsSync(addressFile)).toBe(false);
+    await donate(page);
+    expect(await (await response).text()).toBe('2\n4\n');
+    expect(await ended).toEqual([0, null]);
   } finally {
     gateway.kill();
     await ended;

@@ -23,6 +23,11 @@ export function jsonOf(text: string): unknown {
   }
 }
 
+export function validJson(text: string): string {
+  jsonOf(text);
+  return text;
+}
+
 export function wholeOf(name: string, text: string, min: number, max = Infinity): number {
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value < min || value > max || text.trim() === '')

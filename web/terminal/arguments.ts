@@ -5,7 +5,7 @@ import type { ColumnType, TableOptions } from '../text/table-options.ts';
 import { seedCharsMax } from '../kernel/limits.ts';
 import type { UsageOptions } from '../sdk/usage-types.ts';
 import { appCommandOf, type AppCommand } from './app-arguments.ts';
-import { jsonOf, siteOf, UsageError, wholeOf } from './argument-values.ts';
+import { siteOf, UsageError, validJson, wholeOf } from './argument-values.ts';
 
 export { UsageError };
 
@@ -42,7 +42,7 @@ export interface StartCommand extends OfSite {
   readonly form: Form;
   readonly formulaGuard: boolean;
   readonly name: string | undefined;
-  readonly args: unknown;
+  readonly argsJson: string | undefined;
   readonly reduce: string | undefined;
   /** Each a path, or <path>=<name>. */
   readonly shared: readonly string[];
@@ -251,7 +251,7 @@ function tableOptions({ separator: given, sheet, encoding, decimal, header, skip
     ...(encoding !== undefined && { encoding }),
     ...(decimal !== undefined && { decimal }),
     ...(header !== undefined && { header: header === 'none' ? 0 : wholeOf('--header', header, 0) }),
-    ...(skip !== undefined && { skip: skip === 'none' ? [] : skip.split(',').map((row) => wholeOf('--skip', row, 1)) }),
+    ...(skip !== undefined && { skip: skip === 'none' ? skip : skip.split(',').map((row) => wholeOf('--skip', row, 1)) }),
     ...(types.length > 0 && { types: Object.fromEntries(types) }),
   };
 }
@@ -280,7 +280,7 @@ function jobOptions(values: Values) {
   const itemSeconds = number('item-seconds', 1);
   return {
     name: values.name,
-    args: values.args === undefined ? undefined : jsonOf(values.args),
+    argsJson: values.args === undefined ? undefined : validJson(values.args),
     reduce: values.reduce,
     shared: values.shared ?? [],
     packages: values.package ?? [],

@@ -1,6 +1,7 @@
 // Runs in the terminal's page, beside /sdk.js: what the command line asks for.
 import { parseJson } from '../kernel/lib/exact-json.ts';
 import { hasEnded } from '../kernel/lib/job-ends.ts';
+import { parseJsonForPython } from '../text/python-json.ts';
 import type { AppSettings } from '../sdk/app-types.ts';
 import type { Net } from '../sdk/remote/net.ts';
 import type { Inputs, Job, JobSpec } from '../sdk/types.ts';
@@ -15,6 +16,8 @@ import type { Usage, UsageOptions } from '../sdk/usage-types.ts';
 /** What a job is, but for its items. */
 export interface StartSpec extends Omit<JobSpec, 'shared' | 'packages' | 'programs' | 'inputs' | 'signal' | 'expiresAt'> {
   readonly code: string;
+  /** `args` as it was written. */
+  readonly argsJson?: string;
   readonly shared?: Readonly<Record<string, FileRef>>;
   readonly packages?: readonly FileRef[];
   readonly programs?: Readonly<Record<string, FileRef>>;
@@ -27,6 +30,7 @@ class TerminalPage {
   #reading: Reading | undefined;
   readonly #waiting = new AbortController();
   #numericNames: ReadonlySet<string> | undefined;
+  #parseJson = parseJson;
   readonly #files: File[] = [];
   /** Of the table that was given. */
   #columns: readonly string[] | undefined;
@@ -41,9 +45,11 @@ class TerminalPage {
   }
 
   /** Answers when the job was handed over. */
-  async begin({ shared, packages, programs, ...spec }: StartSpec, given: Given): Promise<string> {
+  async begin({ shared, packages, programs, argsJson, ...spec }: StartSpec, given: Given): Promise<string> {
+    if (spec.runtime === 'python' && this.#connected().encodedValues) this.#parseJson = parseJsonForPython;
     this.#job = this.#connected().map(spec.code, this.#inputsOf(given), {
       ...spec,
+      ...(argsJson !== undefined && { args: this.#parseJson(argsJson) }),
       ...(shared && { shared: this.#filesOf(shared) }),
       ...(packages && { packages: packages.map((ref) => this.#fileOf(ref)) }),
       ...(programs && { programs: this.#filesOf(programs) }),
@@ -90,6 +96,11 @@ class TerminalPage {
   async isNameOfAnother(index: number): Promise<boolean> {
     this.#numericNames ??= await numericNamesOf(this.#begun());
     return this.#numericNames.has(String(index));
+  }
+
+  async reducesInPython(): Promise<boolean> {
+    const { runtime, reduce } = await this.#begun().source();
+    return runtime === 'python' && reduce !== null;
   }
 
   async reduced(): Promise<string> {
@@ -181,7 +192,7 @@ class TerminalPage {
     if ('range' in given) return given;
     if ('lines' in given) {
       const lines = given.lines.split('\n');
-      return { items: given.are === 'json' ? lines.map(parseJson) : lines };
+      return { items: given.are === 'json' ? lines.map(this.#parseJson) : lines };
     }
     if ('table' in given) return { table: this.#fileOf(given.table), ...given.options };
     const valueOf = (argument: string | FileRef) => (typeof argument === 'string' ? argument : this.#fileOf(argument));

@@ -5,6 +5,7 @@ import type { Program } from './program.ts';
 
 const failuresMax = 20;
 const renamesMax = 20;
+const backupsMax = 5;
 const logLinesMax = 50;
 /** Keeps one verbose item from hiding the warnings of the others. */
 const logLinesPerItemMax = 10;
@@ -37,6 +38,7 @@ export class ItemReport {
   /** The runtime's own notices, such as those about the clock, are the same for every item and are shown once. */
   readonly #notices = new Set<string>();
   #renames = 0;
+  #backups = 0;
   #logLines = 0;
   #hasOmittedLogs = false;
 
@@ -55,9 +57,14 @@ export class ItemReport {
       this.#say(index, `its files are in ${folder}, because its name is taken or is not a valid folder name.`);
   }
 
+  backedUp(index: number, backup: string): void {
+    if (++this.#backups <= backupsMax) this.#say(index, `it replaces an existing file, which is kept as ${backup}.`);
+  }
+
   /** Reports what was omitted. Returns whether every item had a result. */
   finish(job: string, items: number): boolean {
     const { say } = this.options;
+    if (this.#backups > backupsMax) say(`In all, ${this.#backups} existing files were replaced and kept as numbered backups.`);
     if (this.#hasOmittedLogs) say(`The items wrote more than is shown here: "lull logs ${job}" prints it all.`);
     const gaps = [...this.#received.gaps(0, items)];
     if (gaps.length === 0) return true;

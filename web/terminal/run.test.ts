@@ -1,6 +1,6 @@
 // What becomes of a job when nobody can have its results, with a stand-in for the page that has it.
 import { Readable, Writable } from 'node:stream';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -91,6 +91,15 @@ test('a reader that was never there is told of, and the job goes on', async () =
   expect(calls).not.toContain('pause');
 });
 
+test('a Python reduce step is refused before any result is awaited, unless the job is detached', async () => {
+  const code = join(folder, 'job.py');
+  await writeFile(code, 'def run(item): return item');
+  const argv = ['map', code, '--range', '0..3', '--reduce', code];
+  await expect(ran(argv, {}, () => undefined)).rejects.toThrow('add --detach');
+  await expect(ran(['results', id, '--reduced'], { reducesInPython: true }, () => undefined)).rejects.toThrow('Leave out --reduced');
+  expect((await ran([...argv, '--detach'], {}, () => undefined)).exitCode).toBe(exitCodes.fine);
+});
+
 describe('what programs print and write', () => {
   const wrote = (...paths: string[]) => ({
     pieces: ['(a,b);\n', { base64: Buffer.from([0xff, 0]).toString('base64') }],
@@ -122,6 +131,20 @@ describe('what programs print and write', () => {
       'a.fa',
       'a.fa/tree.nwk',
     ]);
+  });
+
+  test('files of earlier runs are kept and reported, unless they are identical', async () => {
+    const out = join(folder, 'again');
+    const runWith = async (content: string) => {
+      const next = { ...wrote(), failures: [], files: [{ index: 0, path: 'tree', base64: btoa(content) }] };
+      const status = { state: 'done', progress: { items: 3 } };
+      return (await ran(['run', 'tree {}', '--out', out, ':::', `${content}/x`], { next, status }, () => undefined)).complaints;
+    };
+    expect([await runWith('A'), await runWith('A')]).toEqual(['', '']);
+    expect(await runWith('B')).toContain(`kept as ${join(out, 'x', 'tree.~1~')}`);
+    await runWith('C');
+    const contents = ['tree.~1~', 'tree.~2~', 'tree'].map((name) => readFile(join(out, 'x', name), 'utf8'));
+    expect(await Promise.all(contents)).toEqual(['A', 'B', 'C']);
   });
 
   test('a path that leads out of the folder is none', async () => {

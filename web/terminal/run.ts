@@ -41,6 +41,8 @@ const commitMsMax = 2_000;
 const commitPollMs = 100;
 const drainMsMax = 20_000;
 
+const pythonReduceRefusal = 'A Python reduce step cannot run in the terminal.';
+
 export interface Surroundings {
   readonly stdin: AsyncIterable<Uint8Array> & { readonly isTTY?: boolean };
   readonly stdout: Pick<Output, 'isTerminal' | 'write'>;
@@ -97,6 +99,8 @@ async function prepared(command: StartCommand, { stdin, env, stderr }: Surroundi
       `Which inputs? ${command.kind === 'map' ? 'Name a file, pipe lines in, or give --range' : 'Write them behind :::, or pipe lines in'}.`,
     );
   const program = await programOf(command, files, env);
+  if (program.runtime === 'python' && program.reduce !== undefined && !command.detach)
+    throw new UsageError(`${pythonReduceRefusal} Leave out --reduce, or add --detach and open the job on the site.`);
   const compare = await comparisonOf(command);
   const warn = (sentence: string) => void stderr.write(`lull: ${sentence}\n`);
   const source = await sourceOf(command.input, stdin, files, command.quiet ? () => undefined : warn, warn);
@@ -104,7 +108,7 @@ async function prepared(command: StartCommand, { stdin, env, stderr }: Surroundi
 }
 
 const specOf = (command: StartCommand, { program, compare, first }: Begun): StartSpec => {
-  const { name, args, itemMs, memoryMiB, failuresMax, seed, priority, redundancy } = command;
+  const { name, argsJson, itemMs, memoryMiB, failuresMax, seed, priority, redundancy } = command;
   const { runtime, code, reduce, shared, packages, programs } = program;
   // A site of an older release knows less, and takes what it knows.
   return {
@@ -112,7 +116,7 @@ const specOf = (command: StartCommand, { program, compare, first }: Begun): Star
     code,
     ...(runtime !== 'js' && { runtime }),
     ...(reduce !== undefined && { reduce }),
-    ...(args !== undefined && { args }),
+    ...(argsJson !== undefined && { argsJson }),
     ...(Object.keys(shared).length > 0 && { shared }),
     ...(packages.length > 0 && { packages }),
     ...(runtime === 'wasi' && { programs }),
@@ -231,6 +235,8 @@ class Terminal {
       this.#id = command.id;
       switch (command.kind) {
         case 'results':
+          if (command.reduced && (await this.connection.call('reducesInPython')))
+            throw new UsageError(`${pythonReduceRefusal} Leave out --reduced, or open the job on the site.`);
           if (command.partial) await this.connection.call('stopWaiting');
           else if ((await this.connection.call('status')).state === 'paused')
             this.#say(`The job is paused: "lull resume ${command.id}" lets it go on, and --partial prints what is finished.`);
@@ -291,6 +297,7 @@ class Terminal {
     const names: ItemNames = {
       nameOf,
       renamed: (index, folder) => report.renamed(index, folder),
+      backedUp: (index, backup) => report.backedUp(index, backup),
       ...(begun === undefined && { isNameOfAnother: (index) => this.connection.call('isNameOfAnother', index) }),
     };
     const written = out === undefined ? undefined : new WrittenFiles(out, names);

@@ -43,7 +43,7 @@ export function takenFor(name: string, { lines: rows, columns, taken }: Table): 
     ...(sheet !== undefined ? [`sheet ${sheet}`] : columns.length > 1 ? [`${separatorNames[separator]}-separated`] : []),
     ...(decimal === ',' ? ['decimal commas'] : []),
     ...(encoding === 'utf-8' ? [] : [`encoding ${encoding}`]),
-    ...(skip.length > 0
+    ...(skip !== 'none' && skip.length > 0
       ? [`left out: ${skip.length === 1 ? 'row' : 'rows'} ${skip.slice(0, 8).join(', ')}${skip.length > 8 ? ' …' : ''}`]
       : []),
     ...named('number'),

@@ -11,7 +11,7 @@ afterAll(() => rm(root, { recursive: true }));
 const newFolder = () => mkdtemp(join(root, 'out-'));
 const note = (index: number, path = 'note') => ({ index, path, base64: btoa(String(index)) });
 const writerOf = (out: string, names: readonly string[]) =>
-  new WrittenFiles(out, { nameOf: (index) => names[index], renamed: () => undefined });
+  new WrittenFiles(out, { nameOf: (index) => names[index], renamed: () => undefined, backedUp: () => undefined });
 
 /** The item that each folder holds. */
 async function written(names: readonly string[], indices = [...names.keys()], folder?: string): Promise<Record<string, number>> {
@@ -65,6 +65,11 @@ test('files of one item whose names the file system treats as equal are refused'
 test('lull results does not overwrite what lull run wrote under a numeric name', async () => {
   const out = await newFolder();
   await written(['1', '2'], [0], out);
-  const writer = new WrittenFiles(out, { nameOf: () => undefined, renamed: () => undefined, isNameOfAnother: async () => true });
+  const writer = new WrittenFiles(out, {
+    nameOf: () => undefined,
+    renamed: () => undefined,
+    backedUp: () => undefined,
+    isNameOfAnother: async () => true,
+  });
   await expect(writer.write(note(1))).rejects.toThrow('Use a new folder');
 });

@@ -1,5 +1,6 @@
 // Writes the output files of programs for `--out`: one folder per item, named after the item. No two items share a folder.
-import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isSharedPath } from '../kernel/lib/shared-path.ts';
 import { OutputError } from './output.ts';
@@ -12,6 +13,8 @@ export interface ItemNames {
   nameOf(index: number): string | undefined;
   /** Reports an item whose name could not be used. */
   renamed(index: number, folder: string): void;
+  /** Reports that an existing file was moved out of the way. */
+  backedUp(index: number, backup: string): void;
   /** For `lull results`, which numbers its folders: whether `lull run` would have used that number as another item's name. */
   isNameOfAnother?(index: number): Promise<boolean>;
 }
@@ -41,13 +44,15 @@ export class WrittenFiles {
         `${file} would overwrite another file of item ${index}: this file system does not distinguish their names.`,
         false,
       );
-    if (this.items.isNameOfAnother && (await hasOtherContent(file, bytes)) && (await this.items.isNameOfAnother(index)))
+    const replaces = await hasOtherContent(file, bytes);
+    if (replaces && (await this.items.isNameOfAnother?.(index)))
       throw new OutputError(
         `${file} may belong to the item named "${index}", not to item number ${index}. Use a new folder for --out.`,
         false,
       );
     try {
       await mkdir(dirname(file), { recursive: true });
+      if (replaces) this.items.backedUp(index, await backUp(file));
       await writeFile(file, bytes);
     } catch (error) {
       throw new OutputError(`${file} cannot be written: ${(error as Error).message}.`, false);
@@ -91,6 +96,16 @@ export class WrittenFiles {
     for (const other of similar) if (other === path || (await isSameFile(path, other))) return false;
     this.#claimed.set(folded, [...similar, path]);
     return true;
+  }
+}
+
+/** Like `cp --backup=numbered`: a script that runs again finds its new results in the usual place, and the earlier ones survive. */
+async function backUp(file: string): Promise<string> {
+  for (let number = 1; ; number++) {
+    const backup = `${file}.~${number}~`;
+    if (existsSync(backup)) continue;
+    await rename(file, backup);
+    return backup;
   }
 }
 

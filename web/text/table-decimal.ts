@@ -2,7 +2,7 @@
 import { isNoNumber, isNumeric, numberIn, type DecimalSign } from './numbers.ts';
 import type { Separator } from './separators.ts';
 import type { Place } from './table-header.ts';
-import { areAddresses, areLists, mayBePairs } from './table-lists.ts';
+import { areAddresses, areLists, mayBePairs, provesSign } from './table-lists.ts';
 import { excerpt } from './table-notes.ts';
 import type { Body } from './table-types.ts';
 import type { Question } from './table.ts';
@@ -13,6 +13,8 @@ interface Evidence {
   readonly cell: string;
   readonly name: string;
   readonly row: number;
+  /** All numbers of the column. */
+  readonly numbers: readonly string[];
 }
 
 interface Decimal {
@@ -38,8 +40,14 @@ export function decimalOf(body: Omit<Body, 'sign'>, columns: readonly Place[], s
   });
   if (doubtful) return ask(doubtful);
 
+  // 7,2 may be a list and 7.2 a version: too little to multiply another cell by a thousand.
+  const isProven = all.some(({ kind, numbers }) => kind === sign && numbers.some(provesSign));
+  const grouped = all.find(({ cell }) => !cell.includes(sign));
+  if (grouped && !isProven && !(sign === '.' && usual === '.')) return ask(grouped);
+
+  const mayBeLists = (numbers: readonly string[]) => mayBePairs(numbers) || (!isProven && !numbers.some((cell) => cell.startsWith('0,')));
   const notes = all
-    .filter(({ cell }) => !cell.includes(sign) || (sign === ',' && usual !== ','))
+    .filter(({ cell, numbers }) => !cell.includes(sign) || (sign === ',' && (usual !== ',' || mayBeLists(numbers))))
     .map(({ name, cell }) => {
       const reading = `In column ${excerpt(name)}, ${excerpt(cell)} is read as ${numberIn(cell, sign)}.`;
       return [name, `${reading} If that is wrong, set the decimal sign, or set the type to text.`] as const;
@@ -61,10 +69,14 @@ function evidenceIn({ grid, rows, quotesMarkText }: Omit<Body, 'sign'>, { name, 
   const hasSequences = numbers.length < present.length && present.some((each) => /^\d+(?:[.,]\d+){2,}$/.test(each) && !isNumeric(each));
   if (numbers.length * 2 <= present.length || hasSequences || areAddresses(numbers) || areLists(numbers)) return undefined;
 
-  const example = { cell, name, row: row + 1 };
+  const example = { cell, name, row: row + 1, numbers };
   if (separator !== ';' && mayBePairs(numbers)) return { ...example, kind: 'pairs' };
   const [sign, second] = (['.', ','] as const).filter((candidate) => numbers.every((each) => numberIn(each, candidate) !== undefined));
-  return sign && { ...example, kind: second ? 'both' : sign };
+  if (sign === undefined) return undefined;
+  if (second) return { ...example, kind: 'both' };
+  // A cell that would be read as thousands is the one to show.
+  const shown = rows.find((i) => !cellAt(i).includes(sign) && /[.,]/.test(cellAt(i)) && isNumeric(cellAt(i))) ?? row;
+  return { ...example, kind: sign, cell: cellAt(shown), row: shown + 1 };
 }
 
 function ask(shown: Evidence, other?: Evidence): Decimal {

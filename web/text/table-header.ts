@@ -25,9 +25,15 @@ export const looksLikeHeader = (row: readonly string[], below: Cells): boolean =
 export const hasRowNames = (names: readonly string[], rows: Cells): boolean =>
   names.length > 0 && rows.every((row) => row.length === names.length + 1) && rows.some((row) => row.at(-1) !== '');
 
-/** NumPy's savetxt writes its header as a comment: "# a b". */
-export const withoutCommentSign = (names: readonly string[], below: Cells, separator: Separator): readonly string[] =>
-  separator === ' ' && names[0] === '#' && below.every((row) => row[0] === '#' || row.length < names.length) ? names.slice(1) : names;
+/** NumPy's savetxt writes its header as a comment: "# a b" or "# a,b". */
+export function withoutCommentSign(names: readonly string[], below: Cells, separator: Separator): readonly string[] {
+  if (!names[0]?.startsWith('#')) return names;
+  const data = below.filter((row) => !row[0]?.startsWith('#'));
+  if (separator === ' ') return names[0] === '#' && data.every((row) => row.length < names.length) ? names.slice(1) : names;
+  // In "# of cells", and in tables with text, the sign more likely means "number".
+  const isComment = /^# (?!of )/i.test(names[0]) && data.every((row) => row.every((cell) => isNumeric(cell) || isNoNumber(cell)));
+  return isComment ? names.with(0, names[0].slice(1).trim()) : names;
+}
 
 /** @param filled the rows that have any cell, from 0 */
 export function headerOf({ cells, quoted }: Grid, filled: readonly number[]): { readonly header: number; readonly question?: Question } {

@@ -1,4 +1,4 @@
-// Recognises columns whose cells parse as numbers but are probably something else. Each function takes a column's non-missing cells.
+// Recognises columns whose cells parse as numbers but are probably something else. `cells` are a column's non-missing cells.
 
 const ascends = (cell: string) => cell.split(',').every((part, i, parts) => i === 0 || Number(part) > Number(parts[i - 1]));
 
@@ -14,3 +14,7 @@ export const areLists = (cells: readonly string[]): boolean =>
 /** Such as 1,2 and 3,10. Measurements rarely all ascend, except for fractions below 1, halves and prices. */
 export const mayBePairs = (cells: readonly string[]): boolean =>
   cells.every((cell) => /^\d+(?:,[1-9]\d*)?$/.test(cell) && ascends(cell)) && cells.some((cell) => /^[1-9],[^5]$/.test(cell));
+
+/** Such as 3,05, 0,25, -1,5 or 1.234,5, which are unlikely as a list or a version. */
+export const provesSign = (cell: string): boolean =>
+  /[.,]0\d$|^0[.,]\d\d|\..*,|,.*\.|([.,])\d{3}\1|^-.*[.,]\d\d?$|[.,]\d{5}|[.,]\d+e/i.test(cell);

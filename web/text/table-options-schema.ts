@@ -12,7 +12,7 @@ export const tableOptionsEntries = {
   separator: v.optional(v.picklist(separators, 'The separator of a table must be ",", ";", "|", a tab, a space or "none".')),
   decimal: v.optional(v.picklist(['.', ','], 'The decimal sign of a table is "." or ",".')),
   header: v.optional(row),
-  skip: v.optional(v.array(row)),
+  skip: v.optional(v.union([v.array(row), v.literal('none')], '"skip" must be a list of row numbers, or "none".')),
   types: v.optional(
     v.record(v.string(), v.picklist(['number', 'text', 'boolean'], 'A column type must be "number", "text" or "boolean".')),
   ),

@@ -12,8 +12,10 @@ export interface TableOptions {
   readonly decimal?: '.' | ',' | undefined;
   /** The row that has the names of the columns, as a spreadsheet counts, from 1; 0 where there is none. Rows above it are left out. */
   readonly header?: number | undefined;
-  /** Rows below that one that are no data, such as units and totals. */
-  readonly skip?: readonly number[] | undefined;
+  /** Rows below that one that are no data, such as units and totals. 'none' keeps even the rows whose cells are all empty. */
+  readonly skip?: readonly number[] | 'none' | undefined;
   /** Of columns by name. A column is recognised as numbers where all its cells are that have anything in them. */
   readonly types?: Readonly<Record<string, ColumnType>> | undefined;
 }
+
+export const skippedRows = (skip: TableOptions['skip'] = []): readonly number[] => (skip === 'none' ? [] : skip);

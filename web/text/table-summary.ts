@@ -1,7 +1,7 @@
 // What a form needs to know of a table. It is small whatever the table's size, so a Worker can do the reading.
 import { spread } from '../kernel/lib/spread.ts';
 import type { TableCell } from '../kernel/lib/table-cell.ts';
-import type { TableOptions } from './table-options.ts';
+import { skippedRows, type TableOptions } from './table-options.ts';
 import { TableError } from './table-rows.ts';
 import { openTable, openText } from './table-source.ts';
 import { readTable, type Question, type Table } from './table.ts';
@@ -59,7 +59,7 @@ function summaryOf(table: Table): TableSummary {
 }
 
 function previewOf({ taken, lines, cells, cellsAt }: Table): PreviewRow[] {
-  const leftOut = new Set(taken.skip.filter((row) => row > taken.header && row <= cells.length));
+  const leftOut = new Set(skippedRows(taken.skip).filter((row) => row > taken.header && row <= cells.length));
   const all = [...lines, ...leftOut].sort((a, b) => a - b);
   const isShort = all.length <= firstRows + lastRows + 1;
   const shown = isShort ? all : [...all.slice(0, firstRows), ...all.slice(-lastRows)];

@@ -240,7 +240,7 @@ describe('no row is dropped on a guess:', () => {
     expect(readText('Survey\n\nid,n\n1,5\n,\nid,n\n2,6\nTotal,11\n').notes).toEqual([
       'Left out row 1: above the header ("Survey").',
       'Left out row 6: repeated header.',
-      'Left out row 5: empty.',
+      'Left out row 5: empty (skip "none" keeps such rows).',
       'Left out row 8 ("Total, 11"): it is the sum of the rows above.',
     ]);
   });
@@ -250,6 +250,11 @@ describe('lists, versions and addresses', () => {
   it.each([
     'a,b\n2.125,"1,2"\n1.250,"3,4"',
     'a,b\n2.125,"7,2"',
+    'a\tb\n2.125\t7,2',
+    'a|b\n2.125|17,12',
+    'a;b\n2.125;7,2',
+    'a;b\n2.125;x\n7,2;y',
+    'a\tb\n2,125\t7.2',
     'a\tb\n2.125\t1,2\n1.250\t3,4',
     'a,b\n2.125,"1,2"\n1.250,"3"\n3.500,control',
     'a,b\nx,"1,2"\ny,"3,10"',
@@ -271,7 +276,10 @@ describe('lists, versions and addresses', () => {
 });
 
 it.each([
-  ['a;b\n1.234;1,2', { a: 1234, b: 1.2 }, '"1.234" is read as 1234'],
+  ['a;b\nx;1,2', { a: 'x', b: 1.2 }, '"1,2" is read as 1.2'],
+  ['a;b\nx;7,2', { a: 'x', b: 7.2 }, '"7,2" is read as 7.2'],
+  ['# a,b\n1.0e+00,nan\n2.0e+00,3', { a: 2, b: 3 }, 'the first column is "a"'],
+  ['a;b\n1.234;1,05', { a: 1234, b: 1.05 }, '"1.234" is read as 1234'],
   ['a,b\n"1,234",1.2', { a: 1234, b: 1.2 }, '"1,234" is read as 1234'],
   ['a\tb\n1\t12,50', { a: 1, b: 12.5 }, '"12,50" is read as 12.5'],
   ['a b\nx y', { 'a b': 'x y' }, 'set the separator to space'],
@@ -289,6 +297,21 @@ it('a comment may be the header, or precede it', () => {
   expect(rowsOf('# a b\n1 2\n3 4\n', { separator: ' ' })[0]).toEqual({ a: 1, b: 2 });
   expect(rowsOf('# a\n1 2\n3 4\n', { separator: ' ' })[0]).toEqual({ '#': 1, a: 2 });
   expect(readText('# by x, v2\na,b\n1,2').questions).toMatchObject([{ option: 'header', choices: [{ value: 2 }, { value: 1 }] }]);
+});
+
+it('a number sign that belongs to a name stays', () => {
+  for (const text of ['# of cells,b\n1,2', '# cells,b\n1,x', '"# a",b\n1,2', '#,b\n1,2'])
+    expect(readText(text).columns[0]!.name).toMatch(/^#/);
+  expect(rowsOf('# a,b\n1,2', { types: { '# a': 'number' } })).toEqual([{ '# a': 1, b: 2 }]);
+});
+
+it.each([
+  ['a,b\n1,1\n,\n\n3,5\n,\n', [1, null, 3, null]],
+  ['a\n1\n\n3\n', [1, null, 3]],
+])('skip "none" keeps rows of missing values: %j', (text, values) => {
+  const { rows, taken } = readText(text, { skip: 'none' });
+  expect(rows.map(({ a }) => a)).toEqual(values);
+  expect(rowsOf(text, taken)).toEqual(rows);
 });
 
 describe('row names from R', () => {

@@ -4,7 +4,7 @@ import { isNoNumber, type DecimalSign } from './numbers.ts';
 import { decimalOf } from './table-decimal.ts';
 import { columnsOf, hasRowNames, headerOf, withoutCommentSign } from './table-header.ts';
 import { excerpt, limitNotes, rowExcerpt, rowList } from './table-notes.ts';
-import type { ColumnType, TableOptions } from './table-options.ts';
+import { skippedRows, type ColumnType, type TableOptions } from './table-options.ts';
 import { markupRows, repeatedHeaders, suspectRows } from './table-parts.ts';
 import { composed, fill, TableError, type Cells, type Grid } from './table-rows.ts';
 import { openTable, type OpenedTable } from './table-source.ts';
@@ -21,7 +21,7 @@ export interface Question {
 export type TakenFor = OpenedTable['format'] & {
   readonly decimal: DecimalSign;
   readonly header: number;
-  readonly skip: readonly number[];
+  readonly skip: NonNullable<TableOptions['skip']>;
   readonly types: Readonly<Record<string, ColumnType>>;
 };
 
@@ -51,7 +51,7 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const { cells } = grid;
   const layout = layoutOf(opened, options);
   const { header, names, isShifted } = layout;
-  const requested = new Set(options.skip);
+  const requested = new Set(skippedRows(options.skip));
   const unskipped = layout.rows.filter((i) => !requested.has(i + 1));
   const headings = isShifted ? ['', ...names] : names;
   const places = columnsOf(cells, unskipped, headings, format.separator);
@@ -73,12 +73,14 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const types = Object.fromEntries(columns.map(({ name, type }) => [name, type]));
   const unknown = [...declared.keys()].filter((name) => !Object.hasOwn(types, name));
   const dialect = { padded: isPadded(grid, header === 0 ? rows[0]! : header - 1), decimalCommas: sign === ',' && format.separator !== ',' };
+  // Older sites do not know 'none', so it is passed on only where it makes a difference.
+  const skip = options.skip === 'none' && rows.some((i) => fill(cells[i]!) === 0) ? 'none' : [...requested, ...total.map((i) => i + 1)];
   const inferred = options.decimal === undefined ? columns.filter(({ type }) => type === 'number') : [];
   return {
     columns,
     lines: rows.map((i) => i + 1),
     cellsAt: (line) => columns.map((column) => cellOf(body, line - 1, column, dialect)),
-    taken: { ...format, decimal: sign, header, skip: options.skip ?? total.map((i) => i + 1), types },
+    taken: { ...format, decimal: sign, header, skip, types },
     questions: [...opened.questions, layout.question, decimal?.question, suspects.question].flatMap((question) =>
       question === undefined ? [] : [{ ...question, answered: options[question.option] !== undefined }],
     ),
@@ -119,21 +121,26 @@ function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
   const header = options.header ?? found.header;
   if (!Number.isInteger(header) || header < 0 || header > cells.length)
     throw new TableError(`There is no row ${header} for the names of the columns: the table has ${cells.length}.`);
-  const names = header === 0 ? [] : withoutCommentSign(cells[header - 1]!, cells.slice(header), format.separator);
+  const written = cells[header - 1] ?? [];
+  const keepsName = grid.typed || grid.quoted[header - 1]?.[0] === true || Object.hasOwn(options.types ?? {}, written[0] ?? '');
+  const names = keepsName ? written : withoutCommentSign(written, cells.slice(header), format.separator);
 
   // In a table of one column, "" is how CSV writers tell a missing value from a blank line.
   const isEmpty = (i: number) => fill(cells[i]!) === 0 && !(names.length <= 1 && cells[i]!.length === 1 && grid.quoted[i]?.[0] === true);
-  const below = all.filter((i) => i >= header && !isEmpty(i) && !markup.has(i));
+  const empty = all.filter((i) => i >= header && isEmpty(i) && (i < filled.at(-1)! || (!grid.typed && cells[i]!.length > 1)));
+  // Unlike a blank line, such a row has a missing value for each column.
+  const allMissing = new Set(empty.filter((i) => grid.typed || cells[i]!.length > 1 || cells[filled.at(-1)!]!.length === 1));
+  const keepsEmpty = options.skip === 'none';
+  const below = all.filter((i) => i >= header && (!isEmpty(i) || (keepsEmpty && allMissing.has(i))) && !markup.has(i));
   const repeated = repeatedHeaders(cells, below, names);
   const rows = below.filter((i) => !repeated.has(i));
-  const requested = new Set(options.skip);
+  const requested = new Set(skippedRows(options.skip));
   const isShifted = hasRowNames(
     names,
-    rows.filter((i) => !requested.has(i + 1)).map((i) => cells[i]!),
+    rows.filter((i) => !requested.has(i + 1) && !isEmpty(i)).map((i) => cells[i]!),
   );
 
   const titles = options.header === undefined ? filled.filter((i) => i < header - 1 && !markup.has(i)) : [];
-  const empty = all.filter((i) => i >= header && isEmpty(i) && (i < filled.at(-1)! || (!grid.typed && cells[i]!.length > 1)));
   const leftOut = (some: readonly number[], cause: string) => (some.length === 0 ? [] : [`Left out ${rowList(some)}: ${cause}.`]);
   const notes = [
     ...leftOut(titles, `above the header (${rowExcerpt(cells[titles[0] ?? 0]!)})`),
@@ -142,7 +149,14 @@ function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
       'table markup',
     ),
     ...leftOut([...repeated], 'repeated header'),
-    ...leftOut(empty, 'empty'),
+    ...leftOut(
+      empty.filter((i) => !allMissing.has(i)),
+      'empty',
+    ),
+    ...leftOut(keepsEmpty ? [] : [...allMissing], 'empty (skip "none" keeps such rows)'),
+    ...(names !== written && names.length === written.length
+      ? [`The header is read as a comment, so the first column is ${excerpt(names[0]!)}.`]
+      : []),
   ];
   return { header, names, rows, isShifted, notes, question: found.question };
 }

@@ -1,7 +1,7 @@
 // What manifest version 3 changes in the Python engine. Functions and values sent by lull.py are tested in web/python.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pack, unpack } from '../../web/kernel/lib/packed.ts';
-import { parseJsonForPython } from '../../web/kernel/lib/python/json.ts';
+import { parseJsonForPython } from '../../web/text/python-json.ts';
 import { rounded } from '../../web/kernel/lib/rounded.ts';
 import { encodeRow } from '../../web/kernel/lib/table-row.ts';
 import { decodeForPython, decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';

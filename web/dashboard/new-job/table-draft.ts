@@ -15,7 +15,7 @@ export function tableDraft(rows: readonly (readonly TableCell[])[]): InputDraft 
     ...emptyInput,
     kind: 'table',
     text: { ...emptyInput.text, table: lines.map((line) => line.join(',') || '""').join('\n') },
-    tableOptions: { separator: ',', decimal: hasDecimalCommas ? ',' : '.', header: 1, skip: [], types },
+    tableOptions: { separator: ',', decimal: hasDecimalCommas ? ',' : '.', header: 1, skip: 'none', types },
   };
 }
 

@@ -1,4 +1,4 @@
-import type { ColumnType, TableOptions } from '../../text/table-options.ts';
+import { skippedRows, type ColumnType, type TableOptions } from '../../text/table-options.ts';
 import type { TableSummary } from '../../text/table-summary.ts';
 import { count } from '../view/format.ts';
 
@@ -15,7 +15,8 @@ export function TablePreview({
   options: TableOptions;
   onSay: (option: TableOptions) => void;
 }) {
-  const { types, skip = table.taken.skip } = options;
+  const { types } = options;
+  const skip = skippedRows(options.skip ?? table.taken.skip);
   const columns = table.columns.slice(0, columnsMax);
   const left = new Set(skip);
   return (

@@ -81,7 +81,10 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
         all[name].push(fileIn(name, value));
         break;
       default: {
-        const read = texts.has(name) ? value : valueOf(await asText(), `The field "${name.slice(0, 40)}" is JSON`);
+        const read =
+          texts.has(name) || (name === 'skip' && value === 'none')
+            ? value
+            : valueOf(await asText(), `The field "${name.slice(0, 40)}" is JSON`);
         (name === 'range' || tableOptions.has(name) ? inputs : spec)[name] = read;
       }
     }

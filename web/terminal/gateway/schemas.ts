@@ -76,7 +76,7 @@ const tableOptions: PropertiesOf<TableOptions> = {
   separator: { enum: separators },
   decimal: { enum: ['.', ','], description: 'The decimal sign.' },
   header: whole('The row with the names of the columns, from 1; 0 where there is none.'),
-  skip: list(whole(), 'Rows below it that are no items.'),
+  skip: { anyOf: [list(whole(), 'Rows below it that are no items.'), { const: 'none', description: 'Keeps even the empty rows.' }] },
   types: { type: 'object', additionalProperties: { enum: ['number', 'text', 'boolean'] }, description: 'Of columns by name.' },
   encoding: text('Such as windows-1252.'),
 };

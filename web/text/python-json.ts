@@ -1,9 +1,8 @@
 // JSON as the input of a Python job: the code gets what json.loads returns, and pages get what JSON.parse returns.
-import { utf8ToBytes } from '@noble/hashes/utils.js';
-import { concatBytes } from '../bytes.ts';
-import { parseJson } from '../exact-json.ts';
-import { encodeValue } from '../value-codec.ts';
-import { encodedPythonValue } from './encoded-value.ts';
+import { concatBytes } from '../kernel/lib/bytes.ts';
+import { parseJson } from '../kernel/lib/exact-json.ts';
+import { encodeValue } from '../kernel/lib/value-codec.ts';
+import { encodedPythonValue } from '../kernel/lib/python/encoded-value.ts';
 
 /** What JavaScript may change: 2.0 and 1e3 become integers, large integers floats, and integer keys move to the front. */
 const inexact = /\.0+(?!\d)|\de|[\d.]{16}|"\d+"\s*:/i;
@@ -13,7 +12,9 @@ const [fixarray, bin32, str32] = [0x90, 0xc6, 0xdb];
 export function parseJsonForPython(text: string): unknown {
   const value = parseJson(text);
   if (typeof value === 'string' || !inexact.test(text)) return value;
-  return encodedPythonValue(node('json', sized(str32, utf8ToBytes(text)), node('javascript', sized(bin32, encodeValue(value)))));
+  return encodedPythonValue(
+    node('json', sized(str32, new TextEncoder().encode(text)), node('javascript', sized(bin32, encodeValue(value)))),
+  );
 }
 
 const node = (tag: string, ...parts: Uint8Array[]) => concatBytes([Uint8Array.of(fixarray + 1 + parts.length), encodeValue(tag), ...parts]);
