@@ -7,16 +7,21 @@ import { shownState } from '../job/shown-state.ts';
 import { JobStateBadge, Pill } from '../pieces/pieces.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
+import { membersMet } from '../snapshots.ts';
 import { count, plural } from '../view/format.ts';
 import { clockLines, historyWords, relationSentence, toneOfRelation, withRelations, type Relations } from './wording.ts';
 
 const clockLinesShown = 12;
 
-/** Told by the bridges of this group, maybe this tab; each is asked only while this is shown. */
-export function useRelations(neighbours: readonly Neighbour[]): readonly ClockRelationOfJob[] {
+/** Any member may replicate a job, so all are watched, but only while this is shown. */
+function useRelations(): readonly ClockRelationOfJob[] {
   const { network } = useDeps();
-  const bridges = [...new Set(neighbours.flatMap((neighbour) => neighbour.bridges.map(({ here }) => here)))];
-  const key = bridges.toSorted().join(' ');
+  const key = useSnapshot((snapshot) =>
+    (membersMet(snapshot) ?? [])
+      .map(({ peer }) => peer)
+      .toSorted()
+      .join(' '),
+  );
   const [relations, setRelations] = useState<Relations>(new Map());
   useEffect(() => {
     const peers = key === '' ? [] : key.split(' ');
@@ -33,18 +38,24 @@ interface JobsBetweenProps {
   readonly neighbours: readonly Neighbour[];
 }
 
-/** How the jobs that several groups take part in stand: a line a job, a column a neighbour. */
+/** Reachability is monitored only for neighbours. */
+const isCutOff = (id: string, neighbours: readonly Neighbour[]) => neighbours.some(({ group, up }) => group === id && !up);
+
+/** The jobs whose ledgers this group exchanges with others, and how the copies compare. */
 export function JobsBetween({ group, neighbours }: JobsBetweenProps) {
   const jobs = useSnapshot((snapshot) => snapshot.jobs) ?? [];
-  const relations = useRelations(neighbours);
+  const relations = useRelations().toSorted((a, b) => a.group.localeCompare(b.group));
+  const relationsOf = ({ id }: JobSummary) => relations.filter(({ job }) => job === id);
   const [selected, select] = useState<string | null>(null);
-  const shared = jobs.filter(({ id }) => relations.some(({ job }) => job === id)).slice(0, 50);
+  const shared = jobs.filter((job) => !job.partial && relationsOf(job).length > 0).slice(0, 50);
   const chosen = shared.find(({ id }) => id === selected);
   return (
     <section className="card stack" aria-label="Jobs between groups">
       <h2>Jobs between groups</h2>
       {shared.length === 0 ? (
-        <p className="mute">No job runs in more than one group now. A group with nothing to do asks its neighbours for work.</p>
+        <p className="mute">
+          This group replicates no job now. A large job’s ledger is kept by its home, two standby groups, and whoever opens the job.
+        </p>
       ) : (
         <div className="scroll">
           <table>
@@ -55,11 +66,7 @@ export function JobsBetween({ group, neighbours }: JobsBetweenProps) {
                 <th scope="col" className="wide">
                   Home
                 </th>
-                {neighbours.map((neighbour) => (
-                  <th scope="col" key={neighbour.group}>
-                    {neighbour.name}
-                  </th>
-                ))}
+                <th scope="col">Compared with</th>
               </tr>
             </thead>
             <tbody>
@@ -79,34 +86,28 @@ export function JobsBetween({ group, neighbours }: JobsBetweenProps) {
                     <JobStateBadge shown={shownState(job, null)} />
                   </td>
                   <td className="wide">{job.home === group ? 'here' : groupNameOf(job.home)}</td>
-                  {neighbours.map((neighbour) => (
-                    <td key={neighbour.group}>
-                      <RelationCell
-                        up={neighbour.up}
-                        relation={relations.find((it) => it.job === job.id && it.group === neighbour.group)}
-                      />
-                    </td>
-                  ))}
+                  <td>
+                    {relationsOf(job).map((relation) => (
+                      <RelationLine key={relation.group} relation={relation} up={!isCutOff(relation.group, neighbours)} />
+                    ))}
+                  </td>
                 </tr>
               ))}
             </tbody>
           </table>
         </div>
       )}
-      {chosen === undefined ? null : (
-        <JobClock key={chosen.id} job={chosen} neighbours={neighbours} relations={relations.filter(({ job }) => job === chosen.id)} />
-      )}
+      {chosen === undefined ? null : <JobClock key={chosen.id} job={chosen} neighbours={neighbours} relations={relationsOf(chosen)} />}
     </section>
   );
 }
 
-function RelationCell({ relation, up }: { relation: ClockRelationOfJob | undefined; up: boolean }) {
-  if (relation === undefined) return <span className="mute">–</span>;
+function RelationLine({ relation, up }: { relation: ClockRelationOfJob; up: boolean }) {
   return (
-    <span className="nowrap" title={relationSentence(relation.relation)}>
-      <Pill tone={toneOfRelation[relation.relation]}>{relation.relation}</Pill>{' '}
-      <span className="mute sm">{up ? `${count(relation.ours)} : ${count(relation.theirs)}` : 'when last heard'}</span>
-    </span>
+    <div title={relationSentence(relation.relation)}>
+      {groupNameOf(relation.group)} <Pill tone={toneOfRelation[relation.relation]}>{relation.relation}</Pill>{' '}
+      <span className="mute sm nowrap">{up ? `${count(relation.ours)} : ${count(relation.theirs)}` : 'when last heard'}</span>
+    </div>
   );
 }
 
@@ -121,7 +122,6 @@ function JobClock({ job, neighbours, relations }: JobClockProps) {
   const { network } = useDeps();
   const ask = useCallback(async () => clockLines(await network.clockOf(job.id)), [network, job.id]);
   const { value: lines, problem } = usePolled(ask, 2_000);
-  const isUp = (id: string) => neighbours.some(({ group, up }) => group === id && up);
   const events = lines?.reduce((sum, line) => sum + line.events, 0) ?? 0;
   return (
     <div className="stack job-clock" role="group" aria-label={`Clock of ${job.manifest.name}`}>
@@ -131,11 +131,10 @@ function JobClock({ job, neighbours, relations }: JobClockProps) {
       <ul className="plain stack">
         {relations.map((relation) => (
           <li key={relation.group}>
-            <b>{neighbours.find(({ group }) => group === relation.group)?.name ?? groupNameOf(relation.group)}</b>: {historyWords(relation)}
-            .{' '}
-            {isUp(relation.group)
-              ? relation.words || relationSentence(relation.relation)
-              : 'It is cut off now: each side goes on by itself.'}
+            <b>{groupNameOf(relation.group)}</b>: {historyWords(relation)}.{' '}
+            {isCutOff(relation.group, neighbours)
+              ? 'It is cut off now: each side goes on by itself.'
+              : relation.words || relationSentence(relation.relation)}
             {relation.lastMergeAt === null ? null : (
               <span className="mute"> Last merge at {new Date(relation.lastMergeAt).toLocaleTimeString()}.</span>
             )}

@@ -21,8 +21,8 @@ export interface PeerDoings {
 export interface NetworkSource {
   /** What a tab runs and keeps, on every change, until it is cancelled. */
   watchPeer(peer: string, listen: (doings: PeerDoings) => void): () => void;
-  /** How jobs stand to the neighbours of a bridge, on every change, until it is cancelled. */
-  watchRelations(bridge: string, listen: (relations: readonly ClockRelationOfJob[]) => void): () => void;
+  /** How a member's copies of jobs compare with other groups', on every change, until it is cancelled. */
+  watchRelations(member: string, listen: (relations: readonly ClockRelationOfJob[]) => void): () => void;
   /** Rejects with a sentence. */
   clockOf(job: string): Promise<VectorClock>;
   /** Which way this tab's links take now. Rejects with a sentence. */
@@ -44,8 +44,8 @@ export function networkSource(bus: () => Bus): NetworkSource {
         for (const cancel of cancels) cancel();
       };
     },
-    watchRelations: (bridge, listen) =>
-      bus().watch(ledgerContract, 'relations', ({ relations }) => listen(relations), { peer: peerId(bridge) }),
+    watchRelations: (member, listen) =>
+      bus().watch(ledgerContract, 'relations', ({ relations }) => listen(relations), { peer: peerId(member) }),
     async clockOf(job) {
       const answer = await bus().ask(ledgerContract, 'decisions', 'get', { job: jobId(job) });
       if (!answer.ok) throw new Error(answer.fault.message);

@@ -82,7 +82,7 @@ describe('what is said of a job', () => {
     ]);
   });
 
-  it('is what a bridge said last, also when no bridge says anything any more', () => {
+  it('is what a member said last, also after all have fallen silent', () => {
     const later = { ...relation, theirs: 12, relation: 'behind' as const };
     const elsewhere = { ...relation, group: groupId('d'.repeat(32)) };
     const all = [[relation, elsewhere], [later], []].reduce<Relations>(withRelations, new Map());

@@ -72,7 +72,7 @@ export function clockLines(clock: VectorClock): ClockLine[] {
 export type Relations = ReadonlyMap<string, ClockRelationOfJob>;
 
 /**
- * One line a job and group, as a bridge said last. It stays when there is no bridge any more: while the groups are cut off people want to
+ * One line a job and group, as a member said last. It stays when that member has left: while the groups are cut off people want to
  * see how they stood.
  */
 export function withRelations(before: Relations, told: readonly ClockRelationOfJob[]): Relations {
