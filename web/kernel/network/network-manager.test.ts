@@ -411,7 +411,7 @@ async function star(others: readonly string[]) {
   const { kernels, clock, link } = world;
   const peerOf = (name: string) => kernels[name]!.self.peer;
   const hub = kernels['hub']!.bus;
-  await hub.ask(networkContract, 'links', 'update', { pinned: [peerOf('member')] });
+  await hub.ask(networkContract, 'links', 'update', { members: [peerOf('member')], bridgeEnds: [] });
   await link('member', 'hub');
   const call = (from: string, to = 'hub', timeoutMs = 5_000) =>
     clock.finish(kernels[from]!.bus.ask(shelfContract, 'things', 'query', { text: 'ping' }, { peer: peerOf(to), timeoutMs }));
@@ -458,7 +458,7 @@ test('a tab whose links are all busy refuses more, even when they arrive togethe
 
 test('transient peers dial each other instead of relaying, and long calls take a direct link', async () => {
   const { kernels, call, link, linksOf, peerOf } = await star(['ada', 'bob']);
-  await kernels['bob']!.bus.ask(networkContract, 'links', 'update', { pinned: [] });
+  await kernels['bob']!.bus.ask(networkContract, 'links', 'update', { members: [peerOf('hub')], bridgeEnds: [] });
   await link('ada', 'hub');
   await link('bob', 'hub');
   await call('bob', 'ada');
@@ -466,4 +466,12 @@ test('transient peers dial each other instead of relaying, and long calls take a
   expect(await linksOf('bob')).toEqual(['hub', 'ada'].map(peerOf));
   await call('bob', 'member', foreignLinkIdleMs);
   expect(await linksOf('bob')).toContain(peerOf('member'));
+});
+
+test('a call does not depend on a relay in another group, which may have crashed unnoticed', async () => {
+  const { kernels, net, call, link, peerOf } = await star(['ada']);
+  await kernels['ada']!.bus.ask(networkContract, 'links', 'update', { members: [], bridgeEnds: [peerOf('hub')] });
+  await link('ada', 'hub');
+  net.crash(peerOf('hub'));
+  expect(await call('ada', 'member')).toMatchObject({ ok: true });
 });

@@ -5,6 +5,7 @@ import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
   byeGraceMs,
+  callTimeoutMs,
   callTimeoutMsMax,
   foreignLinkIdleMs,
   handshakesMax,
@@ -24,7 +25,7 @@ import { Calls, sizeOf, type Carrier } from './calls.ts';
 import { handshake, said, sayBye, type Proven } from './handshake.ts';
 import { InboundBudget } from './inbound-data.ts';
 import { InboundRate } from './inbound-rate.ts';
-import { Relay } from './relay.ts';
+import { Relay, type RelayCarrier } from './relay.ts';
 import { Session, type LinkEnd, type SessionHost } from './session.ts';
 
 export interface NetworkManagerOptions {
@@ -66,7 +67,7 @@ const tellRestAfterMs = 15_000;
 
 /** A link is not evicted sooner than this after its last use, so that a new one gets to carry its first calls. */
 const evictAfterMs = 1_000;
-/** After a failed dial, long calls to that peer use a relay for this long instead of dialling again. */
+/** After a failed dial, calls to that peer use a relay for this long instead of dialling again. */
 const preferRelayMs = 300_000;
 
 /** The reply to a message that nobody waits for. */
@@ -87,6 +88,7 @@ export class NetworkManager implements Remote {
   readonly #failedAt = new Map<PeerId, number>();
   /** Members and the far ends of bridges. All other links are transient. Until it is set, none is. */
   #pinned: ReadonlySet<PeerId> | undefined;
+  #members: ReadonlySet<PeerId> = new Set();
   #handshakes = 0;
   #telling = false;
   #tellingRest = false;
@@ -167,8 +169,9 @@ export class NetworkManager implements Remote {
     this.#sessions.get(peer)?.close('leaving', 'The other tab needs this link no more.');
   }
 
-  pin(peers: readonly PeerId[]): void {
-    this.#pinned = new Set(peers);
+  pin(members: readonly PeerId[], bridgeEnds: readonly PeerId[]): void {
+    this.#members = new Set(members);
+    this.#pinned = new Set([...members, ...bridgeEnds]);
     this.#advertiseLater();
   }
 
@@ -216,10 +219,10 @@ export class NetworkManager implements Remote {
     if (this.#state !== 'running') return alone('This tab has left the network.');
 
     const small = sizeOf(message.header.buffers.map(({ bytes }) => bytes)) <= relayFirstBytesMax;
-    const hop = small && !this.#needsDirectLink(peer, waitMs) ? this.#hopTo(peer) : undefined;
-    if (hop !== undefined) return this.#calls.request(hop, message, waitMs);
+    const hop = small ? this.#hopTo(peer) : undefined;
+    if (hop !== undefined && !this.#prefersDialling(hop, waitMs)) return this.#calls.request(hop, message, waitMs);
 
-    const dialled = await this.#dialWithin(peer, waitMs);
+    const dialled = await this.#dialWithin(peer, hop === undefined ? waitMs : waitMs / 2);
     const carrier: Carrier | undefined = this.#sessions.get(peer) ?? this.#hopTo(peer);
     const leftMs = endsAt - clock.now();
     if (carrier === undefined) return dialled.ok ? alone('The link closed again.') : dialled;
@@ -227,11 +230,15 @@ export class NetworkManager implements Remote {
     return this.#calls.request(carrier, message, leftMs);
   }
 
-  /** A relay cannot see that a call is pending, and would close its transient link under a long one. */
-  #needsDirectLink(peer: PeerId, waitMs: number): boolean {
+  /**
+   * Calls to a transient peer avoid two kinds of relay if there is time to dial: a non-member, whose failure is detected late, and any
+   * relay for a long call, because it cannot see that the call is pending and would close its own link as idle.
+   */
+  #prefersDialling(hop: RelayCarrier, waitMs: number): boolean {
     const { clock, transport } = this.options.platform;
-    const failedRecently = clock.now() - (this.#failedAt.get(peer) ?? -Infinity) < preferRelayMs;
-    return waitMs >= foreignLinkIdleMs && this.#isTransient(peer) && transport.introduces() && !failedRecently;
+    const failedRecently = clock.now() - (this.#failedAt.get(hop.peer) ?? -Infinity) < preferRelayMs;
+    if (!this.#isTransient(hop.peer) || !transport.introduces() || failedRecently) return false;
+    return waitMs >= (this.#members.has(hop.via.peer) ? foreignLinkIdleMs : callTimeoutMs);
   }
 
   #tell(peer: PeerId, message: Message): Promise<Reply> {
@@ -241,7 +248,7 @@ export class NetworkManager implements Remote {
     return untold;
   }
 
-  #hopTo(peer: PeerId): Carrier | undefined {
+  #hopTo(peer: PeerId): RelayCarrier | undefined {
     const vias = [...this.#sessions.values()].filter((session) => session.neighbours.has(peer));
     const via = vias[Math.floor(this.options.platform.random.fraction() * vias.length)];
     // The answer is matched by the id of the peer that was asked, which its signature proves. So its identity is not needed for asking.

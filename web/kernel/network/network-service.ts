@@ -22,8 +22,8 @@ export function networkService(
           manager.shut(peer);
           return {};
         },
-        update: ({ pinned }) => {
-          manager.pin(pinned);
+        update: ({ members, bridgeEnds }) => {
+          manager.pin(members, bridgeEnds);
           return {};
         },
         drop: () => {

@@ -35,7 +35,7 @@ export const networkContract = contract({
       insert: operation('local', v.strictObject({ peer: peerIdSchema }), linkSchema),
       delete: operation('local', v.strictObject({ peer: peerIdSchema }), empty),
       /** Links to all other peers are transient: at `linksMax`, the least recently used idle one makes room for a new link. */
-      update: operation('local', v.strictObject({ pinned: v.array(peerIdSchema) }), empty),
+      update: operation('local', v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }), empty),
       /** Closes the transient links that have been idle for `foreignLinkIdleMs`. */
       drop: operation('local', empty, empty),
       query: operation('local', empty, v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) })),

@@ -76,7 +76,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   let nearby: { readonly of: GroupDetails['neighbours']; readonly at: number } = { of: [], at: -Infinity };
   const answersFor = new AnswersFor(group);
   let book = new NeighbourBook(self.peer, group);
-  let lastPinned: readonly PeerId[] = [];
+  let lastPinned = '';
   /** By neighbour, where this tab should be a bridge and is not one yet. */
   const diallings = new Map<GroupId, Dialling>();
   const failures = new Map<PeerId, { readonly times: number; readonly until: number }>();
@@ -316,10 +316,10 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   };
 
   const pinLinks = () => {
-    const pinned = [...memberPeers, ...[...book.talks.keys()].filter((peer) => book.hears(peer, clock.now()))];
-    if (pinned.length === lastPinned.length && pinned.every((peer, i) => peer === lastPinned[i])) return;
-    lastPinned = pinned;
-    void context.ask(networkContract, 'links', 'update', { pinned });
+    const pinned = { members: [...memberPeers], bridgeEnds: [...book.talks.keys()].filter((peer) => book.hears(peer, clock.now())) };
+    const text = JSON.stringify(pinned);
+    if (text !== lastPinned) void context.ask(networkContract, 'links', 'update', pinned);
+    lastPinned = text;
   };
 
   const closeIdle = () => {
