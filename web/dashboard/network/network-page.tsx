@@ -1,5 +1,6 @@
 import { useState } from 'react';
 import { groupNameOf } from '../../kernel/lib/names.ts';
+import { groupStatsOf } from '../../kernel/protocol/census.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { PeerName, Pill, Skeleton } from '../pieces/pieces.tsx';
@@ -11,8 +12,9 @@ import { bytes, plural, rate } from '../view/format.ts';
 import { GroupMap, Legend } from './group-map.tsx';
 import { JobsBetween } from './jobs-between.tsx';
 import { linkWords, OutsiderCard, PeerCard } from './peer-card.tsx';
-import { standing } from './standing.ts';
+import { coresLabel, standing } from './standing.ts';
 import { noWays, unreachedSentence, type Ways } from './ways.ts';
+import { WholeNetwork } from './whole-network.tsx';
 import { loadSentence, neighbourSentence, reachOf } from './wording.ts';
 
 const none: readonly Neighbour[] = [];
@@ -60,6 +62,7 @@ export function NetworkPage() {
           {unreachedSentence(ways)}
         </p>
       )}
+      <WholeNetwork own={group.group} />
       <div className="network-top">
         <section className="card stack" aria-label="Peers">
           <h2>Peers in {name}</h2>
@@ -95,12 +98,10 @@ function outsiderIn(neighbours: readonly Neighbour[], selected: string | null) {
 
 function sentenceOfGroup(members: readonly Member[]): string {
   if (members.length === 1) return 'Open this address in another browser, or send it to somebody: their tabs appear here.';
-  const donors = members.filter(({ offer }) => offer !== null && offer.state !== 'off');
-  if (donors.length === 0)
+  const { donors, cores, busy } = groupStatsOf(members, 0);
+  if (donors === 0)
     return members.some(({ offer }) => offer === null) ? 'Not all have said yet whether they donate.' : 'Nobody is donating just now.';
-  const cores = donors.reduce((sum, { offer }) => sum + (offer?.machine.cores ?? 0), 0);
-  const busy = members.reduce((sum, { offer }) => sum + (offer?.sandbox.workersRunning ?? 0), 0);
-  return `${plural(donors.length, 'tab donates', 'tabs donate')}, on ${donors.length === 1 ? 'a machine' : 'machines'} with ${plural(cores, 'core')}; ${busy === 0 ? 'none is' : plural(busy, 'is', 'are')} computing now.`;
+  return `${plural(donors, 'donor offers', 'donors offer')} ${plural(cores, 'core')}; ${busy === 0 ? 'none is' : plural(busy, 'is', 'are')} computing now.`;
 }
 
 function NeighbourList({ neighbours }: { neighbours: readonly Neighbour[] }) {
@@ -158,7 +159,7 @@ function PeerTable({ members, ways, chosen, onSelect }: PeerTableProps) {
                 <td>
                   <Pill tone={tone}>{word}</Pill>
                 </td>
-                <td className="num wide">{offer === null ? '–' : `${offer.sandbox.workersRunning} / ${offer.machine.cores}`}</td>
+                <td className="num wide">{coresLabel(member)}</td>
                 <td className="num wide">{offer === null ? '–' : rate(offer.sandbox.itemsPerSecond)}</td>
                 <td className="num wide">{i === 0 ? <span className="mute">–</span> : linkWords(member, ways.links.get(member.peer))}</td>
                 <td className="num wide">

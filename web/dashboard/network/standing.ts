@@ -1,4 +1,5 @@
 // What a tab is up to, in the words and the shape of the Network page: no state is told by colour alone.
+import { groupStatsOf } from '../../kernel/protocol/census.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { MemberState, Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
@@ -72,3 +73,9 @@ export function sentenceFor({ status, offer }: Pick<Member, 'status' | 'offer'>)
 /** Of the parts that a tab has claimed those that have a core: the next ones wait there already. */
 export const atWork = (claimed: readonly Running[]): readonly Running[] =>
   claimed.filter(({ phase }) => phase === 'running' || phase === 'stopping');
+
+/** '2 / 4': busy cores out of those offered. */
+export function coresLabel(member: Pick<Member, 'status' | 'offer'>): string {
+  const { donors, busy, cores } = groupStatsOf([member], 0);
+  return donors === 0 ? '–' : `${busy} / ${cores}`;
+}

@@ -33,7 +33,7 @@ export function censusOf(groups: Census['groups']): Census {
 
 export function groupStatsOf(members: readonly Pick<Member, 'status' | 'offer'>[], jobs: number): GroupStats {
   const donors = members.flatMap(({ status, offer }) =>
-    status === 'alive' && offer !== null && offer.state !== 'off' && offer.state !== 'stopped' ? [offer.sandbox] : [],
+    status === 'alive' && offer !== null && offer.state !== 'off' ? [offer.sandbox] : [],
   );
   return {
     donors: donors.length,
