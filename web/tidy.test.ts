@@ -18,6 +18,7 @@ import { networkContract } from './kernel/protocol/contracts/network.ts';
 import { queueContract } from './kernel/protocol/contracts/queue.ts';
 import { resourcesContract } from './kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from './kernel/protocol/contracts/scheduler.ts';
+import { trackerContract } from './kernel/protocol/contracts/tracker.ts';
 import type { Contract } from './kernel/protocol/contract.ts';
 import * as denyList from './kernel/protocol/deny-list.ts';
 import * as event from './kernel/protocol/event.ts';
@@ -26,6 +27,7 @@ import * as hello from './kernel/protocol/hello.ts';
 import * as manifest from './kernel/protocol/job-manifest.ts';
 import * as object from './kernel/protocol/object.ts';
 import * as record from './kernel/protocol/record.ts';
+import * as trackerProtocol from './kernel/protocol/tracker.ts';
 
 const root = path.resolve(import.meta.dirname, '..');
 const linesMax = 500;
@@ -230,7 +232,7 @@ test('nothing names a place of one machine', () => {
 const recorded = {
   version: 1,
   hashes: {
-    apps: '3cda0dba9f3a559b',
+    apps: '57ec17ef7095adcc',
     abuse: 'a3b4f32f71d6bb1f',
     blocks: '7fdc24a27dcf7091',
     directory: 'b6fb30d74ef16752',
@@ -244,6 +246,7 @@ const recorded = {
     names: 'f74c82aefbbfbe8d',
     network: 'c36fda607a2a732e',
     queue: 'e72c7ff2e457497f',
+    tracker: '13502029aa4afd8e',
     resources: '774f5484fac3f9ac',
     scheduler: '53a4949b014cc815',
     signed: '425d2328d2574b1e',
@@ -256,6 +259,7 @@ test('what is on the wire has not changed without its version', () => {
     frame: { ...schemasOf(frame), chunkHeaderBytes: frame.chunkHeaderBytes, pieces: [frame.pieceMore, frame.pieceLast] },
     signed: { ...schemasOf(denyList), ...schemasOf(event), ...schemasOf(manifest), ...schemasOf(object), ...schemasOf(record) },
     directory: schemasOf(directoryProtocol),
+    tracker: { ...schemasOf(trackerProtocol), ...remoteOf(trackerContract) },
   };
   for (const contract of [blocksContract, ledgerContract, membershipContract, networkContract, queueContract])
     parts[contract.name] = remoteOf(contract);

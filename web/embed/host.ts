@@ -36,7 +36,7 @@ export interface EmbedHostOptions {
 
 /** Changes are told together, so often at most. */
 const tellEveryMs = 50;
-const costly = new Set<string>(['start', 'find', 'standing', 'findings', 'usage', 'put', 'get', 'host']);
+const costly = new Set<string>(['start', 'find', 'standing', 'findings', 'usage', 'put', 'get', 'host', 'findApps']);
 const appHandlesMax = 256;
 
 type Call = Extract<Frame, { t: 'call' }>;
@@ -187,6 +187,8 @@ export class EmbedHost {
     const onProgress = (done: number, all: number) => this.#send({ t: 'progress', id, done, all });
     const onStatus = (sentence: string) => this.#send({ t: 'status', id, sentence });
     switch (method) {
+      case 'findApps':
+        return this.#lull.findApps();
       case 'host': {
         const [code, options] = argsOf(method, args);
         return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus })).id;

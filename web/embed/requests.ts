@@ -139,6 +139,7 @@ export const argsSchemas = {
   /** The options are checked where they are used. */
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   host: appImage,
+  findApps: nothing,
   app: v.strictTuple([v.strictObject({ id: text(64), credential: v.optional(text(200)) }), v.picklist(appMethods), listOf(v.unknown(), 2)]),
   'app.find': nothing,
   'app.call': v.strictTuple([v.unknown()]),

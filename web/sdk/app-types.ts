@@ -106,7 +106,7 @@ export interface App {
   readonly id: string;
   /** Undefined while this tab has not heard of it. */
   readonly info: AppInfo | undefined;
-  /** Asks this group and its neighbours for it, without calling it. Rejects with 'not-found'. */
+  /** Searches the network for it, without calling it. Rejects with 'not-found'. */
   find(): Promise<AppInfo>;
   /** Each call is done once, in the order in which this page makes them. Rejects with what the app throws, or with why nobody answers. */
   call(value: unknown): Promise<unknown>;
@@ -136,7 +136,10 @@ export interface Apps {
   /** Keeps a program alive in the tabs of several people who donate. Resolves when somebody keeps it. */
   host(code: AppSource, options?: HostOptions): Promise<App>;
   app(id: string, options?: { readonly credential?: string | undefined }): App;
+  /** The apps known so far: this group's, your own, and those that this page has opened. */
   apps(): AppInfo[];
+  /** Like `apps`, after searching the whole network for your own. */
+  findApps(): Promise<AppInfo[]>;
   /** Calls the listener at once and after each change, until the returned function is called. */
   onApps(listener: (apps: AppInfo[]) => void): () => void;
 }

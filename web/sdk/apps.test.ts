@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
+import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { listSandbox } from '../kernel/testing/list-app.ts';
@@ -210,6 +211,43 @@ test('a tab of a neighbouring group finds the app by its id, and follows a take-
   await done(app.end());
   await expect(done(there.call('third'))).rejects.toThrow(/has ended/);
 });
+
+/** An app, and room for one more tab in a group that is not a neighbour of the app's. */
+async function hostedFarAway() {
+  const world = await hosted(3, {}, 'first', 4);
+  const { start, clock, owner, group } = world;
+  const tabs = [];
+  for (const n of upTo(24)) tabs.push(await start(`visitor ${n}`));
+  await clock.advance(70_000);
+  const { neighbours } = unwrap(await owner.bus.ask(groupsContract, 'neighbours', 'query', {})).body;
+  await group.crash(tabs.find(({ bus }) => neighbours.every((near) => near.group !== bus.self.group()))!);
+  return world;
+}
+
+test('a fresh tab of a distant group calls the app, follows a take-over, and learns of its loss', async () => {
+  const { app, done, start, primary, donors, group, clock } = await hostedFarAway();
+  const there = (await start('far')).lull.app(app.id);
+  expect(await clock.finish(there.call('first'), 1_000)).toBe(1);
+  expect(there.info).toMatchObject({ problem: '' });
+  const crashed = primary();
+  await group.crash(crashed);
+  expect(await clock.finish(there.call('second'), 3_000)).toBe(2);
+  for (const donor of donors) if (donor !== crashed) await group.crash(donor);
+  await expect(done(there.call('third'))).rejects.toThrow(/Not enough of the people/);
+}, 60_000);
+
+test('the owner lists, moves, upgrades and ends the app from a fresh tab of a distant group', async () => {
+  const { app, done, start, owner, donors, group, clock } = await hostedFarAway();
+  const { lull } = await start('terminal', { identityOf: 'owner' });
+  await group.crash(owner);
+  expect(await done(lull.findApps())).toMatchObject([{ id: app.id, problem: '' }]);
+  const there = lull.app(app.id);
+  const [before] = there.info!.members;
+  expect((await done(there.move())).to).not.toBe(before);
+  expect(await done(there.upgrade('second'))).toMatchObject({ version: 2 });
+  await done(there.end());
+  await clock.until(() => donors.every((donor) => donor.lull.apps().length === 0), 1_000);
+}, 60_000);
 
 test('a stranger can neither pose as the primary nor write to the log', async () => {
   const { app, done, start, owner, primary, clock } = await hosted(1);

@@ -84,6 +84,11 @@ export function createApps(host: KernelHost): Apps {
       return appOf(id, options?.credential);
     },
     apps,
+    async findApps() {
+      await host.started;
+      valueOf(await host.bus().ask(appsContract, 'owned', 'lookup', {}, patiently), 'The apps could not be listed');
+      return apps();
+    },
     onApps(listener) {
       listener(apps());
       listeners.add(listener);

@@ -4,14 +4,15 @@ import { typedCall } from '../text/typed-call.ts';
 import type { CallCommand } from './app-arguments.ts';
 import { lineOf } from './page-results.ts';
 
-/** A page hears of the apps shortly after it has joined; nobody says when that was all of them. */
+/** A page hears of its group's apps shortly after it has joined; nobody says when that was all of them. */
 const listMs = 2_000;
 const listed = new WeakMap<Apps, Promise<unknown>>();
 
 export async function allApps(net: Apps): Promise<AppInfo[]> {
   if (!listed.has(net)) listed.set(net, new Promise((resolve) => setTimeout(resolve, listMs)));
   await listed.get(net);
-  return net.apps();
+  // The SDK comes from the site, which may be older than this program.
+  return (net as Partial<Apps>).findApps?.() ?? net.apps();
 }
 
 export interface Answered {

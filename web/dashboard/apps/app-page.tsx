@@ -56,7 +56,7 @@ function Unknown({ app }: { app: App }) {
   return (
     <Absent
       heading="This app cannot be found now"
-      why={`It may have ended, or nobody in this group or a neighbouring one keeps it. This page keeps looking. ${elsewhereWords(network)}`}
+      why={`It may have ended, or none of its keepers is online. This page keeps looking. ${elsewhereWords(network)}`}
     />
   );
 }
@@ -76,6 +76,8 @@ const Absent = ({ heading, why }: { heading: string; why?: string }) => (
 );
 
 function Found({ app, info }: { app: App; info: AppInfo }) {
+  // Changes are pushed only within the app's own group.
+  usePolled(app.find, lookEveryMs);
   const mine = useSnapshot((snapshot) => snapshot.self?.identity === info.owner);
   const [sharing, setSharing] = useState(false);
   const now = useWall();

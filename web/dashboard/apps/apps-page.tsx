@@ -10,11 +10,7 @@ export function AppsPage() {
   const apps = useApps(useDeps().lull);
   const joining = useSnapshot((snapshot) => snapshot.phase.kind === 'starting');
   const heading =
-    apps.length > 0
-      ? `This group keeps ${plural(apps.length, 'app')} alive`
-      : joining
-        ? 'Looking for apps'
-        : 'Nobody here hosts an app yet';
+    apps.length > 0 ? `${plural(apps.length, 'app')} hosted by donors` : joining ? 'Looking for apps' : 'Nobody here hosts an app yet';
   return (
     <>
       <div className="page-head">
@@ -26,7 +22,7 @@ export function AppsPage() {
         </div>
       </div>
       {apps.length === 0 && !joining ? null : (
-        <section className="card" aria-label="Apps in this group">
+        <section className="card" aria-label="Your apps and this group’s">
           {apps.length === 0 ? <Skeleton lines={2} label="Joining the group" /> : <AppTable apps={apps} />}
         </section>
       )}

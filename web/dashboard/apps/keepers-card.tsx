@@ -1,3 +1,4 @@
+import { nameOf } from '../../kernel/lib/names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { Problem } from '../pieces/form-pieces.tsx';
@@ -10,6 +11,7 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const { run, busy, problem } = useCommand();
   const { members, replicas } = info;
+  const isRemote = info.problem === '' && !people?.some(({ peer }) => members.includes(peer));
   return (
     <section className="card stack" aria-label="Who keeps it">
       <h2>Who keeps it</h2>
@@ -18,12 +20,13 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
           const person = people?.find((one) => one.peer === peer);
           const abroad = neighbours?.flatMap((group) => (group.up ? group.members : [])).find((one) => one.peer === peer);
           const identity = (person ?? abroad)?.identity;
-          const [tone, role] = abroad === undefined ? roleOf(person, place === 0 && info.problem === '') : ['tide', 'in another group'];
+          const [tone, role] =
+            abroad === undefined && !isRemote ? roleOf(person, place === 0 && info.problem === '') : ['tide', 'in another group'];
           return (
             <li key={peer} className="between">
               <span>
                 <i className={`dot ${tone}`} />
-                {identity === undefined ? 'A donor who left' : <PeerName identity={identity} self={own} />}
+                {identity === undefined ? isRemote ? nameOf(peer) : 'A donor who left' : <PeerName identity={identity} self={own} />}
               </span>
               <span className="mute sm">{role}</span>
             </li>

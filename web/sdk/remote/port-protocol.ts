@@ -63,7 +63,7 @@ export type JobMethod = (typeof jobMethods)[number];
 /** Sent as the network's method 'app', with the app, one of these and its arguments. */
 export const appMethods = ['find', 'call', 'upgrade', 'configure', 'grant', 'allow', 'revoke', 'move', 'copies', 'restart', 'end'] as const;
 export type AppMethod = (typeof appMethods)[number];
-export const netMethods = ['start', 'values', 'find', 'put', 'get', 'usage', 'host', 'app', 'exportIdentity'] as const;
+export const netMethods = ['start', 'values', 'find', 'put', 'get', 'usage', 'host', 'app', 'findApps', 'exportIdentity'] as const;
 export type NetMethod = (typeof netMethods)[number];
 
 /** 'encoded' is input order, as `Job.encodedResults` gives it. */

@@ -85,6 +85,12 @@ export const appsContract = contract({
       /** Its latest manifest. Asks around if this tab has not heard of it. Faults: 'not-found'. */
       lookup: operation('local', named, v.strictObject({ manifest: appManifestSchema })),
     },
+    owned: {
+      /** Searches all groups for this identity's apps. They are in the `apps` publication when it resolves. */
+      lookup: operation('local', empty, empty),
+      /** The caller's apps that the asked tab knows. */
+      query: operation('member', empty, v.strictObject({ apps: listOf(id, appsMax) })),
+    },
     revisions: {
       /** By its owner. Resolves when the change is committed. Faults: 'refused' where the app cannot take it. */
       create: operation('local', v.strictObject({ app: id, change: appChangeSchema }), v.strictObject({ manifest: appManifestSchema })),

@@ -12,6 +12,8 @@ import {
   type Revision,
 } from '../../protocol/app.ts';
 import { appsContract, type AppChange } from '../../protocol/contracts/apps.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { wouldKeepMs } from './keeper.ts';
 import { hasEnded, membersOf, opened, revised, revisionOf, signedApp, type KnownApp } from './known.ts';
 import { firstMembers } from './members.ts';
@@ -74,7 +76,7 @@ export class Owner {
   async move(id: AppId, wanted: PeerId | null): Promise<PeerId> {
     const app = await this.#own(id);
     const members = membersOf(app);
-    const { people } = this.registry;
+    const people = await this.#groupOf(members[0]);
     const keepers = people.filter(({ peer }) => members.includes(peer));
     const strangers = people.filter(({ identity }) => !keepers.some((one) => one.identity === identity));
     const to = wanted ?? (await this.#willing(app, firstMembers([...strangers, ...keepers], new Set(members.slice(0, 1))), 1))[0];
@@ -93,6 +95,14 @@ export class Owner {
     const [primary, ...others] = membersOf(await this.#own(id)).filter((peer) => this.registry.isAlive(peer));
     const first = primary === undefined ? [] : await ask(primary, 0);
     return [first, ...(await Promise.all(others.map((peer) => ask(peer, first[0]?.index ?? 0))))].flat();
+  }
+
+  /** An app moves within the group of its primary, which need not be the owner's. */
+  async #groupOf(peer: PeerId | undefined): Promise<readonly Member[]> {
+    const { people } = this.registry;
+    if (peer === undefined || people.some((member) => member.peer === peer)) return people;
+    const status = await this.context.ask(trackerContract, 'status', 'get', {}, { peer });
+    return status.ok ? status.value.body.members : people;
   }
 
   async #own(id: AppId): Promise<KnownApp> {

@@ -1,5 +1,6 @@
 // Which apps there are and who leads each, as the tabs of a group tell each other. Owners and members also write it down, so that an app
 // can be restarted after all tabs were closed.
+import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { parse } from '../../lib/parse.ts';
@@ -9,29 +10,37 @@ import { appsContract, appsMax, toldAppSchema, type ToldApp } from '../../protoc
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { Call, ServiceContext } from '../../service.ts';
 import { hasEnded, isLater, membersOf, opened, revisionOf, toldOf, type KnownApp } from './known.ts';
+import { AppLocator, askedPerGroup } from './locator.ts';
 
 export type AppsContext = ServiceContext<typeof appsContract>;
 
 /** A page that has just been loaded needs a moment to meet the others. */
 const findMs = 6_000;
-const askMs = 3_000;
-const askedPerGroup = 2;
+const reachablePeersMax = 8 * appsMax;
 const findEveryMs = 250;
 
 export const noMajority = 'Not enough of the people who keep this app can be reached, so nobody may answer for it.';
 
 export class Registry {
   people: readonly Member[] = [];
-  /** The members of each neighbouring group. Their apps can be called by id, but nobody tells this tab what becomes of them. */
+  /** The members of each neighbouring group. Bridges report who is alive there, which saves probing them. */
   abroad: readonly (readonly PeerId[])[] = [];
   readonly #apps = new Map<AppId, KnownApp>();
   /** Those that this person owns or has kept. */
   readonly #written = new Set<AppId>();
+  /** For peers beyond the neighbouring groups: whether the last request reached them. */
+  readonly #reachable = new Map<PeerId, boolean>();
+  /** Requests in flight to other groups, by app and peer. */
+  readonly #polls = new Map<string, Promise<boolean>>();
+  readonly #locator: AppLocator;
 
   constructor(
     private readonly context: AppsContext,
     private readonly changed: (app: KnownApp, before: KnownApp | undefined) => void,
-  ) {}
+    private readonly reachabilityChanged: () => void,
+  ) {
+    this.#locator = new AppLocator(context);
+  }
 
   get all(): KnownApp[] {
     return [...this.#apps.values()];
@@ -44,7 +53,7 @@ export class Registry {
   /** @throws FaultError 'not-found' */
   living(id: AppId): KnownApp {
     const app = this.#apps.get(id);
-    if (app === undefined) throw new FaultError('not-found', 'Nobody here knows that app. It may have expired.');
+    if (app === undefined) throw new FaultError('not-found', 'Nobody online knows that app. It may have expired.');
     if (hasEnded(app)) throw new FaultError('not-found', 'Its owner has ended that app.');
     return app;
   }
@@ -53,23 +62,32 @@ export class Registry {
   async find(id: AppId): Promise<void> {
     const { clock } = this.context.platform;
     for (const until = clock.now() + findMs; !this.#apps.has(id) && clock.now() < until;) {
-      const asked = [...this.people.map(({ peer }) => peer), ...this.#contacts()];
-      for (const peer of asked) void this.pull(id, peer);
+      for (const { peer } of this.people) void this.pull(id, peer);
+      void this.#search(id);
       await new Promise<void>((resolve) => void clock.after(findEveryMs, resolve));
     }
   }
 
-  isAlive(peer: PeerId): boolean {
-    return isAliveIn(this.people, peer) || this.#isAbroad(peer);
+  /** Learns this identity's apps in all groups, and brings the known ones up to date. */
+  async findOwn(): Promise<void> {
+    const known = this.all.filter((app) => app.manifest.owner === this.context.self.identity && !hasEnded(app));
+    const unknown = (await this.#locator.ownApps()).filter(({ id }) => !this.#apps.has(id));
+    await Promise.all([...unknown.map(({ id, peer }) => this.#poll(id, [peer])), ...known.map((app) => this.refresh(app))]);
   }
 
-  /** Asks the neighbours for news of an app whose primary is not in this group. Resolves with the first answer. */
+  isAlive(peer: PeerId): boolean {
+    return isAliveIn(this.people, peer) || this.#isAbroad(peer) || this.#reachable.get(peer) === true;
+  }
+
+  /** Polls the members of an app whose primary is in another group, and searches for it again if most of them are gone. */
   async refresh(app: KnownApp): Promise<void> {
     const members = membersOf(app);
     if (this.people.some(({ peer }) => peer === members[0])) return;
-    const far = members.filter((peer) => this.#isAbroad(peer));
-    const asked = far.length > 0 ? far : this.#contacts();
-    if (asked.length > 0) await Promise.race(asked.map((peer) => this.pull(app.id, peer)));
+    const answered = await this.#poll(
+      app.id,
+      members.filter((peer) => !this.#isInGroup(peer)),
+    );
+    if (!answered || this.problemOf(this.#apps.get(app.id) ?? app) === noMajority) await this.#search(app.id);
   }
 
   problemOf(app: KnownApp): string {
@@ -83,7 +101,9 @@ export class Registry {
     const before = this.people;
     const fresh = people.filter(({ peer, status }) => status === 'alive' && !isAliveIn(before, peer)).map(({ peer }) => peer);
     this.people = people;
-    for (const id of this.#written) this.tell(this.#apps.get(id)!, fresh);
+    for (const { peer } of people) this.#reachable.delete(peer);
+    // An app that runs far away is listed for its owner, not for the owner's group.
+    for (const app of this.#stored()) if (!membersOf(app).some((peer) => this.#reachable.get(peer))) this.tell(app, fresh);
     return fresh.length > 0 || before.some(({ peer, status }) => status === 'alive' && !isAliveIn(people, peer));
   }
 
@@ -103,11 +123,16 @@ export class Registry {
       await Promise.all(witnesses.map((peer) => this.pull(app.id, peer)));
   }
 
-  /** Learns what `peer` knows of it. */
-  async pull(id: AppId, peer: PeerId): Promise<void> {
-    const told = await this.context.ask(appsContract, 'apps', 'get', { app: id }, { peer, timeoutMs: askMs });
+  /** Learns what `peer` knows of it. False if that is nothing. */
+  async pull(id: AppId, peer: PeerId): Promise<boolean> {
+    const told = await this.context.ask(appsContract, 'apps', 'get', { app: id }, { peer });
+    this.#setReachable(peer, told.ok || told.fault.code === 'not-found');
     const app = told.ok ? await opened(this.context.platform, told.value.body).catch(() => undefined) : undefined;
-    if (app?.id === id) this.learn(app);
+    if (app?.id !== id) return false;
+    // Members that a distant peer names count as alive until a request to them fails.
+    if (this.#reachable.has(peer)) for (const member of membersOf(app)) if (!this.#reachable.has(member)) this.#setReachable(member, true);
+    this.learn(app);
+    return true;
   }
 
   /** Keeps the later of what is known and what is told. */
@@ -120,6 +145,7 @@ export class Registry {
     this.#apps.set(app.id, app);
     if (app.manifest.owner === self.identity) this.#written.add(app.id);
     if (this.#written.has(app.id)) void platform.storage.write([{ table: 'meta', key: this.#key(app.id), value: encodeWire(toldOf(app)) }]);
+    if (this.#written.has(app.id) && app.signed.history.number !== before?.signed.history.number) this.#announce();
     this.changed(app, before);
     return app;
   }
@@ -127,6 +153,7 @@ export class Registry {
   /** Writes down what is learned of it from now on. */
   remember(id: AppId): void {
     this.#written.add(id);
+    this.#announce();
   }
 
   async load(): Promise<void> {
@@ -148,8 +175,43 @@ export class Registry {
     return expired.length > 0;
   }
 
-  #contacts(): PeerId[] {
-    return this.abroad.flatMap((peers) => peers.slice(0, askedPerGroup));
+  async #search(id: AppId): Promise<void> {
+    const announcers = await this.#locator.peersKnowing(id);
+    // Older tabs announce nothing, but can still be found next door.
+    await this.#poll(id, announcers.length > 0 ? announcers : this.abroad.flatMap((peers) => peers.slice(0, askedPerGroup)));
+  }
+
+  /** Resolves as soon as one of `peers` knows the app, or with false once none does. */
+  #poll(id: AppId, peers: readonly PeerId[]): Promise<boolean> {
+    return new Promise((resolve) => {
+      const polls = peers.map(async (peer) => {
+        const key = `${id} ${peer}`;
+        const poll = this.#polls.get(key) ?? this.pull(id, peer).finally(() => this.#polls.delete(key));
+        this.#polls.set(key, poll);
+        if (await poll) resolve(true);
+      });
+      void Promise.all(polls).then(() => resolve(false));
+    });
+  }
+
+  #setReachable(peer: PeerId, reachable: boolean): void {
+    if (this.#isInGroup(peer) || this.#isAbroad(peer)) return void this.#reachable.delete(peer);
+    if (this.#reachable.get(peer) === reachable) return;
+    this.#reachable.set(peer, reachable);
+    forgetOldest(this.#reachable, reachablePeersMax);
+    this.reachabilityChanged();
+  }
+
+  #stored(): KnownApp[] {
+    return this.all.filter(({ id }) => this.#written.has(id));
+  }
+
+  #announce(): void {
+    this.#locator.announce(this.#stored());
+  }
+
+  #isInGroup(peer: PeerId): boolean {
+    return this.people.some((member) => member.peer === peer);
   }
 
   #isAbroad(peer: PeerId): boolean {
@@ -167,7 +229,9 @@ export class Registry {
 
   #forget({ id }: KnownApp): void {
     this.#apps.delete(id);
-    if (this.#written.delete(id)) void this.context.platform.storage.write([{ table: 'meta', key: this.#key(id), delete: true }]);
+    if (!this.#written.delete(id)) return;
+    this.#announce();
+    void this.context.platform.storage.write([{ table: 'meta', key: this.#key(id), delete: true }]);
   }
 
   #key(id: AppId): string {

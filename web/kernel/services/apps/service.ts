@@ -19,7 +19,7 @@ import { WithBuffers, type Call, type ServiceFactory } from '../../service.ts';
 import { batchBytesMax, Caller } from './caller.ts';
 import { Cores } from './cores.ts';
 import { Keeper, type KeeperNeeds } from './keeper.ts';
-import { membersOf, opened, replacedState, revised, toldOf, type KnownApp } from './known.ts';
+import { hasEnded, membersOf, opened, replacedState, revised, toldOf, type KnownApp } from './known.ts';
 import { AppObjects } from './objects.ts';
 import { Owner } from './owner.ts';
 import { olderMember, Primaries, type Redirect } from './primaries.ts';
@@ -28,6 +28,7 @@ import { Registry } from './registry.ts';
 /** How many apps one tab keeps for others and for its own person. */
 const keptMax = 8;
 const lookEveryMs = 500;
+const findOwnEveryMs = 30_000;
 const nothing = new Uint8Array(0);
 
 export const appsService: ServiceFactory<typeof appsContract> = (context) => {
@@ -41,6 +42,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   let resources: ResourceState | undefined;
   let denied = nothingDenied;
   let looking: Cancel | undefined;
+  let findOwnAt = -Infinity;
 
   const whyDenied = ({ id, manifest: { codeHash, owner } }: KnownApp) => denied.whyApp({ id, codeHash, submitter: owner });
 
@@ -55,7 +57,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
 
   const cores = new Cores(clock);
   const objects = new AppObjects(context);
-  const registry: Registry = new Registry(context, (app, before) => {
+  const onLearned = (app: KnownApp, before: KnownApp | undefined) => {
     const { history } = app.signed;
     if (history.number !== before?.signed.history.number) {
       // The owner may be in another group, and reach only the members.
@@ -67,7 +69,8 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       if (replaced !== null) objects.drop(app.id, replaced);
     }
     changed();
-  });
+  };
+  const registry: Registry = new Registry(context, onLearned, () => changed());
   const primaries = new Primaries(clock, registry);
   const owner = new Owner(context, registry, primaries, whyDenied);
 
@@ -105,6 +108,10 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     looking?.();
     looking = clock.after(lookEveryMs, look);
     if (registry.forgetExpired()) changed();
+    if (clock.now() >= findOwnAt) {
+      findOwnAt = clock.now() + findOwnEveryMs;
+      void registry.findOwn();
+    }
     const { awaited } = primaries;
     for (const app of registry.all) if (awaited.has(app.id)) void registry.refresh(app);
     for (const [id, keeper] of kept)
@@ -153,7 +160,17 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         },
         update: (told, call) => registry.hear(told, call).then(() => ({})),
         get: ({ app }) => toldOf(registry.get(app) ?? registry.living(app)),
-        lookup: ({ app }) => registry.find(app).then(() => ({ manifest: registry.living(app).manifest })),
+        lookup: async ({ app }) => {
+          const known = registry.get(app);
+          await (known === undefined ? registry.find(app) : registry.refresh(known));
+          return { manifest: registry.living(app).manifest };
+        },
+      },
+      owned: {
+        lookup: () => registry.findOwn().then(() => ({})),
+        query: (_, { identity }) => ({
+          apps: registry.all.filter((app) => app.manifest.owner === identity && !hasEnded(app)).map(({ id }) => id),
+        }),
       },
       revisions: {
         create: async ({ app, change }) => ({ manifest: await owner.change(app, change) }),
@@ -266,7 +283,8 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
           if (kept.size > 0) look();
         }),
       );
-      void registry.load();
+      findOwnAt = clock.now() + findOwnEveryMs;
+      void registry.load().then(() => registry.findOwn());
       look();
       changed();
     },

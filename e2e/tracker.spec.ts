@@ -1,0 +1,43 @@
+// Seven groups on two servers. With four neighbours each, some are reachable only through the tracker.
+import { test, type Page } from '@playwright/test';
+import { expect, submitRange, waitingCode } from './harness/cluster.ts';
+import { donate, Profile } from './harness/profile.ts';
+import { openSite } from './harness/site.ts';
+
+test('every group calls an app and sees the whole network, also after a server is killed', async () => {
+  const site = await openSite(2, { GROUP_PEERS_MAX: '1' });
+  const profiles: Profile[] = [];
+  try {
+    const pages: Page[] = [];
+    while (pages.length < 7) {
+      const profile = await Profile.open({ browser: 'shared' });
+      profiles.push(profile);
+      pages.push(await profile.tab(`${site.url}/network`));
+    }
+    const [host, ...visitors] = pages as [Page, ...Page[]];
+    await donate(host);
+    const counter = 'export const onCall = (_, state) => (state.count = (state.count ?? 0) + 1)';
+    const hostApp = () => host.evaluate(async (code) => (await globalThis.lull.host(code, { replicas: 1 })).id, counter);
+    const [before, after] = [await hostApp(), await hostApp()];
+    const callFromAll = async (app: string) =>
+      new Set(await Promise.all(visitors.map((page) => page.evaluate((id) => globalThis.lull.app(id).call(null), app))));
+    expect(await callFromAll(before)).toEqual(new Set([1, 2, 3, 4, 5, 6]));
+
+    // The server that has the host's announcements.
+    const metrics = await Promise.all(site.servers.map(async ({ url }) => (await fetch(`${url}/metrics`)).text()));
+    await site.servers[metrics.findIndex((text) => /^lull_tracker_keys [1-9]/m.test(text))]!.kill();
+    expect(await callFromAll(after)).toEqual(new Set([1, 2, 3, 4, 5, 6]));
+
+    await submitRange(host, 'Seen from afar', waitingCode(20_000), 10);
+    const page = visitors.at(-1)!;
+    const network = page.getByRole('region', { name: 'The whole network' });
+    await expect(network.getByRole('definition')).toHaveText(['7', '7', '1', '1 / 1', '1']);
+    await network.getByRole('row').filter({ hasText: '1 / 1' }).getByRole('button').click();
+    const card = page.getByRole('region', { name: 'Selected group' });
+    await expect(card).toContainText(await host.evaluate(() => globalThis.lull.self.name));
+    await expect(card.getByRole('link', { name: 'Seen from afar' })).toBeVisible();
+  } finally {
+    await Promise.allSettled(profiles.map((profile) => profile.close()));
+    await site.close();
+  }
+});
