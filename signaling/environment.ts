@@ -41,6 +41,7 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
       groupPeersMax: integer(environment, 'GROUP_PEERS_MAX', groupPeersMax, 1, groupPeersMax),
       socketsMax,
       socketsPerAddressMax,
+      trackerKeysPerAddressMax: (defaultLimits.trackerKeysPerAddressMax * socketsPerAddressMax) / defaultLimits.socketsPerAddressMax,
       // Pages take connections too.
       connectionsMax: 2 * socketsMax,
       connectionsPerAddressMax: 4 * socketsPerAddressMax,
