@@ -71,8 +71,9 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     syncSoon();
   };
 
-  const runningJobs = () => jobs.filter(({ state }) => state === 'queued' || state === 'running');
-  const isHome = (job: JobSummary) => view?.answersFor.includes(job.home) === true;
+  const isHome = ({ away, partial }: JobSummary) => !away && !partial;
+  const runningJobs = () =>
+    jobs.filter((job) => (job.state === 'queued' || job.state === 'running') && (isHome(job) || (job.sharding?.here ?? 0) > 0));
 
   const reportStats = () => {
     const stats = groupStatsOf(members, runningJobs().filter(isHome).length);
