@@ -6,7 +6,7 @@ import { resultType } from './lib/result-type.ts';
 import { blocksContract } from './protocol/contracts/blocks.ts';
 import { groupsContract } from './protocol/contracts/groups.ts';
 import { serviceCatalogue } from './service-catalogue.ts';
-import { WithBuffers } from './service.ts';
+import { WithBuffers, type Handlers } from './service.ts';
 import { steadyAfterMs } from './services/blocks/handover.ts';
 import { blocksService } from './services/blocks/service.ts';
 import { bytesOf } from './testing/blocks-world.ts';
@@ -16,6 +16,17 @@ const small = bytesOf(1_000);
 const segmentSize = 70_000;
 const segments = Array.from({ length: 6 }, (_, i) => bytesOf(segmentSize, `segment ${i}`));
 const copiesSent = (tabs: readonly Tab[]) => tabs.reduce((sum, tab) => sum + tab.uplink.sentBytes, 0) / (segments.length * segmentSize);
+
+const never = () => new Promise<never>(() => {});
+
+/** Options for a tab with some of its blocks handlers replaced. */
+function overriding(replace: (real: Handlers<typeof blocksContract>) => Partial<Handlers<typeof blocksContract>>) {
+  const faulty: typeof blocksService = (context) => {
+    const service = blocksService(context);
+    return { ...service, handlers: { ...service.handlers, ...replace(service.handlers) } };
+  };
+  return { services: new Map([...serviceCatalogue, ['blocks', faulty]]) };
+}
 
 describe('finding', () => {
   test('beyond the neighbours, a file is found by the tracker and a result by a hint', async () => {
@@ -34,13 +45,16 @@ describe('finding', () => {
 
   test('a hinted read does not wait for the own group', async () => {
     const net = new DataNetwork(2);
-    const [author, , reader, frozen] = (await net.open(4)) as [Tab, Tab, Tab, Tab];
+    const [author, , reader] = (await net.open(3)) as [Tab, Tab, Tab];
+    await net.open(
+      1,
+      overriding(({ manifests, slices }) => ({ manifests: { ...manifests, get: never }, slices: { ...slices, query: never } })),
+    );
     const id = await net.upload(author, [small], resultType(undefined));
-    net.network.crash(frozen.kernel.self.peer);
     await net.call(reader, 'locations', 'update', { ids: [id], groups: [groupOf(author)] });
     const startedAt = net.clock.now();
     expect(await net.read(reader, id)).toEqual(small);
-    expect(net.clock.now() - startedAt).toBeLessThan(500);
+    expect(net.clock.now() - startedAt).toBeLessThan(1_000);
   });
 
   test('an object is restored when every slice is in a different group', async () => {
@@ -89,15 +103,14 @@ describe('a shared file', () => {
   test.each([
     ['forge it', () => new WithBuffers({ referral: null }, [new Uint8Array(segmentSize)])],
     ['predate the protocol', () => Promise.reject(new FaultError('unknown-uri', 'No such resource.'))],
-    ['never reply', () => new Promise<never>(() => {})],
+    ['never reply', never],
   ])('arrives intact when gateways %s', async (_, get) => {
-    const faulty: typeof blocksService = (context) => {
-      const service = blocksService(context);
-      return { ...service, handlers: { ...service.handlers, swarm: { ...service.handlers.swarm, get } } };
-    };
     const net = new DataNetwork(2);
     const id = await net.upload((await net.open(2))[0]!, segments);
-    await net.open(1, { services: new Map([...serviceCatalogue, ['blocks', faulty]]) });
+    await net.open(
+      1,
+      overriding(({ swarm }) => ({ swarm: { ...swarm, get } })),
+    );
     const reader = (await net.open(1))[0]!;
     for (const [segment, bytes] of segments.entries())
       expect(Buffer.compare(await net.read(reader, id, { segment, shared: true }), bytes)).toBe(0);

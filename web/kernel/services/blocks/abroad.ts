@@ -2,7 +2,7 @@
 // checked against the hash that was asked for, so it does not matter who sends it.
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
 import { Semaphore } from '../../lib/semaphore.ts';
-import { relayFirstBytesMax, relayTransferMsMax } from '../../limits.ts';
+import { foreignLinkIdleMs, relayFirstBytesMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { GroupContacts } from '../../protocol/contracts/tracker.ts';
@@ -44,7 +44,7 @@ export class Abroad {
   /** The bytes whose leaf hash is `hash`; undefined if nobody had them. */
   segment(object: ObjectId, segment: number, { hash, size }: { readonly hash: string; readonly size: number }) {
     // A long timeout gets a direct link. Relaying a large reply would cost a third tab its uplink.
-    const timeoutMs = Math.max(2 * transferMs(size), size > relayFirstBytesMax ? relayTransferMsMax : 0);
+    const timeoutMs = Math.max(2 * transferMs(size), size > relayFirstBytesMax ? foreignLinkIdleMs : 0);
     const attempt = async (peer: PeerId) => {
       const answer = await this.bus.ask(blocksContract, 'abroad', 'get', { object, segment }, { peer, timeoutMs });
       const bytes = answer.ok ? answer.value.buffers[answer.value.body.data] : undefined;
