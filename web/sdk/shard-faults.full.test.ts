@@ -8,40 +8,39 @@ import { TestNetwork, tripled, tripleIn, type Tab } from './testing/test-network
 import type { Job } from './types.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
-let net: TestNetwork;
 
 const homesOf = async ({ kernel }: Tab, { id }: Job) =>
   unwrap(await kernel.bus.ask(ledgerContract, 'leases', 'query', { job: jobId(id) })).body.homes;
 const rootSpans = async ({ kernel }: Tab, { id }: Job) =>
   unwrap(await kernel.bus.ask(ledgerContract, 'decisions', 'query', { job: jobId(id), from: 0, max: 10_000, view: 'root' })).body.spans;
-const valuesAt = ({ lull }: Tab, { id }: Job) => net.settle(lull.find(id).then((job) => job.values()));
+const valuesAt = (net: TestNetwork, { lull }: Tab, { id }: Job) => net.settle(lull.find(id).then((job) => job.values()));
 
-async function runningJob(items: number, committed = 50): Promise<Job> {
+async function runningJob(net: TestNetwork, items: number, committed = 50): Promise<Job> {
   const job = await net.map(items);
   await net.eventually(() => job.progress.committed >= committed);
   return job;
 }
 
 test.each(['nobody', 'strangers'])('the home group is lost at once with its submitter, and %s take its place', async (who) => {
-  net = await TestNetwork.open('home lost', { groups: 5 });
-  const job = await runningJob(300);
+  const net = await TestNetwork.open('home lost', { groups: 5 });
+  const job = await runningJob(net, 300);
   await net.kill(net.tabs.slice(0, 3));
   if (who === 'strangers') for (const name of ['a', 'b', 'c']) await net.join(name, true);
   await net.clock.advance(180_000);
-  expect(await valuesAt(net.tabs.at(-1)!, job)).toEqual(tripled(300));
+  expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(300));
   expect(net.runs).toBeLessThan(360);
 });
 
 test('a group that holds shards is lost at once', async () => {
-  net = await TestNetwork.open('group lost');
-  const job = await runningJob(200);
+  const net = await TestNetwork.open('group lost');
+  const job = await runningJob(net, 200);
   await net.kill([net.tabs[0]!, ...net.tabs.slice(6, 9)]);
-  expect(await valuesAt(net.tabs[0]!, job)).toEqual(tripled(200));
+  expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(200));
 });
 
 test('both sides of a partition go on, and reconcile to one state', async () => {
-  net = await TestNetwork.open('partition');
-  const job = await runningJob(500);
+  const net = await TestNetwork.open('partition');
+  const job = await runningJob(net, 500);
   const [home, standby, second] = await homesOf(net.tabs[0]!, job);
   const near = net.inGroups(home!, second!);
   const far = net.tabs.filter((tab) => !near.includes(tab));
@@ -62,35 +61,35 @@ test('both sides of a partition go on, and reconcile to one state', async () => 
 });
 
 test('everybody closes the browser and returns, and little is computed twice', async () => {
-  net = await TestNetwork.open('overnight');
-  const job = await runningJob(300, 100);
+  const net = await TestNetwork.open('overnight');
+  const job = await runningJob(net, 300, 100);
   const names = net.tabs.map(({ name }) => name);
   await net.kill(net.tabs);
   await net.clock.advance(120_000);
   for (const name of names.toReversed()) await net.join(name, name !== 'tab 0');
-  expect(await valuesAt(net.tabs.at(-1)!, job)).toEqual(tripled(300));
+  expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(300));
   expect(net.runs).toBeLessThan(330);
 });
 
 test('a submitter who watches from another group does not move the home', async () => {
-  net = await TestNetwork.open('from afar');
-  const job = await runningJob(300, 1);
+  const net = await TestNetwork.open('from afar');
+  const job = await runningJob(net, 300, 1);
   const twin = await net.join('twin', false, { identityOf: 'tab 0' });
-  expect(await valuesAt(twin, job)).toEqual(tripled(300));
+  expect(await valuesAt(net, twin, job)).toEqual(tripled(300));
   expect(twin.lull.self.group).not.toBe(net.tabs[0]!.lull.self.group);
   expect((await homesOf(twin, job))[0]).toBe(net.tabs[0]!.lull.self.group);
 });
 
 test("the submitter's browser has all results when everybody else leaves", async () => {
-  net = await TestNetwork.open('only the submitter');
-  const job = await runningJob(100, 100);
+  const net = await TestNetwork.open('only the submitter');
+  const job = await runningJob(net, 100, 100);
   await net.clock.advance(3_000);
   await net.kill(net.tabs.slice(1));
   expect(await net.settle(job.values())).toEqual(tripled(100));
 });
 
 test('results whose two groups are lost are computed again for a waiting submitter', async () => {
-  net = await TestNetwork.open('both lost', { groups: 6, size: 2 });
+  const net = await TestNetwork.open('both lost', { groups: 6, size: 2 });
   const job = await net.map(150);
   await net.kill([net.tabs[0]!]);
   const witness = net.tabs[0]!;
@@ -100,13 +99,13 @@ test('results whose two groups are lost are computed again for a waiting submitt
   )!.shard!;
   await net.kill([witness, ...net.inGroups(...groups)]);
   const before = net.runs;
-  expect(await valuesAt(await net.join('tab 0', false), job)).toEqual(tripled(150));
+  expect(await valuesAt(net, await net.join('tab 0', false), job)).toEqual(tripled(150));
   expect(net.runs).toBeGreaterThan(before);
 });
 
 test('a forged delivery gives no value, and its items are computed again', async () => {
-  net = await TestNetwork.open('forged');
-  const job = await runningJob(200);
+  const net = await TestNetwork.open('forged');
+  const job = await runningJob(net, 200);
   const { result, shard } = (await rootSpans(net.tabs[1]!, job)).find((span) => span.shard !== undefined)!;
   const forged = { lease: eventId('1'.repeat(64)), gaps: [], groups: shard!.groups };
   const body = {
@@ -125,14 +124,14 @@ test('a forged delivery gives no value, and its items are computed again', async
 });
 
 test('the last items of a very slow group are repeated elsewhere', async () => {
-  net = await TestNetwork.open('straggler', { script: (index, tab) => tripleIn(/tab [345]$/.test(tab) ? 900_000 : 2_000)(index, tab) });
+  const net = await TestNetwork.open('straggler', { script: (index, tab) => tripleIn(/tab [345]$/.test(tab) ? 900_000 : 2_000)(index, tab) });
   const job = await net.map(200, { limits: { itemMs: 1_000_000 } });
   expect(await net.settle(job.values(), 100_000)).toEqual(tripled(200));
   expect(net.tabs[4]!.started).not.toEqual([]);
 });
 
 test('code that no group can load fails the job', async () => {
-  net = await TestNetwork.open('unloadable', { groups: 0, size: 2 });
+  const net = await TestNetwork.open('unloadable', { groups: 0, size: 2 });
   const load = () => ({ index: 0, name: 'SyntaxError', message: 'Unexpected token', stack: '' });
   for (let n = 0; n < 6; n++) await net.join(`tab ${n}`, n >= 2, { sandbox: scriptedSandbox(net.clock, () => 'hang', { load }) });
   const job = await net.map(100);

@@ -4,10 +4,9 @@ import { chained } from '../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from './testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
-let net: TestNetwork;
 
 test('every donor of seven groups computes one job, and each group reads its results', async () => {
-  net = await TestNetwork.open('spread', { groups: 7, size: 2 });
+  const net = await TestNetwork.open('spread', { groups: 7, size: 2 });
   const job = await net.map(260);
   await net.settle(job.done, 130_000);
   expect(net.tabs.slice(1).filter(({ started }) => started.length < 15)).toHaveLength(0);
@@ -22,19 +21,19 @@ test('every donor of seven groups computes one job, and each group reads its res
 });
 
 test('a small job stays in its group', async () => {
-  net = await TestNetwork.open('small', { script: tripleIn(500) });
+  const net = await TestNetwork.open('small', { script: tripleIn(500) });
   expect(await net.settle((await net.map(40)).values(), 14_000)).toEqual(tripled(40));
   expect(net.tabs.filter(({ started }) => started.length > 0).map(({ name }) => name)).toEqual(['tab 1', 'tab 2']);
 });
 
 test('as many long items as donors run side by side', async () => {
-  net = await TestNetwork.open('long', { script: tripleIn(100_000) });
+  const net = await TestNetwork.open('long', { script: tripleIn(100_000) });
   const job = await net.map(11, { limits: { itemMs: 200_000 } });
   expect(await net.settle(job.values(), 125_000)).toEqual(tripled(11));
 });
 
 test('an open job whose home has no donors takes appends', async () => {
-  net = await TestNetwork.open('append', { groups: 3, viewers: 3, script: tripleIn(1_000) });
+  const net = await TestNetwork.open('append', { groups: 3, viewers: 3, script: tripleIn(1_000) });
   const job = await net.map(30, { open: true });
   await net.eventually(() => job.progress.committed === 30, 30_000);
   await net.settle(job.append(Array.from({ length: 40 }, (_, n) => 30 + n)));
@@ -44,7 +43,7 @@ test('an open job whose home has no donors takes appends', async () => {
 });
 
 test('pause delivers what is finished and stops all groups; resume and cancel reach them too', async () => {
-  net = await TestNetwork.open('pause');
+  const net = await TestNetwork.open('pause');
   const job = await net.map(2_000);
   await net.eventually(() => net.runs > 80);
   const startsAfter = async (change: Promise<void>) => {
@@ -63,7 +62,7 @@ test('pause delivers what is finished and stops all groups; resume and cancel re
 test('failed items are reported as such, and a retry computes them again', async () => {
   let isBroken = true;
   const script = (index: number) => (isBroken && index % 7 === 3 ? { ms: 100, error: 'no luck' } : { ms: 2_000, value: 3 * index });
-  net = await TestNetwork.open('retry', { viewers: 3, script });
+  const net = await TestNetwork.open('retry', { viewers: 3, script });
   const job = await net.map(140);
   const results = await net.settle(job.results());
   expect(results.map((result) => ('error' in result ? result.error.message : result.value))).toEqual(
@@ -77,14 +76,14 @@ test('failed items are reported as such, and a retry computes them again', async
 test('a group in which everything fails cannot fail an item', async () => {
   const script = (index: number, tab: string) =>
     /tab [345]$/.test(tab) ? { ms: 100, error: 'sabotage' } : { ms: 3_000, value: 3 * index };
-  net = await TestNetwork.open('saboteurs', { script });
+  const net = await TestNetwork.open('saboteurs', { script });
   expect(await net.settle((await net.map(200)).values())).toEqual(tripled(200));
   expect(net.tabs[4]!.started).not.toEqual([]);
 });
 
 test.each([2, 'adaptive'] as const)('with redundancy %s a liar in another group is outvoted', async (redundancy) => {
   const script = (index: number, tab: string) => ({ ms: 2_000, value: tab === 'tab 5' ? -1 : 3 * index });
-  net = await TestNetwork.open('checked', { groups: 3, size: 4, script });
+  const net = await TestNetwork.open('checked', { groups: 3, size: 4, script });
   const results = await net.settle((await net.map(150, { redundancy })).results());
   expect(results.map((result) => 'value' in result && result.value)).toEqual(tripled(150));
   expect(results.filter(({ checked }) => checked === 'agreed').length).toBeGreaterThan(140);
@@ -94,7 +93,7 @@ test.each([2, 'adaptive'] as const)('with redundancy %s a liar in another group 
 test('an item continues from its checkpoint in another group', async () => {
   let steps = 0;
   const chain = { steps: 120, stepMs: 1_000, seed: 7, onStep: () => void steps++ };
-  net = await TestNetwork.open('checkpoints', { groups: 3, viewers: 3, script: () => chain });
+  const net = await TestNetwork.open('checkpoints', { groups: 3, viewers: 3, script: () => chain });
   const job = await net.map(1, { checkpoints: true, limits: { itemMs: 300_000 } });
   await net.eventually(() => steps > 80);
   const first = net.inGroups(net.tabs.find(({ started }) => started.length > 0)!.kernel.self.group());
@@ -104,7 +103,7 @@ test('an item continues from its checkpoint in another group', async () => {
 });
 
 test('two submitters share the network equally, and a small job overtakes them', async () => {
-  net = await TestNetwork.open('fair');
+  const net = await TestNetwork.open('fair');
   const [first, second] = [await net.map(5_000), await net.map(5_000, {}, net.tabs[6])];
   await net.clock.advance(240_000);
   expect(await net.settle((await net.map(2)).values(), 30_000)).toEqual(tripled(2));
@@ -114,7 +113,7 @@ test('two submitters share the network equally, and a small job overtakes them',
 });
 
 test("a higher priority takes the network from its submitter's other job", async () => {
-  net = await TestNetwork.open('priority');
+  const net = await TestNetwork.open('priority');
   await net.map(5_000);
   const urgent = await net.map(220);
   await net.clock.advance(20_000);
