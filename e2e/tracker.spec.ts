@@ -1,10 +1,11 @@
 // Seven groups on two servers. With four neighbours each, some are reachable only through the tracker.
 import { test, type Page } from '@playwright/test';
-import { expect, submitRange, waitingCode } from './harness/cluster.ts';
+import { collect, expect, submitRange, waitingCode } from './harness/cluster.ts';
 import { donate, Profile } from './harness/profile.ts';
 import { openSite } from './harness/site.ts';
 
-test('every group calls an app and sees the whole network, also after a server is killed', async () => {
+test('every group computes one job, opens its results, a file and an app, and sees the whole network, also after a server is killed', async () => {
+  test.setTimeout(300_000);
   const site = await openSite(2, { GROUP_PEERS_MAX: '1' });
   const profiles: Profile[] = [];
   try {
@@ -23,10 +24,33 @@ test('every group calls an app and sees the whole network, also after a server i
       new Set(await Promise.all(visitors.map((page) => page.evaluate((id) => globalThis.lull.app(id).call(null), app))));
     expect(await callFromAll(before)).toEqual(new Set([1, 2, 3, 4, 5, 6]));
 
-    // The server that has the host's announcements.
+    // So far only the host has announced anything.
     const metrics = await Promise.all(site.servers.map(async ({ url }) => (await fetch(`${url}/metrics`)).text()));
-    await site.servers[metrics.findIndex((text) => /^lull_tracker_keys [1-9]/m.test(text))]!.kill();
+    const hostServer = site.servers[metrics.findIndex((lines) => /^lull_tracker_keys [1-9]/m.test(lines))]!;
+
+    for (const page of visitors) await donate(page);
+    const text = 'stored in one group\n'.repeat(10_000);
+    const store = (name: string) =>
+      host.evaluate(([content, title]) => globalThis.lull.put(new Blob([content]), { name: title }), [text, name] as const);
+    const donors = new Set(await Promise.all(pages.map((page) => page.evaluate(() => globalThis.lull.self.identity))));
+    const items = 140;
+    const openEverywhere = async (job: string) => {
+      const file = await store(`${job}.txt`);
+      const open = async (page: Page) => {
+        const { results } = await collect(page, job);
+        expect(results.map((result) => 'value' in result && result.value)).toEqual(Array.from({ length: items }, (_, item) => 2 * item));
+        expect(new Set(results.flatMap(({ by }) => by))).toEqual(donors);
+        expect(await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file)).toBe(text);
+      };
+      await Promise.all(pages.map(open));
+    };
+    await openEverywhere(await submitRange(host, 'Before', waitingCode(1_000), items));
+    const during = await submitRange(host, 'During', waitingCode(1_000), items);
+
+    await hostServer.kill();
     expect(await callFromAll(after)).toEqual(new Set([1, 2, 3, 4, 5, 6]));
+    await openEverywhere(during);
+    for (const page of visitors) await page.evaluate(() => globalThis.lull.donate(false));
 
     await submitRange(host, 'Seen from afar', waitingCode(20_000), 10);
     const page = visitors.at(-1)!;

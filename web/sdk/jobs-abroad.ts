@@ -1,6 +1,5 @@
 // Finds jobs of this identity that only other groups know. Somebody who comes back after days, or from another machine, may be placed in
 // another group than their jobs. The ledger then asks the tracker for them, and keeps them in step with their homes.
-import type { GroupId } from '../kernel/lib/ids.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
@@ -9,9 +8,9 @@ import type { Bus } from '../kernel/service.ts';
 /** How long to wait before looking again: a job may have been submitted from yet another browser. */
 const againMs = 120_000;
 
-/** Looks whenever a neighbouring group is new, and now and then. */
+/** Looks whenever a neighbouring group is new or comes into reach, and now and then. */
 export function followJobsAbroad(bus: Bus, clock: Clock): Cancel {
-  let asked = new Set<GroupId>();
+  let asked = new Set<string>();
   let nextAt = 0;
   let looking = false;
   const look = async (): Promise<void> => {
@@ -21,10 +20,10 @@ export function followJobsAbroad(bus: Bus, clock: Clock): Cancel {
   };
   return bus.watch(groupsContract, 'view', ({ neighbours }) => {
     // The view is published at least every few seconds, so it serves as the clock here.
-    const up = new Set(neighbours.filter((neighbour) => neighbour.up).map(({ group }) => group));
-    const isNew = [...up].some((group) => !asked.has(group));
-    if (looking || up.size === 0 || (!isNew && clock.now() < nextAt)) return;
-    asked = up;
+    const around = new Set(neighbours.map(({ group, up }) => `${group} ${up}`));
+    const isNew = [...around].some((group) => !asked.has(group));
+    if (looking || around.size === 0 || (!isNew && clock.now() < nextAt)) return;
+    asked = around;
     nextAt = clock.now() + againMs;
     void look();
   });

@@ -23,6 +23,9 @@ export class LostResults {
   async recompute(job: JobSummary, unreadable: readonly DecidedSpan[]): Promise<void> {
     const bus = this.bus();
     if (job.sharding === undefined || job.manifest.submitter !== bus.self.identity) return;
+    // A short outage is forgotten. A long one is not, since the reader will meet more results of the same holders.
+    if (unreadable.length === 0)
+      for (const [holders, { since, at }] of this.#failing) if (at - since < lostAfterMs) this.#failing.delete(holders);
     const fresh = unreadable.filter(({ accepted }) => !accepted);
     const invalid = fresh.filter(({ shard }) => shard?.problem === 'invalid');
     const overdue = fresh.length > 0 && !wasStopped(job) && (await hasDonors(bus)) ? fresh.filter((span) => this.#isOverdue(span)) : [];

@@ -1,7 +1,7 @@
 // globalThis.lull: the public API. Its kernel may be restarted underneath, when a second tab of the profile takes over.
 import { checkLayers } from './layers-check.ts';
 import { hexOf } from '../kernel/lib/bytes.ts';
-import { isHex64, jobId, type JobId, type PeerId } from '../kernel/lib/ids.ts';
+import { isHex64, jobId, type JobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { encodeWithFiles } from '../kernel/lib/value-codec.ts';
 import { itemMsDefault, jobItemsMax, jobsPublishEveryMs } from '../kernel/limits.ts';
@@ -16,8 +16,8 @@ import { makeUri } from '../kernel/protocol/uri.ts';
 import type { Cancel, Clock, Random, Signer } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
 import { createApps } from './apps.ts';
-import { catchUp } from './catch-up.ts';
 import { badInput, LullError, throwIfAborted, valueOf } from './errors.ts';
+import { findJob } from './find-job.ts';
 import { givenFiles, type GivenFile } from './given-files.ts';
 import { groupInfos } from './groups.ts';
 import { uploadInputs, type InputCodec } from './inputs.ts';
@@ -66,7 +66,6 @@ const closableLookMs = 100;
 const heardMsMax = 4_000;
 /** For how long after loading a page expects to meet members that may know a job. */
 const meetMsMax = 6_000;
-const findTimeoutMs = 60_000;
 const meetEveryMs = 200;
 const codeBytesMax = 4 * 1024 * 1024;
 const argsBytesMax = 64 * 1024;
@@ -369,53 +368,14 @@ export function createLull(host: KernelHost): Lull {
     if (!isHex64(id)) throw badInput('A job id has 64 hex digits.');
     // It may be in the store, which takes a while to read if it has very many jobs.
     while (!published && host.clock.now() - madeAt < ledgerReadMsMax) await jobHost.nextChange(meetEveryMs);
-    const wanted = jobId(id);
     const isNew = () => host.clock.now() - madeAt <= meetMsMax;
-    /** Fetches what has happened since, so that the job does not look new. Who is asked first may have gone a moment ago. */
-    const upToDate = async (job: Job, first?: PeerId): Promise<Job> => {
-      const others = (view?.members ?? []).filter(({ peer, status }) => peer !== bus().self.peer && status === 'alive');
-      for (const peer of new Set([...(first === undefined ? [] : [first]), ...others.map((member) => member.peer)])) {
-        const news = await catchUp(bus(), wanted, peer);
-        if (news === 'no answer') continue;
-        // The ledger publishes it a moment later.
-        if (news === 'some') await jobHost.nextChange(2 * jobsPublishEveryMs);
-        break;
-      }
-      return job;
-    };
-    const findAbroad = () => bus().ask(ledgerContract, 'finds', 'lookup', { job: wanted }, { timeoutMs: findTimeoutMs });
-    // The ledger publishes what it has fetched a moment later.
-    const isAway = summaries.get(wanted)?.away ?? (lull.job(id) === undefined && (around?.neighbours.length ?? 0) > 0);
-    if (isAway && (await findAbroad()).ok) await new Promise<void>((resolve) => void host.clock.after(2 * jobsPublishEveryMs, resolve));
-    const known = lull.job(id);
-    if (known !== undefined) return isNew() ? upToDate(known) : known;
-    const asked = new Set<PeerId>([bus().self.peer]);
-    for (;;) {
-      const next = view?.members.find(({ peer }) => !asked.has(peer));
-      if (next === undefined) {
-        // A page that has just been loaded will meet its group in the next few seconds.
-        if (!isNew()) break;
-        await jobHost.nextChange(meetEveryMs);
-        const come = lull.job(id);
-        if (come !== undefined) return upToDate(come);
-        continue;
-      }
-      const { peer } = next;
-      asked.add(peer);
-      const found = await bus().ask(ledgerContract, 'jobs', 'get', { job: wanted }, { peer });
-      if (!found.ok) continue;
-      // Another member may have the right one.
-      const kept = await bus().ask(ledgerContract, 'jobs', 'insert', found.value.body);
-      if (!kept.ok || kept.value.body.job !== id) continue;
-      for (let tries = 0; tries < 10 && lull.job(id) === undefined; tries++) await jobHost.nextChange(200);
-      const job = lull.job(id);
-      if (job !== undefined) return upToDate(job, peer);
-    }
-    const far = await findAbroad();
-    for (let tries = 0; far.ok && tries < 10 && lull.job(id) === undefined; tries++) await jobHost.nextChange(200);
-    const job = lull.job(id);
-    if (job !== undefined) return job;
-    throw new LullError('not-found', 'Nobody who is here now knows that job.');
+    const others = () =>
+      (view?.members ?? []).flatMap(({ peer, status }) => (peer !== bus().self.peer && status === 'alive' ? [peer] : []));
+    const summary = await findJob({ bus, clock: host.clock, others, isNew }, jobId(id));
+    // The ledger publishes it only a moment later.
+    summaries.set(summary.id, summary);
+    updateHandles();
+    return handleOf(summary);
   };
 
   const lull: Lull = {

@@ -21,7 +21,7 @@ async function runningJob(net: TestNetwork, items: number, committed = 50): Prom
   return job;
 }
 
-test.each(['nobody', 'strangers'])('the home group is lost at once with its submitter, and %s take its place', async (who) => {
+test.each(['nobody', 'strangers'])('the home group is lost at once with its submitter, and is replaced by %s', async (who) => {
   const net = await TestNetwork.open('home lost', { groups: 5 });
   const job = await runningJob(net, 300);
   await net.kill(net.tabs.slice(0, 3));
@@ -40,11 +40,12 @@ test('a group that holds shards is lost at once', async () => {
 
 test('both sides of a partition go on, and reconcile to one state', async () => {
   const net = await TestNetwork.open('partition');
-  const job = await runningJob(net, 500);
+  const job = await runningJob(net, 300);
   const [home, standby, second] = await homesOf(net.tabs[0]!, job);
   const near = net.inGroups(home!, second!);
   const far = net.tabs.filter((tab) => !near.includes(tab));
   const witnesses = [near[0]!, net.inGroups(standby!)[0]!];
+  await net.settle(witnesses[1]!.lull.find(job.id));
   const committed = () => Promise.all(witnesses.map(async (tab) => (await net.summary(tab, jobId(job.id)))!.committed));
   net.network.partition(
     near.map(({ lull }) => lull.self.peer),
@@ -54,7 +55,7 @@ test('both sides of a partition go on, and reconcile to one state', async () => 
   await net.clock.advance(150_000);
   for (const [side, now] of (await committed()).entries()) expect(now - before[side]!).toBeGreaterThan(50);
   net.network.heal();
-  expect(await net.settle(job.values())).toEqual(tripled(500));
+  expect(await net.settle(job.values())).toEqual(tripled(300));
   await net.clock.advance(20_000);
   expect(await rootSpans(witnesses[1]!, job)).toEqual(await rootSpans(witnesses[0]!, job));
   expect((await homesOf(witnesses[1]!, job))[0]).toBe(home);
@@ -124,7 +125,9 @@ test('a forged delivery gives no value, and its items are computed again', async
 });
 
 test('the last items of a very slow group are repeated elsewhere', async () => {
-  const net = await TestNetwork.open('straggler', { script: (index, tab) => tripleIn(/tab [345]$/.test(tab) ? 900_000 : 2_000)(index, tab) });
+  const net = await TestNetwork.open('straggler', {
+    script: (index, tab) => tripleIn(/tab [345]$/.test(tab) ? 900_000 : 2_000)(index, tab),
+  });
   const job = await net.map(200, { limits: { itemMs: 1_000_000 } });
   expect(await net.settle(job.values(), 100_000)).toEqual(tripled(200));
   expect(net.tabs[4]!.started).not.toEqual([]);

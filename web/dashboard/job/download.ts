@@ -5,6 +5,7 @@ import { csvPieces, fileNameOf, jsonPieces, ndjsonPieces } from '../view/export.
 import { checksFile, logsFile, logText, zippedFiles } from '../view/result-files.ts';
 import { save } from '../view/save.ts';
 import { zipPieces } from '../view/zip.ts';
+import { plural } from '../view/format.ts';
 import { finishedResults } from './finished-results.ts';
 
 export type DownloadKind = 'json' | 'csv' | 'ndjson' | 'zip';
@@ -26,8 +27,16 @@ async function tablePieces(job: Job, results: readonly Result[], columns: readon
  * table that the job runs over; a CSV then has them first.
  */
 export async function downloadResults(job: Job, kind: DownloadKind, reduce: boolean, columns?: readonly string[]): Promise<void> {
+  const { committed, failed } = job.progress;
   const results: Result[] = [];
   for await (const result of finishedResults(job)) results.push(result);
+  await saveResults(job, results, kind, reduce && results.length >= committed + failed, columns);
+  const missing = Math.min(committed + failed, job.progress.committed + job.progress.failed) - results.length;
+  if (missing > 0)
+    throw new Error(`The download lacks ${plural(missing, 'result')} whose holders are offline. Download again when they are back.`);
+}
+
+async function saveResults(job: Job, results: Result[], kind: DownloadKind, reduce: boolean, columns?: readonly string[]): Promise<void> {
   switch (kind) {
     case 'csv': {
       const pieces = columns === undefined ? csvPieces(results) : await tablePieces(job, results, columns);

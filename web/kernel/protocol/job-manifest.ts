@@ -147,7 +147,7 @@ const version2Fields = {
 
 /**
  * Tabs refuse a manifest with a version or fields that they do not know, and leave the job to others. So new fields, and whatever changes a
- * donor's answer, need a new version. A job is written with the lowest version that can express it, so that most tabs can compute it.
+ * donor's answer, need a new version.
  */
 export const jobManifestSchema = v.variant('v', [
   v.strictObject({ v: v.literal(1), ...fieldsWith(v.literal('js'), v.literal(1)) }),

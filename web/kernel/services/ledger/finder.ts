@@ -10,6 +10,7 @@ import type { ServiceContext } from '../../service.ts';
 import type { Book } from './book.ts';
 import { jobKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from './job-log.ts';
+import type { Locator } from './locator.ts';
 import type { Roles } from './roles.ts';
 import { openJob, type OpenedJob } from './signed.ts';
 
@@ -32,6 +33,7 @@ export class Finder {
     private readonly book: Book,
     private readonly roles: Roles,
     private readonly groups: GroupSync,
+    private readonly locator: Locator,
   ) {}
 
   start(): void {
@@ -71,6 +73,7 @@ export class Finder {
     const log =
       known ?? (await Promise.any(this.#withNeighbours(announcers).map((group) => this.#fetch(job, group))).catch(() => undefined));
     if (log === undefined) throw new FaultError('not-found', 'No group that is online has that job.');
+    this.locator.found(log, announcers);
     await atMost(this.context.platform.clock, firstSyncMsMax, this.#firstSync(log, announcers));
     this.roles.follow(log);
     return log;

@@ -13,7 +13,7 @@ const refreshMs = 30_000;
 const groupsMax = 8;
 
 export class Locator {
-  readonly #announcers = new WeakMap<JobLog, { readonly at: number; readonly groups: Promise<GroupId[]> }>();
+  readonly #announcers = new WeakMap<JobLog, { readonly at: number; readonly groups: readonly GroupId[] }>();
 
   constructor(
     private readonly context: ServiceContext<typeof ledgerContract>,
@@ -25,7 +25,7 @@ export class Locator {
   async objects(log: JobLog, ids: readonly ObjectId[]): Promise<void> {
     if (ids.length === 0) return;
     const homes = this.shards.of(log).at(-1)?.homes ?? log.fold.homes;
-    await this.#hint(ids, [...homes, log.manifest.home, ...(await this.#announcersOf(log))]);
+    await this.#hint(ids, [...homes, log.manifest.home, ...this.#announcersOf(log)]);
   }
 
   /** With `areBundles`, the spans of a shard name its bundle; otherwise they name members of a bundle that is open already. */
@@ -34,15 +34,19 @@ export class Locator {
     for (const { result, shard } of areBundles ? spans : []) if (shard !== undefined) await this.#hint([result], shard.groups);
   }
 
-  #announcersOf(log: JobLog): Promise<GroupId[]> | GroupId[] {
-    const { clock } = this.context.platform;
-    // A new job's data is still at its home, and a donor of shards knows the homes.
-    const isNew = clock.wall() - log.manifest.createdAt < refreshMs;
-    if (isNew || this.roles.isPartial(log) || (this.roles.view?.neighbours.length ?? 0) === 0) return [];
-    let known = this.#announcers.get(log);
-    if (known === undefined || clock.now() - known.at > refreshMs)
-      this.#announcers.set(log, (known = { at: clock.now(), groups: this.sync.announcers(jobKey(log.id)) }));
-    return known.groups;
+  found(log: JobLog, groups: readonly GroupId[]): void {
+    this.#announcers.set(log, { at: this.context.platform.clock.now(), groups });
+  }
+
+  /** Never waits for the tracker: readers try again, and most of them find the data at home. */
+  #announcersOf(log: JobLog): readonly GroupId[] {
+    const { at, groups } = this.#announcers.get(log) ?? { at: -Infinity, groups: [] };
+    const isStale = this.context.platform.clock.now() - at > refreshMs;
+    if (isStale && !this.roles.isPartial(log) && (this.roles.view?.neighbours.length ?? 0) > 0) {
+      this.found(log, groups);
+      void this.sync.announcers(jobKey(log.id)).then((fresh) => this.found(log, fresh));
+    }
+    return groups;
   }
 
   async #hint(ids: readonly ObjectId[], holders: readonly GroupId[]): Promise<void> {

@@ -90,7 +90,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const relations = new Relations(platform.clock);
   const groups = new GroupSync(context, book, relations, antiEntropy, send);
   const locator = new Locator(context, roles, groups, shards);
-  const finder = new Finder(context, book, roles, groups);
+  const finder = new Finder(context, book, roles, groups, locator);
   const replication = new Replication({ context, roles, groups, writer }, book, election, relations);
   let loading: Promise<void> | undefined;
   let running = false;

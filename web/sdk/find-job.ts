@@ -1,0 +1,54 @@
+// Brings a job into this tab's ledger, from this group or any other, with what has happened to it so far.
+import type { JobId, PeerId } from '../kernel/lib/ids.ts';
+import type { Clock } from '../kernel/platform.ts';
+import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
+import type { Bus } from '../kernel/service.ts';
+import { catchUp } from './catch-up.ts';
+import { LullError, valueOf } from './errors.ts';
+
+const findTimeoutMs = 60_000;
+const retryMs = 300;
+/** A link may be opened before its job has been announced. */
+const announceMs = 1_000;
+
+export interface FindHost {
+  bus(): Bus;
+  readonly clock: Clock;
+  /** The other members that are alive. */
+  others(): PeerId[];
+  /** A page that has just been loaded may still meet members that know the job. */
+  isNew(): boolean;
+}
+
+/** @throws LullError 'not-found' */
+export async function findJob(host: FindHost, job: JobId): Promise<JobSummary> {
+  const lookUp = async () =>
+    valueOf(await host.bus().ask(ledgerContract, 'jobs', 'query', {}), 'The ledger did not answer').body.jobs.find(({ id }) => id === job);
+  const findAbroad = async () => (await host.bus().ask(ledgerContract, 'finds', 'lookup', { job }, { timeoutMs: findTimeoutMs })).ok;
+  const until = host.clock.now() + announceMs;
+  let source: PeerId | undefined;
+  let summary = await lookUp();
+  if (summary?.state === 'done' && !summary.away && !host.isNew()) return summary;
+  let isFollowed = false;
+  while (summary === undefined) {
+    const abroad = findAbroad().then((found) => (found ? void (isFollowed = true) : Promise.reject(new Error('not found'))));
+    source = await Promise.any([abroad, ...host.others().map((peer) => fetchFrom(host.bus(), job, peer))]).catch(() => undefined);
+    summary = await lookUp();
+    if (summary !== undefined) break;
+    if (!host.isNew() && host.clock.now() >= until) throw new LullError('not-found', 'Nobody who is here now knows that job.');
+    await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
+  }
+  if (summary.away && !isFollowed) await findAbroad();
+  // Who is asked first may have gone a moment ago.
+  for (const peer of new Set([...(source === undefined ? [] : [source]), ...host.others()]))
+    if ((await catchUp(host.bus(), job, peer)) !== 'no answer') break;
+  return (await lookUp()) ?? summary;
+}
+
+/** Resolves with `peer` if it had the job's manifest. */
+async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
+  const signed = valueOf(await bus.ask(ledgerContract, 'jobs', 'get', { job }, { peer }), 'The member does not have the job').body;
+  const kept = valueOf(await bus.ask(ledgerContract, 'jobs', 'insert', signed), 'The job was refused').body;
+  if (kept.job !== job) throw new LullError('not-found', 'The member sent another job.');
+  return peer;
+}
