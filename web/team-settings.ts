@@ -6,7 +6,7 @@ import { bytesOfHex, hexOf } from './kernel/lib/bytes.ts';
 import { networkTitleOf } from './kernel/lib/invite.ts';
 import { unwrap } from './kernel/lib/outcome.ts';
 import { parseTeam, teamFragment, teamKeyBytes, teamMarkOf, type Team } from './kernel/lib/team.ts';
-import { ledgerContract } from './kernel/protocol/contracts/ledger.ts';
+import { usageContract } from './kernel/protocol/contracts/usage.ts';
 import { schedulerContract } from './kernel/protocol/contracts/scheduler.ts';
 import type { Random } from './kernel/platform.ts';
 import type { Bus } from './kernel/service.ts';
@@ -80,7 +80,7 @@ export function teamSettings(random: Random, network: string): TeamSettings {
     refuse: () => become({ invite: null }),
     async gifts(team) {
       if (bus === undefined) return [];
-      const { gifts } = unwrap(await bus.ask(ledgerContract, 'teams', 'query', {})).body;
+      const { gifts } = unwrap(await bus.ask(usageContract, 'teams', 'query', {}, { timeoutMs: 60_000 })).body;
       const identities = [...new Set(gifts.map(({ identity }) => identity))];
       const marks = new Map(await Promise.all(identities.map(async (each) => [each, await markOf(team, each)] as const)));
       return gifts.filter((gift) => gift.team === marks.get(gift.identity));

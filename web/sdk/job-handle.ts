@@ -1,6 +1,8 @@
 // One job as the person who holds it sees it: state and progress from the ledger, results as they come, and the settings they change.
 import type { IdentityId, JobId, ObjectId } from '../kernel/lib/ids.ts';
 import { hasEnded, wasStopped } from '../kernel/lib/job-ends.ts';
+import { groupNameOf } from '../kernel/lib/names.ts';
+import { countItems, union } from '../kernel/lib/range-list.ts';
 import { RangeSet } from '../kernel/lib/ranges.ts';
 import type { TableCell } from '../kernel/lib/table-cell.ts';
 import { cellsOf } from '../kernel/lib/table-row.ts';
@@ -25,7 +27,7 @@ import { LoadCheck } from './load-check.ts';
 import { LostResults } from './lost-results.ts';
 import { bytesOfObject } from './objects.ts';
 import { moveItem } from './move-item.ts';
-import { overviewOf } from './overview.ts';
+import { leasedRanges, overviewOf } from './overview.ts';
 import { runReduceStep } from './reduce-step.ts';
 import { isReplicated } from './replication.ts';
 import { ResultReader } from './results.ts';
@@ -250,13 +252,13 @@ export class JobHandle implements Job {
   }
 
   async overview(): Promise<Overview> {
-    const { items } = await this.#known();
-    return overviewOf(this.host.bus(), this.#id(), items, this.#reader(), (peer) => this.host.identityOf(peer));
+    const summary = await this.#known();
+    return overviewOf(this.host.bus(), summary, this.#reader(), (peer) => this.host.identityOf(peer));
   }
 
   async standing(): Promise<Standing> {
-    await this.#known();
-    return standingOf(this.host.bus(), this.#id());
+    const { away, home } = await this.#known();
+    return { ...(await standingOf(this.host.bus(), this.#id())), ...(away && { homeGroup: groupNameOf(home) }) };
   }
 
   async findings(): Promise<Finding[]> {
@@ -365,15 +367,14 @@ export class JobHandle implements Job {
       await this.#set({ round: { round, ranges: ranges.slice(at, at + failedRangesMax) } });
   }
 
-  /** Asks the queue how many items are in claimed parts, if somebody is looking. The host calls this now and then. */
+  /** Counts the items in claimed parts and open leases, if somebody is looking. The host calls this now and then. */
   async refreshClaimed(): Promise<void> {
     if (this.id === '' || !(this.#looked || this.#listeners.size > 0) || hasEnded(this)) return;
     this.#looked = false;
     const outcome = await this.host.bus().ask(queueContract, 'records', 'query', { job: this.id });
     if (!outcome.ok) return;
-    const claimed = outcome.value.body.records
-      .filter((record) => record.state === 'claimed')
-      .reduce((sum, { range }) => sum + range[1] - range[0], 0);
+    const parts = outcome.value.body.records.filter(({ state }) => state === 'claimed').map(({ range }) => range);
+    const claimed = countItems(union([...parts, ...(await leasedRanges(this.host.bus(), this.#summary))]));
     if (claimed === this.#claimed) return;
     this.#claimed = claimed;
     this.#changed();

@@ -1,46 +1,57 @@
 // Who ran what and what is claimed now, as ranges of items: decided ones from the ledger, claimed ones from the queue.
-import type { IdentityId, JobId } from '../kernel/lib/ids.ts';
+import type { IdentityId } from '../kernel/lib/ids.ts';
+import { hasEnded } from '../kernel/lib/job-ends.ts';
 import { nameOf } from '../kernel/lib/names.ts';
-import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
+import { union, type RangeList } from '../kernel/lib/range-list.ts';
+import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import type { Findings } from '../kernel/protocol/votes.ts';
 import { queueContract } from '../kernel/protocol/contracts/queue.ts';
+import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 import type { Bus } from '../kernel/service.ts';
 import { valueOf } from './errors.ts';
 import type { ResultReader } from './results.ts';
 import type { Overview, Span } from './types.ts';
 
 export const overviewSpansMax = 10_000;
+/** How long one call reads bundles. Whoever watches a running job asks again soon. */
+const bundleWaitMs = { running: 200, ended: 3_000 };
+
+/** Items that a group has leased and not yet delivered. */
+export async function leasedRanges(bus: Bus, summary: JobSummary | undefined): Promise<RangeList> {
+  if (summary?.sharding === undefined || hasEnded(summary)) return [];
+  const reply = await bus.ask(ledgerContract, 'leases', 'query', { job: summary.id });
+  return reply.ok ? union(reply.value.body.leases.flatMap(({ needed }) => needed)) : [];
+}
+
+const stateOf = (outcome: 'ok' | 'failed'): Span['state'] => (outcome === 'ok' ? 'committed' : 'failed');
 
 export async function overviewOf(
   bus: Bus,
-  job: JobId,
-  items: number,
+  summary: JobSummary,
   reader: ResultReader,
   identityOf: (peer: string) => IdentityId | '',
 ): Promise<Overview> {
-  const decided: Span[] = (await reader.spans(0, items)).map(({ range, outcome, by }) => ({
-    range,
-    state: outcome === 'ok' ? 'committed' : 'failed',
-    by,
-  }));
+  const { id: job, items } = summary;
+  const waitMs = hasEnded(summary) ? bundleWaitMs.ended : bundleWaitMs.running;
+  const reply = await bus.ask(usageContract, 'contributions', 'get', { job, waitMs }, { timeoutMs: 60_000 });
+  const { contributors, authors, caught, checks, unread } = valueOf(reply, 'The ledger did not answer').body;
+  const decided = layOver(
+    authors.map(({ range, outcome, by }) => ({ range, state: stateOf(outcome), by })),
+    // A delivery is signed by the coordinator, who did not compute it.
+    (await reader.spans(0, items)).map(({ range, outcome, by, shard }) => ({ range, state: stateOf(outcome), by: shard ? '' : by })),
+  );
   const records = valueOf(await bus.ask(queueContract, 'records', 'query', { job }), 'The queue did not answer').body.records;
   const claimed: Span[] = records
     .filter((record) => record.state === 'claimed')
+    .toSorted((a, b) => a.range[0] - b.range[0])
     .map((record) => ({ range: record.range, state: 'claimed', by: record.owner === null ? '' : identityOf(record.owner) }));
-  const detail = valueOf(await bus.ask(ledgerContract, 'decisions', 'get', { job }), 'The ledger did not answer').body;
-  const checks = await bus.ask(ledgerContract, 'people', 'query', { job });
-  const { people, findings } = checks.ok ? checks.value.body : { people: [], findings: null };
-  const caught = people.filter((person) => person.caught);
+  const leased = (await leasedRanges(bus, summary)).map((range): Span => ({ range, state: 'claimed', by: '' }));
   return {
     ...(caught.length > 0 && { caught: caught.map(({ identity, again }) => ({ identity, name: nameOf(identity), items: again })) }),
-    ...(findings && found(findings)),
-    spans: joinNeighbours(
-      layOver(
-        decided,
-        claimed.toSorted((a, b) => a.range[0] - b.range[0]),
-      ),
-    ),
-    contributors: detail.contributors
+    ...(checks && found(checks)),
+    ...(unread > 0 && { unattributed: unread }),
+    spans: joinNeighbours(layOver(layOver(decided, claimed), leased)),
+    contributors: contributors
       .map((contributor) => ({ ...contributor, name: nameOf(contributor.identity) }))
       .toSorted((a, b) => b.items - a.items),
   };

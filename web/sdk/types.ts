@@ -8,9 +8,11 @@ import type { Running } from '../kernel/protocol/contracts/executor.ts';
 import type { Layer } from '../kernel/lib/layer.ts';
 import type { TableCell } from '../kernel/lib/table-cell.ts';
 import type { TableOptions } from '../text/table-options.ts';
+import type { Overview } from './overview-types.ts';
 import type { Finding, Usage, UsageOptions } from './usage-types.ts';
 
 export type { Limits } from '../kernel/protocol/contracts/resources.ts';
+export type { Contributor, Overview, Span } from './overview-types.ts';
 export type { TableOptions } from '../text/table-options.ts';
 
 /** Refers to an object in the network. */
@@ -27,7 +29,7 @@ export interface Progress {
   /** For an open job, the items it has so far. */
   readonly items: number;
   readonly committed: number;
-  /** Items in parts that some member has claimed. */
+  /** Items in parts that some member has claimed, or in shards that a group has not delivered yet. */
   readonly running: number;
   readonly failed: number;
   readonly ratePerSecond: number;
@@ -58,47 +60,6 @@ export type Result =
   | (Outcome & { readonly value: unknown })
   /** An item that has failed for good. */
   | (Outcome & { readonly error: ItemFailure });
-
-/** Items [first, end) of the job that are all in the same state. */
-export interface Span {
-  readonly range: readonly [first: number, end: number];
-  readonly state: 'committed' | 'failed' | 'claimed' | 'waiting';
-  /** The identity that computed them, or whose member has claimed them; '' if that is not known. */
-  readonly by: string;
-}
-
-export interface Contributor {
-  readonly identity: IdentityId;
-  /** Two words derived from the identity. */
-  readonly name: string;
-  readonly items: number;
-  readonly parts: number;
-  readonly tookMs: number;
-}
-
-/** Who ran what, and what is claimed now. */
-export interface Overview {
-  /** In ascending order, without overlaps. Items in no span are waiting. */
-  readonly spans: readonly Span[];
-  /** Most items first. */
-  readonly contributors: readonly Contributor[];
-  /** Where results are checked: who gave other answers than everybody else, and how many items are computed again because only they had said so. */
-  readonly caught?: readonly { readonly identity: IdentityId; readonly name: string; readonly items: number }[];
-  /** Parts whose answers differ only in the last digits, as browsers do: `compare` allows for that. */
-  readonly nearlyEqual?: number;
-  /** Only in jobs with `redundancy`. */
-  readonly checks?: {
-    /** Processor time spent, over that of computing everything once; 0 while it is not known. */
-    readonly price: number;
-    /** Parts whose answers differ, and wait for another donor. */
-    readonly disputed: number;
-    /** How many intervals were repeated, and the first that ended in another state. */
-    readonly intervals: number;
-    readonly faults: readonly { item: number; interval: number; intervals: number; by: IdentityId; foundBy: IdentityId }[];
-    /** What `compare.module` has thrown, or ''. */
-    readonly problem: string;
-  };
-}
 
 /** What one member of the group is doing for a job. */
 export interface MemberStanding {
@@ -133,8 +94,10 @@ export interface Standing {
   /** How many parts in the group's queue nobody has claimed, and how many somebody has. */
   readonly waiting: number;
   readonly claimed: number;
-  /** How many unfinished items are lent to another group, or by another group. */
+  /** How many unfinished items are leased to other groups. */
   readonly lentItems: number;
+  /** The name of the group that coordinates the job, if it is not this page's. */
+  readonly homeGroup?: string;
   /** Of unfinished items that have saved their state, in order. Absent where this page's browser knows of none. */
   readonly journeys?: readonly Journey[];
 }

@@ -44,6 +44,10 @@ export async function usageOf(bus: Bus, rates: Rates | null, options: UsageOptio
   const sums = new Map<string, Label & { used: Used }>();
   let total: Used = { calls: 0, cpuMs: 0, unmetered: 0 };
   let complete = of === undefined || statements.every(({ pending, lines }) => pending === 0 || lines.length > 0);
+  // Anybody may be a giver in the bundles that are unread.
+  const mayMatch = (lines: readonly UsageLine[]) =>
+    lines.length === 0 || lines.some((line) => isAsked({ ...line, giver: giver ?? line.giver }));
+  if (statements.some(({ unread, lines }) => unread !== undefined && mayMatch(lines))) complete = false;
   for (const statement of statements)
     for (const line of statement.lines.filter(isAsked)) {
       const { id, name } = by === 'team' ? await teamOf(line, teams) : labelOf(by, statement, line);

@@ -47,6 +47,7 @@ export function declarations(): string {
     `${declared(read('../../kernel/lib/layer.ts'))}\n`,
     `${declared(read('../../kernel/lib/table-cell.ts'))}\n`,
     declared(read('../types.ts')),
+    `\n${declared(read('../overview-types.ts'))}`,
     `\n${declared(read('../usage-types.ts'))}`,
     `\n${declared(read('../app-types.ts'))}\n`,
     `\n${declaredOf(read('../../kernel/lib/outcome.ts'), /export type FaultCode =[\s\S]*?;/)}\n`,

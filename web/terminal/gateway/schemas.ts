@@ -181,6 +181,7 @@ const standing: PropertiesOf<Standing> = {
   waiting: whole(),
   claimed: whole(),
   lentItems: whole(),
+  homeGroup: text('The group that coordinates the job, if it is another.'),
   journeys: list({ type: 'object' }),
 };
 
@@ -248,7 +249,7 @@ export const schemas = {
   ObjectRef: object(objectRef, ['object', 'size', 'name', 'type']),
   Standing: object(
     standing,
-    Object.keys(standing).filter((name) => name !== 'journeys'),
+    Object.keys(standing).filter((name) => name !== 'journeys' && name !== 'homeGroup'),
   ),
   Network: object(network, Object.keys(network)),
   Fault: object({ code: text('For programs.'), message: text('One sentence for people.') }, ['code', 'message']),

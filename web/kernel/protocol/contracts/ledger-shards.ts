@@ -53,7 +53,23 @@ const rootStatusSchema = v.strictObject({
 });
 export type RootStatus = v.InferOutput<typeof rootStatusSchema>;
 
+const changeFields = { event: eventIdSchema, lease: eventIdSchema, by: peerIdSchema, at: amount, ranges: fragmentsSchema };
+const leaseChangeSchema = v.variant('kind', [
+  v.strictObject({ kind: v.literal('leased'), ...changeFields, group: groupIdSchema }),
+  v.strictObject({ kind: v.literal('revoked'), ...changeFields }),
+  v.strictObject({ kind: v.literal('delivered'), ...changeFields, tookMs: amount, failed: v.boolean() }),
+]);
+export type LeaseChange = v.InferOutput<typeof leaseChangeSchema>;
+
 export const shardResources = {
+  history: {
+    /** A page of what happened to leases, in the order of arrival. Ask again from `next` until it stays. `now` is this tab's wall clock. */
+    query: operation(
+      'local',
+      v.strictObject({ job: jobIdSchema, from: natural }),
+      v.strictObject({ changes: v.array(leaseChangeSchema), next: natural, now: amount }),
+    ),
+  },
   /** The member that coordinates `job`; without one, the group's agent. */
   leaders: { get: operation('local', v.strictObject({ job: v.optional(jobIdSchema) }), v.strictObject({ peer: peerIdSchema })) },
   /** The root ledger's view. */

@@ -20,7 +20,6 @@ import {
   peerIdSchema,
   positive,
   rangeSchema,
-  teamMarkSchema,
   text,
 } from '../schemas.ts';
 import {
@@ -36,6 +35,16 @@ import {
 import { deliverySchema } from '../shard.ts';
 import { answersForMax } from './groups.ts';
 import { shardResources } from './ledger-shards.ts';
+import {
+  computedPartSchema,
+  contributorSchema,
+  countedDeliverySchema,
+  partsPerAnswerMax,
+  teamGiftSchema,
+  teamGiftsMax,
+} from './ledger-work.ts';
+
+export * from './ledger-work.ts';
 
 /** How many event numbers one search for forks compares. */
 export const forkNumbersMax = 1_024;
@@ -129,41 +138,6 @@ export type DecidedSpan = v.InferOutput<typeof decidedSpanSchema>;
 export const longItemSchema = v.strictObject({ item: natural, times: positive, ranMs: amount });
 export type LongItem = v.InferOutput<typeof longItemSchema>;
 export const longItemsPerAnswerMax = 256;
-
-export const contributorSchema = v.strictObject({
-  identity: identityIdSchema,
-  /** Decided items that got their outcome from this identity. Surplus results count for nobody. */
-  items: natural,
-  parts: natural,
-  tookMs: amount,
-});
-
-/** What one identity gave to one job in the name of a team, by the events it signed. */
-export const teamGiftSchema = v.strictObject({
-  job: jobIdSchema,
-  identity: identityIdSchema,
-  team: teamMarkSchema,
-  /** Decided items that got their outcome from it, and the parts it ran. */
-  items: natural,
-  parts: natural,
-});
-export type TeamGift = v.InferOutput<typeof teamGiftSchema>;
-export const teamGiftsMax = 20_000;
-
-/** A computed event, whether or not it has decided anything. */
-export const computedPartSchema = v.strictObject({
-  event: eventIdSchema,
-  by: identityIdSchema,
-  at: amount,
-  range: rangeSchema,
-  /** Not all of it was computed: items failed, or its author has only checked intervals. */
-  partial: v.boolean(),
-  result: objectIdSchema,
-  tookMs: amount,
-  team: v.optional(teamMarkSchema),
-});
-export type ComputedPart = v.InferOutput<typeof computedPartSchema>;
-export const partsPerAnswerMax = 512;
 
 export const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
 
@@ -351,6 +325,21 @@ export const ledgerContract = contract({
     /** What was given in the name of teams, to all jobs known here. */
     teams: { query: operation('local', empty, v.strictObject({ gifts: listOf(teamGiftSchema, teamGiftsMax) })) },
     ...shardResources,
+    deliveries: {
+      /** In the order of their items. Fetches nothing. */
+      query: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ deliveries: v.array(countedDeliverySchema) })),
+      /** Fetches and verifies a bundle, and returns what its donors' events say about `ranges`; by default, about all delivered items. */
+      get: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, event: eventIdSchema, ranges: v.optional(v.array(rangeSchema)) }),
+        v.strictObject({
+          spans: v.array(decidedSpanSchema),
+          parts: v.array(computedPartSchema),
+          caught: v.array(identityIdSchema),
+          checks: v.nullable(findingsSchema),
+        }),
+      ),
+    },
     /** Where the values of a job's items are. */
     batches: {
       /** The batches that touch [from, end), in ascending order, at most `batchesPerAnswerMax`. */
@@ -370,7 +359,12 @@ export const ledgerContract = contract({
       /** The computed events in the order in which they came here. Ask again from `next`; an empty answer is the end. */
       query: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, from: natural }),
+        v.strictObject({
+          job: jobIdSchema,
+          from: natural,
+          /** Reads one of this group's open shards instead of the root ledger. */
+          lease: v.optional(eventIdSchema),
+        }),
         v.strictObject({ parts: listOf(computedPartSchema, partsPerAnswerMax), next: natural }),
       ),
       /**

@@ -1,8 +1,10 @@
 // What jobs and apps have used, and what stands out in it. Every tab works this out for itself, so nothing here crosses the network.
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
-import { amount, hashSchema, identityIdSchema, jobIdSchema, natural, rangeSchema } from '../schemas.ts';
+import { amount, empty, hashSchema, identityIdSchema, jobIdSchema, natural, rangeSchema } from '../schemas.ts';
 import { usageLineSchema } from '../usage.ts';
+import { findingsSchema } from '../votes.ts';
+import { contributorSchema, teamGiftSchema } from './ledger.ts';
 
 export const statementSchema = v.object({
   /** Of the job or app. */
@@ -11,6 +13,8 @@ export const statementSchema = v.object({
   lines: v.array(usageLineSchema),
   /** Parts whose readings could not be fetched. Until they can, their items count as unmetered. 1 for an app that did not answer. */
   pending: natural,
+  /** Items that are missing from `lines` because their bundles have not been read; at least 1 while the job's ledger is incomplete. */
+  unread: v.optional(natural),
 });
 export type Statement = v.InferOutput<typeof statementSchema>;
 
@@ -33,6 +37,15 @@ export type Finding = v.InferOutput<typeof findingSchema>;
 const ofJob = v.strictObject({ job: jobIdSchema });
 const fileSchema = v.strictObject({ path: v.string(), opened: amount, readBytes: amount, writtenBytes: amount });
 
+const contributionsSchema = v.strictObject({
+  contributors: v.array(contributorSchema),
+  /** Who computed the delivered items, in ascending order; only the first of very many. */
+  authors: v.array(v.strictObject({ range: rangeSchema, by: identityIdSchema, outcome: v.picklist(['ok', 'failed']) })),
+  caught: v.array(v.strictObject({ identity: identityIdSchema, again: natural })),
+  checks: v.nullable(findingsSchema),
+});
+export type Contributions = v.InferOutput<typeof contributionsSchema>;
+
 export const usageContract = contract({
   name: 'usage',
   resources: {
@@ -46,6 +59,16 @@ export const usageContract = contract({
     },
     /** The files that a job has used. This reads results, which statements do not. */
     files: { query: operation('local', ofJob, v.strictObject({ files: v.array(fileSchema), pending: natural })) },
+    /** Who computed a job, in all groups. Reads bundles for up to `waitMs`; the next call goes on with the `unread` items. */
+    contributions: {
+      get: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, waitMs: amount }),
+        v.strictObject({ ...contributionsSchema.entries, unread: natural }),
+      ),
+    },
+    /** The ledger's `teams query`, and the gifts in bundles. */
+    teams: { query: operation('local', empty, v.strictObject({ gifts: v.array(teamGiftSchema) })) },
     findings: { query: operation('local', ofJob, v.strictObject({ findings: v.array(findingSchema) })) },
     /** Who is much slower than the others at this job just now. Asks nobody. */
     suspects: { query: operation('local', ofJob, v.strictObject({ slow: v.array(identityIdSchema) })) },

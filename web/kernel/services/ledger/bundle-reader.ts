@@ -1,5 +1,6 @@
 // Resolves the deliveries of a root ledger to the parts behind them, by fetching and verifying their bundles.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { IdentityId } from '../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { countItems, intersect, subtract } from '../../lib/range-list.ts';
 import type { Platform } from '../../platform.ts';
@@ -34,6 +35,7 @@ export function deliveryOf({ part, round, range, result, shard }: ComputedBody):
 
 export class BundleReader {
   readonly #cache = new Map<string, { readonly log: Promise<Outcome<JobLog>>; expiresAt: number }>();
+  readonly #caught = new WeakMap<JobLog, IdentityId[]>();
 
   constructor(
     private readonly platform: Platform,
@@ -52,7 +54,13 @@ export class BundleReader {
     forgetOldest(this.#cache, cachedBundlesMax);
     const log = await entry.log;
     if (!log.ok) entry.expiresAt = Math.min(entry.expiresAt, clock.now() + retryAfterMs);
+    else this.#caught.set(root, [...new Set([...this.caughtIn(root), ...(log.value.fold.votes?.caught ?? [])])]);
     return log;
+  }
+
+  /** Who was outvoted in the bundles that this tab has read. */
+  caughtIn(root: JobLog): IdentityId[] {
+    return this.#caught.get(root) ?? [];
   }
 
   /** What the root ledger records of a valid delivery. */

@@ -216,6 +216,12 @@ export class JobLog {
       if (this.#table.isComputed(row)) yield { row, event: this.#table.eventAt(row) as Computed };
   }
 
+  /** At most `max` events from row `from` on, in the order of their arrival. */
+  *events(from: number, max: number): Generator<{ readonly id: EventId; readonly event: LedgerEvent }> {
+    for (let row = from; row < Math.min(this.#table.size, from + max); row++)
+      yield { id: this.#table.idAt(row), event: this.#table.eventAt(row) };
+  }
+
   /** The body of a computed event that the fold has named. */
   computedBody(id: EventId): ComputedBody {
     return (this.#table.eventAt(this.#table.rowOf(id)!) as Computed).body;
@@ -227,10 +233,10 @@ export class JobLog {
   }
 
   /** A page of the computed events from row `from` on. */
-  parts(from: number): { parts: ComputedPart[]; next: number } {
+  parts(from: number, max = partsPerAnswerMax): { parts: ComputedPart[]; next: number } {
     const parts: ComputedPart[] = [];
     let row = from;
-    for (; row < this.#table.size && parts.length < partsPerAnswerMax; row++) {
+    for (; row < this.#table.size && parts.length < max; row++) {
       const { identity: by, at, body } = this.#table.eventAt(row);
       if (body.kind !== 'computed' || body.shard !== undefined) continue;
       const { range, failed, result, tookMs, team } = body;

@@ -265,7 +265,8 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       lookup: async () => {
         await read();
         const own = [...book.logs()].filter(({ manifest }) => manifest.submitter === self.identity);
-        return { known: reliableIn(own.flatMap(({ fold }) => fold.votes?.people() ?? [])) };
+        const caught = new Set(own.flatMap((log) => bundles.caughtIn(log)));
+        return { known: reliableIn(own.flatMap(({ fold }) => fold.votes?.people() ?? [])).filter((identity) => !caught.has(identity)) };
       },
     },
     votes: {
@@ -309,7 +310,11 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       },
     },
     events: {
-      query: async ({ job, from }) => (await logOf(job)).parts(from),
+      query: async ({ job, from, lease }) => {
+        const root = await logOf(job);
+        const log = lease === undefined ? root : shards.of(root).find(({ shard }) => shard.lease === lease)?.log;
+        return log?.parts(from) ?? { parts: [], next: from };
+      },
       create: async ({ job, body, acknowledged }) => {
         const log = router.logFor(await logOf(job), body);
         if (log === undefined) throw new FaultError('refused', 'These items are no longer leased to this group.');

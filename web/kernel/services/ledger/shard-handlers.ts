@@ -17,6 +17,7 @@ import type { JobLog } from './job-log.ts';
 import { rangesOf, undecidedIn } from './job-router.ts';
 import type { LocalShard, LocalShards } from './local-shards.ts';
 import type { Members } from './members.ts';
+import { countedDeliveries, leaseChanges, readDelivery } from './shard-history.ts';
 
 type Ledger = typeof ledgerContract;
 
@@ -63,7 +64,7 @@ function shardStatus({ log, shard, confirmedAt }: LocalShard, now: number): Shar
 export function shardHandlers(
   context: ServiceContext<Ledger>,
   { members, election, shards, bundles, logOf }: Dependencies,
-): Pick<Handlers<Ledger>, keyof typeof shardResources> {
+): Pick<Handlers<Ledger>, keyof typeof shardResources | 'deliveries'> {
   async function forward(peer: PeerId, root: JobLog, update: RequestOf<Ledger, 'shards', 'update'>): Promise<void> {
     const send = () => context.ask(ledgerContract, 'shards', 'update', update, { peer });
     const reply = await send();
@@ -80,6 +81,11 @@ export function shardHandlers(
   }
 
   return {
+    history: { query: async ({ job, from }) => ({ ...leaseChanges(await logOf(job), from), now: context.platform.clock.wall() }) },
+    deliveries: {
+      query: async ({ job }) => ({ deliveries: countedDeliveries(await logOf(job)) }),
+      get: async ({ job, event, ranges }) => readDelivery(bundles, await logOf(job), event, ranges),
+    },
     leaders: { get: async ({ job }) => ({ peer: election.leader(job && (await logOf(job))) }) },
     leases: {
       query: async ({ job, groups }) => rootStatus(await logOf(job), context.self.identity, groups),

@@ -200,8 +200,10 @@ export class Votes {
     return part && { range: placeOf(part).range, round: part.round };
   }
 
-  findings(): Findings {
-    return { ...findingsIn([...this.#parts.values()]), disputed: this.#tied().length, problem: this.#problem };
+  /** With `within`, only the parts that begin in these ranges are counted. */
+  findings(within: readonly Range[] = [[0, Infinity]]): Findings {
+    const parts = [...this.#parts.values()].filter(({ range }) => within.some(([first, end]) => first <= range[0] && range[0] < end));
+    return { ...findingsIn(parts), disputed: this.#tied().length, problem: this.#problem };
   }
 
   /** What the job waits for because answers differ; '' if none do. */

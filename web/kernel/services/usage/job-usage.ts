@@ -1,18 +1,16 @@
 // Gathers what is known of one job's parts: events from the ledger, and readings from the result objects.
-import type { IdentityId, JobId, ObjectId } from '../../lib/ids.ts';
-import { FileUses, type FileUse } from '../../lib/metered.ts';
+import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { filesInBlob } from '../../lib/result-blob.ts';
-import { usedInType } from '../../lib/result-type.ts';
 import type { Clock } from '../../platform.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { ledgerContract, partsPerAnswerMax, type ComputedPart, type DecidedSpan } from '../../protocol/contracts/ledger.ts';
-import type { Finding, Statement } from '../../protocol/contracts/usage.ts';
+import type { Contributions, Finding, Statement } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
 import type { Bus } from '../../service.ts';
 import { Detector } from './faults/detector.ts';
-import { Fetched } from './fetched.ts';
-import { creditsOf, linesOf, shareOf, type Credit, type Reading } from './statement.ts';
+import { mergeFiles, mergeLines, Meters, type Files } from './meters.ts';
+import { ShardUsage } from './shard-usage.ts';
+import { creditsOf, type Credit } from './statement.ts';
+import { mergeTallies } from './tally.ts';
 
 /** A tab that begins to watch a long job looks back this many parts. */
 const lookBackParts = 4_096;
@@ -30,75 +28,72 @@ const watchOf = (detector: Detector): Watch => ({ detector, seen: 0, done: Promi
 export class JobUsage {
   readonly #parts: ComputedPart[] = [];
   #next = 0;
-  readonly #readings: Fetched<Reading>;
-  readonly #files: Fetched<FileUse[]>;
-  // Times are watched apart, because they are in the events: a steward need not wait for readings.
-  readonly #times = watchOf(new Detector(['time']));
-  readonly #metered = watchOf(new Detector(['calls', 'memory', 'output']));
+  readonly #meters: Meters;
+  readonly shards: ShardUsage;
+  // A steward judges the times in this group's events, so that it need not wait for readings or bundles.
+  readonly #local = watchOf(new Detector(['time']));
+  readonly #all = watchOf(new Detector(['time', 'calls', 'memory', 'output']));
 
   constructor(
     private readonly bus: Bus,
     private readonly clock: Clock,
     private readonly job: JobId,
   ) {
-    this.#readings = new Fetched(clock, async (id) => {
-      const reply = await bus.ask(blocksContract, 'objects', 'get', { id });
-      return reply.ok ? { by: reply.value.body.manifest.by, used: usedInType(reply.value.body.manifest.type) } : undefined;
-    });
-    this.#files = new Fetched(clock, async (object) => {
-      const reply = await bus.ask(blocksContract, 'segments', 'get', { object, segment: 0 });
-      return reply.ok ? filesInBlob(reply.value.buffers[reply.value.body.data]!) : undefined;
-    });
+    this.#meters = new Meters(bus, clock);
+    this.shards = new ShardUsage(bus, clock, job);
   }
 
-  async statement(manifest: JobManifest, party: IdentityId | undefined, until: number): Promise<Statement> {
-    const credits = await this.#credits();
-    const wanted = party === undefined || party === manifest.submitter ? credits : credits.filter(({ part }) => part.by === party);
-    await this.#readings.fetch(resultsOf(wanted), until);
-    const { known } = this.#readings;
-    return { id: this.job, name: manifest.name, lines: linesOf(manifest, credits, known), pending: missing(credits, known) };
+  async statement(manifest: JobManifest, party: IdentityId | undefined, until: number, readsBundles: boolean): Promise<Statement> {
+    const giver = party === manifest.submitter ? undefined : party;
+    const [direct, { value, unread }] = await Promise.all([
+      this.#meters.lines(manifest, await this.#credits(), giver, until),
+      this.shards.lines(manifest, giver, readsBundles ? until : 0),
+    ]);
+    return { id: this.job, name: manifest.name, ...mergeLines([direct.value, value]), ...(unread > 0 && { unread }) };
   }
 
-  async files(until: number): Promise<{ files: FileUse[]; pending: number }> {
-    const credits = await this.#credits();
-    await this.#readings.fetch(resultsOf(credits), until);
-    const readingOf = ({ part }: Credit) => this.#readings.known.get(part.result);
-    const withFiles = credits.filter((credit) => {
-      const { filesOpened = 0, readBytes = 0, writtenBytes = 0 } = readingOf(credit)?.used ?? {};
-      return shareOf(credit, readingOf(credit)) > 0 && filesOpened + readBytes + writtenBytes > 0;
-    });
-    await this.#files.fetch(resultsOf(withFiles), until);
-    const uses = new FileUses();
-    for (const credit of withFiles) uses.add(this.#files.known.get(credit.part.result) ?? [], shareOf(credit, readingOf(credit)));
-    return { files: uses.take(), pending: missing(withFiles, this.#files.known) };
+  async files(until: number): Promise<Files> {
+    const [direct, { value, unread }] = await Promise.all([this.#meters.files(await this.#credits(), until), this.shards.files(until)]);
+    return mergeFiles([direct.value, value, { files: [], pending: unread }]);
+  }
+
+  async contributions(until: number): Promise<Contributions & { unread: number }> {
+    const { bus, job } = this;
+    const { value, unread } = await this.shards.tally(until);
+    const { contributors } = unwrap(await bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
+    const { people, findings } = unwrap(await bus.ask(ledgerContract, 'people', 'query', { job })).body;
+    const caught = people.filter((person) => person.caught).map(({ identity, again }) => ({ identity, again }));
+    const { gifts: _gifts, ...all } = mergeTallies([{ contributors, caught, checks: findings, authors: [], gifts: [] }, value]);
+    return { ...all, unread };
   }
 
   async findings(until: number): Promise<Finding[]> {
-    return [await this.#judge(this.#times), await this.#judge(this.#metered, until)].flatMap((detector) => detector.findings());
+    // Half of the time is left for the readings.
+    const delivered = await this.shards.takeDeliveredParts((this.clock.now() + until) / 2);
+    return (await this.#judge(this.#all, delivered, until)).findings();
   }
 
   async slow(): Promise<IdentityId[]> {
-    return (await this.#judge(this.#times)).slow();
+    return (await this.#judge(this.#local, await this.shards.takeLocalParts())).slow();
   }
 
   /** Shows the detector the parts that are new to it, after fetching their readings if there is a time to `fetchUntil`. */
-  async #judge(watch: Watch, fetchUntil?: number): Promise<Detector> {
+  async #judge(watch: Watch, ofShards: readonly ComputedPart[], fetchUntil?: number): Promise<Detector> {
+    const { readings } = this.#meters;
     await this.#readParts();
-    const fresh = this.#parts
-      .slice(watch.seen)
-      .toSorted((a, b) => a.at - b.at)
-      .slice(-lookBackParts);
+    const fresh = [...this.#parts.slice(watch.seen), ...ofShards].toSorted((a, b) => a.at - b.at).slice(-lookBackParts);
     watch.seen = this.#parts.length;
     await (watch.done = watch.done.then(async () => {
       if (fetchUntil !== undefined)
-        await this.#readings.fetch(
+        await readings.fetch(
           fresh.map(({ result }) => result),
           fetchUntil,
         );
       for (const [i, part] of fresh.entries()) {
-        watch.detector.add(part, this.#readings.known.get(part.result)?.used);
+        watch.detector.add(part, readings.known.get(part.result)?.used);
         if ((i + 1) % partsPerTurn === 0) await this.#pause();
       }
+      for (const { result } of ofShards) readings.known.delete(result);
     }));
     return watch.detector;
   }
@@ -106,13 +101,13 @@ export class JobUsage {
   async #credits(): Promise<Credit[]> {
     const spans: DecidedSpan[] = [];
     for (;;) {
-      const request = { job: this.job, from: spans.at(-1)?.range[1] ?? 0, max: partsPerAnswerMax, view: 'local' as const };
+      const request = { job: this.job, from: spans.at(-1)?.range[1] ?? 0, max: partsPerAnswerMax, view: 'root' as const };
       const page = unwrap(await this.bus.ask(ledgerContract, 'decisions', 'query', request)).body.spans;
       spans.push(...page);
       if (page.length < partsPerAnswerMax) break;
       await this.#pause();
     }
-    // After the decisions, so that all their events are among the parts.
+    // After the decisions, so that all their events are among the parts. Deliveries are not, so they earn nothing here.
     await this.#readParts();
     return creditsOf(spans, this.#parts);
   }
@@ -134,7 +129,3 @@ export class JobUsage {
     return new Promise((resolve) => void this.clock.after(0, resolve));
   }
 }
-
-const resultsOf = (credits: readonly Credit[]): ObjectId[] => credits.map(({ part }) => part.result);
-const missing = (credits: readonly Credit[], known: ReadonlyMap<ObjectId, unknown>): number =>
-  resultsOf(credits).filter((result) => !known.has(result)).length;

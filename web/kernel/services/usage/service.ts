@@ -1,7 +1,9 @@
 // Makes statements when somebody asks, and files those of jobs that have come to rest and of apps.
+import { atMost } from '../../lib/at-most.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { Semaphore } from '../../lib/semaphore.ts';
 import type { Cancel } from '../../platform.ts';
 import { roundUsed } from '../../lib/used.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
@@ -22,6 +24,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
   const { platform, self } = context;
   const { clock } = platform;
   const inMemory = new Map<JobId, JobUsage>();
+  const finding = new Semaphore(4, 64);
   let opening: Promise<Archive> | undefined;
   let unwatch: Cancel[] = [];
   let apps: readonly AppView[] = [];
@@ -39,20 +42,41 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     return usage;
   }
 
+  /** A group that only computed shards of a job does not know which of them count, so it fetches the root ledger first. */
+  async function completeJobs(which: (job: JobSummary) => boolean): Promise<JobSummary[]> {
+    const partial = (await allJobs()).filter((job) => job.partial && which(job));
+    const finds = partial.map(({ id }) =>
+      finding.run(() => context.ask(ledgerContract, 'finds', 'lookup', { job: id }, { timeoutMs: fetchMsMax })),
+    );
+    await atMost(
+      clock,
+      fetchMsMax,
+      Promise.allSettled(finds).then(() => undefined),
+    );
+    return (await allJobs()).filter(which);
+  }
+
   /** Brings the job's statement in the archive up to date. */
-  async function update({ id, manifest, events, state }: JobSummary, party: IdentityId | undefined, until: number): Promise<void> {
+  async function update(
+    { id, manifest, events, state, partial }: JobSummary,
+    party: IdentityId | undefined,
+    until: number,
+    readsBundles = true,
+  ): Promise<void> {
     const filed = await archive();
     const before = filed.entries.get(id);
     const cancelled = state === 'cancelled';
-    if (before?.events === events && before.statement.pending === 0 && !cancelled) return;
-    const made = await usageOf(id).statement(manifest, party, until);
+    if (before?.events === events && before.statement.pending === 0 && !before.statement.unread && !cancelled) return;
+    const made = { ...(partial && { unread: 1 }), ...(await usageOf(id).statement(manifest, party, until, readsBundles)) };
     const kept = filed.entries.get(id);
     // A cancel drops the events, and readings leave with their holders. Neither takes away what was known.
     if (kept !== undefined && (cancelled || kept.events === events)) {
       const more = callsIn(made) - callsIn(kept.statement);
-      if (more < 0 || (more === 0 && made.pending >= kept.statement.pending)) return;
+      if (more < 0 || (more === 0 && made.pending >= kept.statement.pending && made.unread === kept.statement.unread)) return;
     }
-    await filed.keep(made, events);
+    // After a reload the bundles are read anew. Until that has caught up, the earlier lines stand.
+    const isBehind = kept !== undefined && made.unread !== undefined && callsIn(made) < callsIn(kept.statement);
+    await filed.keep(isBehind ? { ...kept.statement, unread: made.unread } : made, events);
   }
 
   /** An app's counters are with its keepers. While they do not answer, the last statement stands. */
@@ -68,13 +92,22 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     if (JSON.stringify(made) !== JSON.stringify(before)) await filed.keep(made, 0);
   }
 
+  /** Unasked, only the submitter reads bundles, and goes on for as long as that makes progress. */
+  async function fileJob(job: JobSummary): Promise<void> {
+    const isOwn = job.manifest.submitter === self.identity;
+    for (let before = Infinity; unwatch.length > 0;) {
+      await update(job, self.identity, deadline(), isOwn);
+      const unread = (await archive()).entries.get(job.id)?.statement.unread;
+      if (!isOwn || unread === undefined || unread >= before) return;
+      before = unread;
+    }
+  }
+
   /** Nobody has asked, so only the readings of what this person gave or took are fetched. */
   async function file(which: (job: JobSummary, filedEvents: number | undefined) => boolean): Promise<void> {
     try {
       const { entries } = await archive();
-      for (const job of await allJobs())
-        if (unwatch.length > 0 && job.committed + job.failed > 0 && which(job, entries.get(job.id)?.events))
-          await update(job, self.identity, deadline());
+      for (const job of await allJobs()) if (job.committed + job.failed > 0 && which(job, entries.get(job.id)?.events)) await fileJob(job);
     } catch (error) {
       // A job has expired meanwhile, or the kernel stops.
       if (!(error instanceof FaultError)) throw error;
@@ -96,9 +129,10 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     handlers: {
       statements: {
         query: async ({ of, party }) => {
-          const until = deadline();
           const isAsked = ({ id }: { id: string }) => of === undefined || id === of;
-          for (const job of (await allJobs()).filter(isAsked)) await update(job, party, until);
+          const jobs = await completeJobs(isAsked);
+          const until = deadline();
+          for (const job of jobs) await update(job, party, until);
           // It may be an app that this tab has not heard of yet. Asking for it makes it known.
           if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isAsked))
             await context.ask(appsContract, 'usage', 'get', { app: of });
@@ -107,6 +141,18 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
         },
       },
       files: { query: ({ job }) => usageOf(job).files(deadline()) },
+      contributions: { get: ({ job, waitMs }) => usageOf(job).contributions(clock.now() + waitMs) },
+      teams: {
+        query: async () => {
+          const jobs = await completeJobs(({ partial, sharding }) => partial === true || sharding !== undefined);
+          const until = deadline();
+          const gifts = [unwrap(await context.ask(ledgerContract, 'teams', 'query', {})).body.gifts];
+          // With more jobs than stay in memory, each call would read their bundles again.
+          for (const { id: job } of jobs.slice(0, jobsInMemoryMax))
+            gifts.push((await usageOf(job).shards.tally(until)).value.gifts.map((gift) => ({ job, ...gift })));
+          return { gifts: gifts.flat() };
+        },
+      },
       findings: { query: async ({ job }) => ({ findings: await usageOf(job).findings(deadline()) }) },
       suspects: { query: async ({ job }) => ({ slow: await usageOf(job).slow() }) },
     },

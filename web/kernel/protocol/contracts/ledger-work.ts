@@ -1,0 +1,52 @@
+// How the ledger describes who computed what.
+import * as v from 'valibot';
+import {
+  amount,
+  eventIdSchema,
+  groupIdSchema,
+  identityIdSchema,
+  jobIdSchema,
+  natural,
+  objectIdSchema,
+  rangeSchema,
+  teamMarkSchema,
+} from '../schemas.ts';
+
+export const contributorSchema = v.strictObject({
+  identity: identityIdSchema,
+  /** Decided items that got their outcome from this identity. Surplus results count for nobody. */
+  items: natural,
+  parts: natural,
+  tookMs: amount,
+});
+
+/** What one identity gave to one job in the name of a team, by the events it signed. */
+export const teamGiftSchema = v.strictObject({
+  job: jobIdSchema,
+  identity: identityIdSchema,
+  team: teamMarkSchema,
+  /** Decided items that got their outcome from it, and the parts it ran. */
+  items: natural,
+  parts: natural,
+});
+export type TeamGift = v.InferOutput<typeof teamGiftSchema>;
+export const teamGiftsMax = 20_000;
+
+/** A computed event, whether or not it has decided anything. */
+export const computedPartSchema = v.strictObject({
+  event: eventIdSchema,
+  by: identityIdSchema,
+  at: amount,
+  range: rangeSchema,
+  /** Not all of it was computed: items failed, or its author has only checked intervals. */
+  partial: v.boolean(),
+  result: objectIdSchema,
+  tookMs: amount,
+  team: v.optional(teamMarkSchema),
+});
+export type ComputedPart = v.InferOutput<typeof computedPartSchema>;
+export const partsPerAnswerMax = 512;
+
+/** A delivery, and the items that have their outcome from it. */
+export const countedDeliverySchema = v.strictObject({ event: eventIdSchema, group: groupIdSchema, ranges: v.array(rangeSchema) });
+export type CountedDelivery = v.InferOutput<typeof countedDeliverySchema>;

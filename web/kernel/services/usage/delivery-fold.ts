@@ -1,0 +1,74 @@
+// Sums something over a job's bundles, a few at a time. Only the sum is retained, not the events behind it.
+import { atMost } from '../../lib/at-most.ts';
+import { countItems } from '../../lib/range-list.ts';
+import { once } from '../../lib/tasks.ts';
+import type { Clock } from '../../platform.ts';
+import type { CountedDelivery } from '../../protocol/contracts/ledger.ts';
+
+const concurrency = 6;
+const retryMs = 10_000;
+
+export interface Term<T> {
+  readonly value: T;
+  /** Something was out of reach, so the value counts only until a later read replaces it. */
+  readonly isProvisional?: boolean;
+}
+
+export class DeliveryFold<T> {
+  #values: T[] = [];
+  readonly #summed = new Set<string>();
+  readonly #incomplete = new Map<string, { readonly retryAt: number; readonly value: T | undefined }>();
+  readonly #reading = new Map<string, Promise<void>>();
+
+  constructor(
+    private readonly clock: Clock,
+    /** Undefined if the bundle is out of reach. */
+    private readonly read: (delivery: CountedDelivery) => Promise<Term<T> | undefined>,
+    private readonly merge: (values: readonly T[]) => T,
+  ) {}
+
+  /** Reads new deliveries until the time `until`. `unread` counts the items that the sum lacks. */
+  async sum(deliveries: readonly CountedDelivery[], until: number): Promise<{ value: T; unread: number }> {
+    const { clock } = this;
+    const current = new Map(deliveries.map((delivery) => [[delivery.event, delivery.ranges].join(), delivery]));
+    // A retry or a healed partition has changed what counts, and a sum cannot be taken apart.
+    if ([...this.#summed].some((key) => !current.has(key))) {
+      this.#summed.clear();
+      this.#values = [];
+    }
+    const missing = () => [...current].filter(([key]) => !this.#summed.has(key));
+    const retryAt = (key: string) => this.#incomplete.get(key)?.retryAt ?? 0;
+    const due = missing().filter(([key]) => retryAt(key) <= clock.now());
+    const queue = due.toSorted(([a], [b]) => retryAt(a) - retryAt(b)).values();
+    const work = async () => {
+      for (const [key, delivery] of queue)
+        if (clock.now() < until && !this.#summed.has(key)) await once(this.#reading, key, () => this.#add(key, delivery));
+    };
+    if (due.length > 0)
+      await atMost(
+        clock,
+        Math.max(0, until - clock.now()),
+        Promise.all(Array.from({ length: concurrency }, work)).then(() => undefined),
+      );
+    if (this.#values.length > 1) this.#values = [this.merge(this.#values)];
+    const values = [...this.#values];
+    let unread = 0;
+    for (const [key, { ranges }] of missing()) {
+      const provisional = this.#incomplete.get(key)?.value;
+      if (provisional === undefined) unread += countItems(ranges);
+      else values.push(provisional);
+    }
+    return { value: this.merge(values), unread };
+  }
+
+  async #add(key: string, delivery: CountedDelivery): Promise<void> {
+    const term = await this.read(delivery);
+    if (term === undefined || term.isProvisional === true) {
+      this.#incomplete.set(key, { retryAt: this.clock.now() + retryMs, value: term?.value ?? this.#incomplete.get(key)?.value });
+      return;
+    }
+    this.#incomplete.delete(key);
+    this.#summed.add(key);
+    this.#values.push(term.value);
+  }
+}

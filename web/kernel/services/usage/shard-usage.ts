@@ -1,0 +1,116 @@
+// Gathers the parts of a job that were computed in shards: from the bundles of deliveries, and from this group's open shards.
+import { atMost } from '../../lib/at-most.ts';
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { Semaphore } from '../../lib/semaphore.ts';
+import { slowLineMsMax } from '../../limits.ts';
+import type { Clock } from '../../platform.ts';
+import { ledgerContract, type ComputedPart, type CountedDelivery } from '../../protocol/contracts/ledger.ts';
+import type { JobManifest } from '../../protocol/job-manifest.ts';
+import type { Bus } from '../../service.ts';
+import { DeliveryFold, type Term } from './delivery-fold.ts';
+import { mergeFiles, mergeLines, Meters, type Files, type Lines } from './meters.ts';
+import { creditsOf } from './statement.ts';
+import { mergeTallies, tallyOf, type BundleContents, type Tally } from './tally.ts';
+
+const readingsMsMax = 60_000;
+const giversMax = 3;
+const lookBackDeliveries = 32;
+
+export class ShardUsage {
+  readonly #lines = new Map<IdentityId | undefined, DeliveryFold<Lines>>();
+  readonly #files: DeliveryFold<Files>;
+  readonly #tally: DeliveryFold<Tally>;
+  readonly #requested = new Set<EventId>();
+  readonly #arrived: ComputedPart[][] = [];
+  readonly #sampling = new Semaphore(4);
+  readonly #localLock = new Semaphore(1);
+  #cursors = new Map<EventId, number>();
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly clock: Clock,
+    private readonly job: JobId,
+  ) {
+    this.#files = this.#fold(
+      ({ spans, parts }) => new Meters(bus, clock).files(creditsOf(spans, parts), clock.now() + readingsMsMax),
+      mergeFiles,
+    );
+    this.#tally = this.#fold((contents) => ({ value: tallyOf(contents) }), mergeTallies);
+  }
+
+  lines(manifest: JobManifest, giver: IdentityId | undefined, until: number) {
+    const { bus, clock } = this;
+    const read = ({ spans, parts }: BundleContents) =>
+      new Meters(bus, clock).lines(manifest, creditsOf(spans, parts), giver, clock.now() + readingsMsMax);
+    const fold = this.#lines.get(giver) ?? this.#fold(read, mergeLines);
+    this.#lines.set(giver, fold);
+    forgetOldest(this.#lines, giversMax);
+    return this.#sum(fold, until);
+  }
+
+  files(until: number) {
+    return this.#sum(this.#files, until);
+  }
+
+  tally(until: number) {
+    return this.#sum(this.#tally, until);
+  }
+
+  /** The parts of the last deliveries that no earlier call has returned. */
+  async takeDeliveredParts(until: number): Promise<ComputedPart[]> {
+    const read = async (delivery: CountedDelivery) => {
+      if (this.clock.now() >= until || this.#requested.has(delivery.event)) return;
+      this.#requested.add(delivery.event);
+      const contents = await this.#open(delivery);
+      if (contents === undefined) this.#requested.delete(delivery.event);
+      else this.#arrived.push(contents.parts);
+    };
+    const reads = (await this.#deliveries()).slice(-lookBackDeliveries).map((delivery) => this.#sampling.run(() => read(delivery)));
+    await atMost(
+      this.clock,
+      Math.max(0, until - this.clock.now()),
+      Promise.all(reads).then(() => undefined),
+    );
+    return this.#arrived.splice(0).flat();
+  }
+
+  /** The next parts of this group's open shards. Fetches nothing. */
+  takeLocalParts(): Promise<ComputedPart[]> {
+    const { bus, job } = this;
+    return this.#localLock.run(async () => {
+      const { shards } = unwrap(await bus.ask(ledgerContract, 'shards', 'query', { job })).body;
+      this.#cursors = new Map(shards.map(({ shard: { lease } }) => [lease, this.#cursors.get(lease) ?? 0]));
+      const fresh: ComputedPart[] = [];
+      for (const [lease, from] of this.#cursors) {
+        const { parts, next } = unwrap(await bus.ask(ledgerContract, 'events', 'query', { job, lease, from })).body;
+        fresh.push(...parts);
+        this.#cursors.set(lease, next);
+      }
+      return fresh;
+    });
+  }
+
+  #fold<T>(termOf: (contents: BundleContents) => Term<T> | Promise<Term<T>>, merge: (values: readonly T[]) => T): DeliveryFold<T> {
+    return new DeliveryFold(this.clock, (delivery) => this.#open(delivery).then((contents) => contents && termOf(contents)), merge);
+  }
+
+  /** This group's bundles come first: they are near, and most likely hold this person's work. */
+  async #sum<T>(fold: DeliveryFold<T>, until: number): Promise<{ value: T; unread: number }> {
+    const distance = ({ group }: CountedDelivery) => Number(group !== this.bus.self.group());
+    return fold.sum(
+      (await this.#deliveries()).toSorted((a, b) => distance(a) - distance(b)),
+      until,
+    );
+  }
+
+  async #deliveries(): Promise<CountedDelivery[]> {
+    return unwrap(await this.bus.ask(ledgerContract, 'deliveries', 'query', { job: this.job })).body.deliveries;
+  }
+
+  async #open({ event, ranges }: CountedDelivery): Promise<BundleContents | undefined> {
+    const reply = await this.bus.ask(ledgerContract, 'deliveries', 'get', { job: this.job, event, ranges }, { timeoutMs: slowLineMsMax });
+    return reply.ok ? reply.value.body : undefined;
+  }
+}
