@@ -82,6 +82,10 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
       expect(names).toContain(name);
       await expect(page.getByText(name).first()).toBeVisible();
     }
+    const timeline = page.getByRole('region', { name: 'Timeline' });
+    await expect(timeline).toContainText(/× speed-up \d/);
+    await timeline.getByRole('application', { name: `Work of ${answer.contributors.length} donor` }).press('ArrowRight');
+    await expect(timeline).toContainText(/items? from item \d/);
     console.log(`who ran what: ${answer.contributors.map(({ name, items }) => `${name} ${items}`).join(', ')}`);
 
     const download = page.waitForEvent('download');

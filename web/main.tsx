@@ -19,6 +19,7 @@ import { objectSource } from './dashboard/data/objects.ts';
 import { donorSource } from './dashboard/donate/donor-source.ts';
 import { keepingSource } from './dashboard/job/keeping.ts';
 import { mountDashboard, renderProblem } from './dashboard/mount.tsx';
+import { timelineSource } from './dashboard/timeline/source.ts';
 import { networkSource } from './dashboard/network/source.ts';
 import { trialSource } from './dashboard/new-job/trials.ts';
 import { inUseLimits } from './dashboard/settings/in-use.ts';
@@ -74,6 +75,7 @@ async function run(): Promise<void> {
     durable: durableStorage(),
     donor: donorSource(() => host.bus()),
     keeping: keepingSource(() => host.bus()),
+    timelines: timelineSource(() => host.bus()),
     network: networkSource(() => host.bus()),
     profile,
     openOperator: async (...key) => (await import('./operator-session.ts')).operatorSession(() => host.bus(), profile)(...key),

@@ -32,6 +32,7 @@ import { useJob, useOverview } from './use-job.ts';
 import { useStanding } from './use-standing.ts';
 import { ChecksCard } from './checks-card.tsx';
 import { WhereItRuns } from './where-it-runs.tsx';
+import { TimelineCard } from '../timeline/timeline-card.tsx';
 import { StandsOut } from '../usage/stands-out.tsx';
 import { StatementCard } from '../usage/statement.tsx';
 
@@ -92,6 +93,8 @@ function FoundJob({ job }: { job: Job }) {
   const overview = useOverview(job);
   const { standing, idle } = useStanding(job);
   const history = useHistory(job.id, overview);
+  // Shards arrive in bursts, which would show as rates that no donor has.
+  const isSharded = summary?.sharding !== undefined;
   const picture = usePictureSize(job, overview);
   const mine = job.submitter === own;
   const ended = hasEnded(job);
@@ -116,7 +119,9 @@ function FoundJob({ job }: { job: Job }) {
   );
   const whoRanIt = (
     <section className="card stack" aria-label="Throughput and peers">
-      {whole && history.length < 4 ? null : (
+      {isSharded ? (
+        <h2>Donors</h2>
+      ) : whole && history.length < 4 ? null : (
         <>
           <h2>Items per second, by donor</h2>
           <div className="over-time">
@@ -166,6 +171,7 @@ function FoundJob({ job }: { job: Job }) {
       {overview === null ? null : <Failures job={job} overview={overview} mine={mine} />}
       <StandsOut job={job} />
       <ResultsCard key={reading} job={job} overview={overview} />
+      {job.state === 'uploading' ? null : <TimelineCard key={job.id} job={job.id} ended={ended} />}
       <LogsCard job={job} overview={overview} />
       {tiles === null && whole && overview !== null ? (
         <HowItRan overview={overview}>

@@ -12,7 +12,12 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
   // Whoever still holds a part of an ended job is stopping.
   const running = hasEnded(job) || idle ? 0 : job.progress.running;
   const of = (n: number) => (items === 0 ? 0 : n / items);
-  const runners = new Set(overview?.spans.filter(({ state, by }) => state === 'claimed' && by !== '').map(({ by }) => by)).size;
+  const claimants = new Set(overview?.spans.filter(({ state }) => state === 'claimed').map(({ by }) => by));
+  // Donors in other groups are not known by name, and a count without them would mislead.
+  const runners = claimants.has('') ? 0 : claimants.size;
+  // Most items of a shard wait for a core or for their delivery.
+  const isSharded = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.sharding !== undefined);
+  const runningLabel = isSharded ? 'handed out' : 'running';
   const goesOn = job.state === 'running' || job.state === 'queued';
   const waits = goesOn && job.open && committed + failed >= items;
   const left = waits
@@ -28,7 +33,7 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
           <span className="mute">
             · {count(committed)} of {plural(items, 'item')}
             {job.open ? ' so far' : ''} done{failed > 0 ? `, ${count(failed)} failed` : ''}
-            {running > 0 ? ` · ${count(running)} running${runners > 0 ? ` on ${plural(runners, 'peer')}` : ''}` : ''}
+            {running > 0 ? ` · ${count(running)} ${runningLabel}${runners > 0 ? ` on ${plural(runners, 'peer')}` : ''}` : ''}
           </span>
         </span>
         <span className="mute">{left}</span>
@@ -51,7 +56,7 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
           </span>
           <span>
             <i className="dusk" />
-            running
+            {runningLabel}
           </span>
           <span>
             <i className="coral" />

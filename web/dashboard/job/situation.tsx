@@ -20,7 +20,10 @@ export function Situation({ job, mine, waitsFor }: { job: Job; mine: boolean; wa
   const { lull, durable } = useDeps();
   const { run, busy, problem } = useCommand();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value ?? null);
-  const donors = useSnapshot((snapshot) => donorsAmong(membersMet(snapshot)));
+  const summary = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id));
+  // This group's donors say nothing about a job that other groups compute.
+  const runsElsewhere = summary?.away === true || (summary?.sharding !== undefined && waitsFor === '');
+  const donors = useSnapshot((snapshot) => (runsElsewhere ? null : donorsAmong(membersMet(snapshot))));
   const { items, committed, failed } = job.progress;
   const left = items - committed - failed;
   if (job.state === 'failed')
@@ -54,7 +57,7 @@ export function Situation({ job, mine, waitsFor }: { job: Job; mine: boolean; wa
         <ComputedAnyway name="this job" />
       </Notice>
     );
-  const waiting = waitingOf({ job, mine, left, resources, donors, behind, waitsFor });
+  const waiting = waitingOf({ job, mine, left, resources, donors, behind: behind && !runsElsewhere, waitsFor });
   return (
     <>
       {waiting === null ? null : (

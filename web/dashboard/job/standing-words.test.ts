@@ -37,7 +37,7 @@ it('the queue is summed up in a sentence', () => {
   expect(queueSentence({ ...standing, claimed: 2 })).toMatch(/^Whoever has a part of it has not answered\./);
   expect(queueSentence({ ...standing, lentItems: 7 })).toMatch(/^Nobody in this group works on it\./);
   expect(queueSentence({ ...standing, members: [{ ...member, claimed: 2 }, member], waiting: 1, claimed: 1, lentItems: 200 })).toBe(
-    "1 of 2 members works on it. 1 part waits in this group's queue, 1 is claimed. 200 items are lent between groups.",
+    "1 of 2 members works on it. 1 part waits in this group's queue, 1 is claimed. 200 items are leased to other groups.",
   );
 });
 
@@ -45,6 +45,7 @@ it('nobody works on it only where nothing is claimed by anybody', () => {
   expect(nobodyWorks(standing)).toBe(true);
   expect(nobodyWorks({ ...standing, claimed: 1 })).toBe(false);
   expect(nobodyWorks({ ...standing, lentItems: 5 })).toBe(false);
+  expect(nobodyWorks({ ...standing, homeGroup: 'Elm' })).toBe(false);
   expect(nobodyWorks({ ...standing, members: [{ ...member, claimed: 1 }] })).toBe(false);
 });
 

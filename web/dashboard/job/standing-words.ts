@@ -29,19 +29,20 @@ export function doingOf({ answered, runs, claimed, why }: MemberStanding): Doing
 }
 
 /** '2 of 5 members work on it. 3 parts wait in this group, 4 are claimed.' */
-export function queueSentence({ members, waiting, claimed, lentItems }: Standing): string {
+export function queueSentence({ members, waiting, claimed, lentItems, homeGroup }: Standing): string {
   const working = members.filter((member) => member.claimed > 0).length;
   const who =
     working === 0
       ? claimed > 0
         ? 'Whoever has a part of it has not answered.'
-        : lentItems > 0
+        : lentItems > 0 || homeGroup !== undefined
           ? 'Nobody in this group works on it.'
           : 'Nobody works on it.'
       : `${working} of ${plural(members.length, 'member')} ${working === 1 ? 'works' : 'work'} on it.`;
   const parts = `${plural(waiting, 'part waits', 'parts wait')} in this group's queue, ${claimed === 1 ? '1 is' : `${count(claimed)} are`} claimed.`;
-  const lent = lentItems === 0 ? '' : ` ${plural(lentItems, 'item is', 'items are')} lent between groups.`;
-  return `${who} ${parts}${lent}`;
+  const leased = lentItems === 0 ? '' : ` ${plural(lentItems, 'item is', 'items are')} leased to other groups.`;
+  const home = homeGroup === undefined ? '' : ` Group ${homeGroup} coordinates the job.`;
+  return `${who} ${parts}${leased}${home}`;
 }
 
 /** 'Item 3 so far: 12 min with quiet-otter, 40 min with brief-crow.' */
@@ -57,6 +58,6 @@ export function presentWords({ now }: Journey): string {
   return `${where}. If that machine went off, up to ${atMost} of work would be lost.`;
 }
 
-/** A job of which nothing is claimed here, nor lent to another group, waits for somebody. */
-export const nobodyWorks = ({ members, claimed, lentItems }: Standing): boolean =>
-  claimed === 0 && lentItems === 0 && members.every((member) => member.claimed === 0);
+/** A job of which nothing is claimed here, nor leased to another group, waits for somebody. Only its home can tell. */
+export const nobodyWorks = ({ members, claimed, lentItems, homeGroup }: Standing): boolean =>
+  homeGroup === undefined && claimed === 0 && lentItems === 0 && members.every((member) => member.claimed === 0);

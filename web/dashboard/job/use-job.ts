@@ -32,6 +32,8 @@ export function useJob(id: string): Found {
 const refetchMs = 700;
 /** Asking takes the kernel's time, which is the page's: at most one part in so many. */
 const refetchShare = 12;
+/** A longer answer has waited for other groups, which costs the page nothing. */
+const refetchMsMax = 4_000;
 
 /** Who ran what: asked for again while the job moves, at most every `refetchMs`, and more seldom where the answer takes long. null until it came once. */
 export function useOverview(job: Job): Overview | null {
@@ -50,7 +52,10 @@ export function useOverview(job: Job): Overview | null {
         const begunAt = performance.now();
         job
           .overview()
-          .then(setOverview)
+          .then((latest) => {
+            if (latest.unattributed !== undefined) last.stamp = '';
+            setOverview(latest);
+          })
           // It is asked for again at the next change; the page keeps what it shows.
           .catch(() => {
             last.stamp = '';
@@ -62,7 +67,7 @@ export function useOverview(job: Job): Overview | null {
             tick();
           });
       },
-      Math.max(0, last.atMs + Math.max(refetchMs, refetchShare * last.tookMs) - performance.now()),
+      Math.max(0, last.atMs + Math.max(refetchMs, Math.min(refetchMsMax, refetchShare * last.tookMs)) - performance.now()),
     );
     return () => clearTimeout(timer);
   }, [job, stamp, again]);

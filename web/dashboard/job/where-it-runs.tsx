@@ -5,27 +5,31 @@ import { TableHead } from '../pieces/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { membersMet } from '../snapshots.ts';
 import { colourOf } from '../view/drawn.tsx';
-import { count, duration } from '../view/format.ts';
+import { count, duration, plural } from '../view/format.ts';
 import { peersNamed } from './over-time.tsx';
+
+const rowsMax = 24;
 
 /** Who ran what, and what they are up to now; the colours are those of the areas over it. */
 export function WhereItRuns({ overview, own, ended }: { overview: Overview; own: string | undefined; ended: boolean }) {
   const members = useSnapshot(membersMet);
   const neighbours = useSnapshot((snapshot) => snapshot.groups?.value.neighbours) ?? [];
-  const { contributors } = overview;
+  const { contributors, unattributed } = overview;
   if (contributors.length === 0) return <p className="mute sm">{ended ? 'Nobody finished a part.' : 'Nobody has finished a part yet.'}</p>;
   return (
     <div className="scroll">
       <table className="compact">
         <TableHead columns={['Peer', ['Items', 'num'], ['Parts', 'num wide'], ['Items took', 'num']]} />
         <tbody>
-          {contributors.slice(0, 24).map(({ identity, items, parts, tookMs }, place) => (
+          {contributors.slice(0, rowsMax).map(({ identity, items, parts, tookMs }, place) => (
             <tr key={identity}>
               <td className="nowrap">
                 <i className={`peer-colour line${place < peersNamed ? colourOf(place) : colourOf(peersNamed)}`} />
                 <PeerName identity={identity} self={own} />
                 <div className="mute sm peer-now">
-                  {members === undefined ? '…' : (standingOf(identity, members, neighbours)?.word ?? 'not here now')}
+                  {members === undefined
+                    ? '…'
+                    : (standingOf(identity, members, neighbours)?.word ?? (neighbours.length > 0 ? 'not in this group' : 'not here now'))}
                 </div>
               </td>
               <td className="num">{count(items)}</td>
@@ -35,6 +39,8 @@ export function WhereItRuns({ overview, own, ended }: { overview: Overview; own:
           ))}
         </tbody>
       </table>
+      {contributors.length > rowsMax ? <p className="mute sm">And {plural(contributors.length - rowsMax, 'more donor')}.</p> : null}
+      {unattributed === undefined ? null : <p className="mute sm">The donors of {plural(unattributed, 'item')} are not known here yet.</p>}
     </div>
   );
 }

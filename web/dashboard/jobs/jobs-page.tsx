@@ -14,6 +14,7 @@ export function JobsPage() {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const mine = jobs?.filter((job) => job.manifest.submitter === own) ?? [];
   const others = jobs?.filter((job) => job.manifest.submitter !== own && !job.partial) ?? [];
+  const guests = jobs?.filter(({ partial, sharding }) => partial && (sharding?.here ?? 0) > 0) ?? [];
   // Those that another browser of the same person knows come with the first members.
   const reading = useSnapshot((snapshot) => snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0));
   const groups = useSnapshot((snapshot) => snapshot.groups?.value);
@@ -40,6 +41,21 @@ export function JobsPage() {
         <section className="card stack" aria-label="Other people’s jobs">
           <h2>Other people’s jobs in this group</h2>
           <JobTable jobs={others} from />
+        </section>
+      )}
+      {guests.length === 0 ? null : (
+        <section className="card stack" aria-label="Jobs of other groups">
+          <h2>Jobs of other groups</h2>
+          <p className="mute sm">This group computes a share of these jobs. Open one to see its progress.</p>
+          <ul className="plain stack">
+            {guests.map(({ id, manifest }) => (
+              <li key={id}>
+                <Link to={`/jobs/${id}`} className="job-name">
+                  {manifest.name}
+                </Link>
+              </li>
+            ))}
+          </ul>
         </section>
       )}
     </>

@@ -13,6 +13,7 @@ import type { OpenOperator } from '../operator/source.ts';
 import type { NameSource } from '../settings/name-card.tsx';
 import type { ProfileSource } from '../settings/source.ts';
 import type { Snapshot, SnapshotStore } from '../snapshots.ts';
+import type { TimelineSource } from '../timeline/source.ts';
 import type { TeamSource } from '../usage/team-source.ts';
 
 export interface Deps {
@@ -22,6 +23,7 @@ export interface Deps {
   readonly durable: Durable;
   readonly donor: DonorSource;
   readonly keeping: KeepingSource;
+  readonly timelines: TimelineSource;
   readonly trials: TrialSource;
   /** What a Python script needs, and what is missing. */
   readonly packages: typeof pythonPackages;

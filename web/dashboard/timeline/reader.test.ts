@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { jobId } from '../../kernel/lib/ids.ts';
+import { success } from '../../kernel/lib/outcome.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Bus } from '../../kernel/service.ts';
+import { TimelineReader } from './reader.ts';
+
+const shardMs = 30_000;
+const cores = 25;
+
+/** A finished job whose groups each delivered `rounds` shards back to back. */
+function finishedJob(groups: number, rounds: number) {
+  const changes = Array.from({ length: groups * rounds }, (_, n) => {
+    const common = { lease: `lease ${n}`, by: 'coordinator', ranges: [[n, n + 1]] };
+    const at = Math.floor(n / groups) * shardMs;
+    return [
+      { ...common, kind: 'leased', event: common.lease, at, group: String(n % groups) },
+      { ...common, kind: 'delivered', event: String(n), at: at + shardMs, tookMs: cores * shardMs, failed: false },
+    ];
+  }).flat();
+  const fetched: string[] = [];
+  const ask = async (_contract: unknown, resource: string, _verb: string, { from = 0, event = '' }) => {
+    if (resource === 'deliveries') fetched.push(event);
+    const page = resource === 'history' ? changes.slice(from, from + 1_000) : [];
+    return success({ body: { changes: page, parts: [], next: from + page.length, now: 1e9 } });
+  };
+  const items = groups * rounds;
+  const summary = { state: 'done', items, committed: items, failed: 0, manifest: { createdAt: 0, redundancy: 1 } } as JobSummary;
+  return { reader: new TimelineReader({ ask } as unknown as Bus, jobId('a'.repeat(64))), summary, fetched };
+}
+
+test('10 000 donors are shown by group without a fetch, and one group costs only its own bundles', async () => {
+  const { reader, summary, fetched } = finishedJob(400, 20);
+  const { groups, serialMs, elapsedMs } = await reader.read(summary, { by: 'group' });
+  expect([groups.length, serialMs / elapsedMs, fetched.length]).toEqual([400, 10_000, 0]);
+  await reader.read(summary, { by: 'donor', group: '7' });
+  expect(fetched.map((event) => Number(event) % 400)).toEqual(Array(20).fill(7));
+});
+
+test('bundles load in steps, and the axis begins after those that are left out', async () => {
+  const { reader, summary, fetched } = finishedJob(1, 100);
+  for (const loading of [72, 48, 24, 0])
+    expect(await reader.read(summary, { by: 'donor' })).toMatchObject({ loading, isComplete: loading === 0, axis: { start: 4 * shardMs } });
+  expect(fetched).toHaveLength(96);
+});

@@ -1,0 +1,19 @@
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Bus } from '../../kernel/service.ts';
+import type { Timeline, TimelineReader, View } from './reader.ts';
+
+/** Returns a reader for one job. What it has read is freed with it. */
+export type TimelineSource = () => (summary: JobSummary, view: View) => Promise<Timeline>;
+
+export const timelineSource =
+  (bus: () => Bus): TimelineSource =>
+  () => {
+    // Cursors into the ledger do not survive a restart of the kernel.
+    let current: { readonly peer: string; readonly reader: TimelineReader } | undefined;
+    return async (summary, view) => {
+      const module = await import('./reader.ts');
+      const { peer } = bus().self;
+      if (current?.peer !== peer) current = { peer, reader: new module.TimelineReader(bus(), summary.id) };
+      return current.reader.read(summary, view);
+    };
+  };

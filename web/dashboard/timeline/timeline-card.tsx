@@ -1,0 +1,81 @@
+import { useCallback, useState } from 'react';
+import { groupNameOf } from '../../kernel/lib/names.ts';
+import { usePolled } from '../data/use-polled.ts';
+import { Skeleton } from '../pieces/pieces.tsx';
+import { useDeps } from '../shell/deps.ts';
+import { count, duration, figure, plural } from '../view/format.ts';
+import type { Timeline, View } from './reader.ts';
+import { TaskStream } from './task-stream.tsx';
+
+const refreshMs = 1_500;
+/** With more groups, donors are shown one group at a time. */
+const allDonorsGroupsMax = 24;
+
+const viewOf = (choice: string): View => (choice === 'group' || choice === 'donor' ? { by: choice } : { by: 'donor', group: choice });
+
+/** A job's speed-up, and who worked on it when. Give it the job's id as its key. */
+export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
+  const { timelines, snapshots } = useDeps();
+  const [read] = useState(timelines);
+  const [choice, choose] = useState('group');
+  const ask = useCallback(async () => {
+    const summary = snapshots.getState().jobs?.find(({ id }) => id === job);
+    return summary === undefined ? null : read(summary, viewOf(choice));
+  }, [snapshots, read, job, choice]);
+  const { value: timeline, problem } = usePolled(ask, refreshMs);
+  return (
+    <section className="card stack timeline" aria-label="Timeline">
+      <div className="between">
+        <h2>Timeline</h2>
+        {timeline === null || timeline.groups.length === 0 ? null : (
+          <select aria-label="Timeline lanes" value={choice} onChange={(event) => choose(event.target.value)}>
+            <option value="group">By group</option>
+            <option value="donor" disabled={timeline.groups.length > allDonorsGroupsMax}>
+              By donor
+            </option>
+            {timeline.groups.map((group) => (
+              <option key={group} value={group}>
+                Donors of {groupNameOf(group)}
+              </option>
+            ))}
+          </select>
+        )}
+      </div>
+      {problem === '' ? null : <p className="sm wrong">The timeline could not be read: {problem}</p>}
+      {timeline === null ? (
+        <Skeleton lines={4} />
+      ) : (
+        <>
+          <SpeedUp timeline={timeline} ended={ended} />
+          {timeline.tasks.length > 0 ? <TaskStream timeline={timeline} openGroup={choose} /> : null}
+          <Caveats timeline={timeline} ended={ended} />
+        </>
+      )}
+    </section>
+  );
+}
+
+function SpeedUp({ timeline: { serialMs, elapsedMs }, ended }: { timeline: Timeline; ended: boolean }) {
+  if (serialMs === 0) return null;
+  const factor = serialMs / elapsedMs;
+  return (
+    <p className="speed-up">
+      <b>{factor >= 10 ? count(factor) : factor < 0.1 ? `< ${figure(0.1, 2)}` : figure(factor, 2)}×</b> speed-up
+      {ended ? '' : ' so far'}{' '}
+      <span className="mute sm">
+        {duration(serialMs)} of work for one core in {duration(elapsedMs)}
+      </span>
+    </p>
+  );
+}
+
+function Caveats({ timeline: { axis, elapsedMs, tasks, groups, loading }, ended }: { timeline: Timeline; ended: boolean }) {
+  const caveats = [
+    loading > 0 && `Waiting for the records of ${plural(loading, 'shard')}.`,
+    axis.end - axis.start < elapsedMs && `The timeline shows the last ${duration(axis.end - axis.start)}.`,
+    ended && tasks.length + loading === 0 && 'No work is on record.',
+    !ended &&
+      (groups.length > 0 ? 'Work counts once its group has delivered it, up to a minute later.' : 'A part appears when it has finished.'),
+  ].filter(Boolean);
+  return caveats.length === 0 ? null : <p className="mute sm">{caveats.join(' ')}</p>;
+}
