@@ -6,6 +6,8 @@ import { ensureBrowser } from '../web/terminal/browser.mjs';
 import { ensureInstalled, ensureReady, orExit } from '../web/terminal/prepare.mjs';
 
 const given = process.argv.slice(2);
+// The scaling benchmark is a simulation, unlike the others.
+if (given[0] === 'bench/main.ts' && given[1] === 'scaling') given.splice(0, 2, '--plain', '../web/sim/scaling/main.ts');
 const plain = given[0] === '--plain';
 const [program, ...args] = plain ? given.slice(1) : given;
 if (plain) await orExit(ensureInstalled);

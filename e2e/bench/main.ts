@@ -42,7 +42,7 @@ const figures = [
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
 if (unknown.length > 0) {
-  console.error(`There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them.`);
+  console.error(`There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling.`);
   process.exit(2);
 }
 const pairs = 10;

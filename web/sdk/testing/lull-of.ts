@@ -4,10 +4,11 @@ import { textStart } from '../../kernel/lib/line-count.ts';
 import { pack } from '../../kernel/lib/packed.ts';
 import { filesIn, readFiles } from '../../kernel/lib/files.ts';
 import { encodeValue } from '../../kernel/lib/value-codec.ts';
+import type { Clock } from '../../kernel/platform.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { testSigner } from '../../kernel/testing/test-crypto.ts';
-import type { TestGroup, TestPeer } from '../../kernel/testing/test-group.ts';
+import type { TestPeer } from '../../kernel/testing/test-group.ts';
 import { createLull } from '../lull.ts';
 import type { Lull } from '../types.ts';
 
@@ -22,7 +23,7 @@ const codec = {
 };
 
 /** Each tab numbers its jobs by its own name. `bus` is for tests that listen in. */
-export function lullOf(group: TestGroup, peer: TestPeer, bus: Bus = peer.kernel.bus): Lull {
+export function lullOf(group: { readonly clock: Clock }, peer: Pick<TestPeer, 'name' | 'kernel'>, bus: Bus = peer.kernel.bus): Lull {
   return createLull({
     started: Promise.resolve(),
     bus: () => bus,

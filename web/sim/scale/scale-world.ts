@@ -23,7 +23,7 @@ import { Traffic } from './traffic.ts';
 import { ProcessClock, WheelClock } from './wheel-clock.ts';
 
 /** The boot document of tabs, with the binding of this process in the place of theirs. */
-const bootDocument = bootDocumentOfTabs.replace('<binding name="msgpack"/>', '<binding name="objects"/>');
+export const bootDocument = bootDocumentOfTabs.replace('<binding name="msgpack"/>', '<binding name="objects"/>');
 export const networkName = 'sim';
 /** Of a message, at least. */
 const networkDelayMs = 5;

@@ -8,7 +8,7 @@ import { assumeWilling, workersOf } from './census.ts';
 import { isRunning, type ShardHost } from './host.ts';
 
 /** Long enough for an engine to start and for the job's rate to show. */
-const observeMs = 5_000;
+export const observeMs = 5_000;
 const worthShardingMs = 15_000;
 
 export const undecidedOf = ({ items, committed, failed }: JobSummary): number => items - committed - failed;

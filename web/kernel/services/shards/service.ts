@@ -13,7 +13,7 @@ import { Agent } from './agent.ts';
 import { Home } from './home.ts';
 import { retryLater, type ShardHost } from './host.ts';
 
-const busyTickMs = 250;
+export const busyTickMs = 250;
 const tickMs = 1_000;
 
 export const shardsService: ServiceFactory<typeof shardsContract> = (context) => {

@@ -14,15 +14,15 @@ import { Courier, type CallHome } from './courier.ts';
 import { isRunning, remoteTimeoutMs, retryLater, type ShardHost } from './host.ts';
 import { needsShard } from './planner.ts';
 
-const heartbeatMsMin = 2_000;
+export const heartbeatMsMin = 2_000;
 /** Heartbeats slow down with the number of groups, so that a coordinator gets about 50 a second at most. */
-const heartbeatMsPerGroup = 20;
-const censusEveryMs = 2_000;
+export const heartbeatMsPerGroup = 20;
+export const censusEveryMs = 2_000;
 /** Results of an unfinished shard are delivered after this long. */
-const flushAfterMs = 45_000;
+export const flushAfterMs = 45_000;
 const redeliverAfterMs = 2_000;
 /** A group that runs nothing of its shards for this long gives them back. */
-const stallMs = 20_000;
+export const stallMs = 20_000;
 const backoffMsMax = 600_000;
 /** Undelivered results are dropped when home has been unreachable for this long. */
 const abandonAfterMs = 6 * 3_600_000;

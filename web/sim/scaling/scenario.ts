@@ -1,0 +1,41 @@
+// What the scaling benchmark runs and measures, both with whole kernels and in the model of groups.
+export const roundTripMs = 80;
+export const uplinkBytesPerMs = 1_250;
+
+export interface Scenario {
+  /** Each offers one core. */
+  readonly donors: number;
+  readonly itemSeconds: number;
+  /** How long the job would take if every donor computed all the time. */
+  readonly idealSeconds: number;
+  /** Whether a third of the donors crash during the job, each replaced by a newcomer. */
+  readonly churn: boolean;
+  readonly groupSize: number;
+  readonly seed: string;
+}
+
+export interface Measurement {
+  /** From the submission until the submitter sees the job done. */
+  readonly seconds: number;
+  readonly runsPerItem: number;
+  /** Until nine in ten donors have started an item; null if they never did. */
+  readonly rampUpSeconds: number | null;
+  readonly rootEvents: number;
+}
+
+export interface Figure extends Scenario, Measurement {
+  readonly method: 'simulated' | 'modelled';
+}
+
+export const itemsOf = ({ donors, idealSeconds, itemSeconds }: Scenario): number => Math.ceil((donors * idealSeconds) / itemSeconds);
+export const speedUpOf = (figure: Scenario & Measurement): number => (itemsOf(figure) * figure.itemSeconds) / figure.seconds;
+export const efficiencyOf = (figure: Scenario & Measurement): number => speedUpOf(figure) / figure.donors;
+
+/** A job that takes longer than this counts as hung. */
+export const deadlineMsOf = ({ idealSeconds, itemSeconds }: Scenario): number => 5_000 * (idealSeconds + itemSeconds) + 120_000;
+
+/** `startsMs`: when each donor started its first item, in ascending order. */
+export function rampUpSecondsOf({ donors }: Scenario, startsMs: readonly number[], submittedAt: number): number | null {
+  const at = startsMs[Math.ceil(0.9 * donors) - 1];
+  return at === undefined ? null : (at - submittedAt) / 1_000;
+}
