@@ -9,6 +9,7 @@ import type { ObjectManifest } from '../kernel/protocol/object.ts';
 import type { Storage } from '../kernel/platform.ts';
 import type { Draw } from './draw.ts';
 import { short } from './queue-watch.ts';
+import type { Invariant } from './watch.ts';
 import { checkShown, checkValues, spansOf, type SimJob, type SimObject } from './work.ts';
 import type { Process, Tab, World } from './world.ts';
 
@@ -27,13 +28,19 @@ const processes = (world: World): (readonly [Tab, Process])[] =>
 const hasEnded = ({ state }: JobSummary) => state === 'done' || state === 'failed' || state === 'cancelled';
 
 /** Advances until `missing` names nothing any more; a violation with what it named last after `withinMs`. */
-async function until(world: World, withinMs: number, what: string, missing: () => Promise<string | undefined>): Promise<boolean> {
+export async function until(
+  world: World,
+  withinMs: number,
+  what: string,
+  missing: () => Promise<string | undefined>,
+  invariant: Invariant = 'L',
+): Promise<boolean> {
   const began = world.clock.now();
   for (;;) {
     const left = await world.clock.finish(missing());
     if (left === undefined) return true;
     if (world.clock.now() - began >= withinMs) {
-      world.violations.add('L', `${what} within ${withinMs / 1_000} s: ${left}`);
+      world.violations.add(invariant, `${what} within ${withinMs / 1_000} s: ${left}`);
       return false;
     }
     await world.clock.advance(lookEveryMs);
@@ -52,7 +59,7 @@ export function gathered(world: World): Promise<boolean> {
   });
 }
 
-async function summaryOf({ kernel }: Process, job: JobId): Promise<JobSummary | undefined> {
+export async function summaryOf({ kernel }: Process, job: JobId): Promise<JobSummary | undefined> {
   const reply = await kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
   return reply.ok ? reply.value.body.jobs.find(({ id }) => id === job) : undefined;
 }
@@ -74,8 +81,8 @@ export async function goesOn(world: World, jobs: readonly SimJob[]): Promise<voi
 }
 
 /** Every job that was handed over ends, as its submitter sees it. */
-export function finished(world: World, jobs: readonly SimJob[]): Promise<boolean> {
-  return until(world, finishMsMax, 'every job ends', async () => {
+export function finished(world: World, jobs: readonly SimJob[], withinMs = finishMsMax): Promise<boolean> {
+  return until(world, withinMs, 'every job ends', async () => {
     for (const job of jobs) {
       const { process } = world.tabs[job.plan.submitter]!;
       if (job.id === undefined || process === undefined) continue;
@@ -134,7 +141,7 @@ export async function settled(world: World, jobs: readonly SimJob[]): Promise<bo
   return converged && freed;
 }
 
-async function leftOver(store: Storage, ended: ReadonlySet<JobId>): Promise<string | undefined> {
+export async function leftOver(store: Storage, ended: ReadonlySet<JobId>): Promise<string | undefined> {
   const records = await store.entries('records', '');
   const locks = await store.keys('locks', '');
   if (!records.ok || !locks.ok) return 'a store that cannot be read';

@@ -30,7 +30,7 @@ export class HistoryWatch {
         const detail = await process.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job });
         const state = states.get(process)?.get(job);
         if (!process.living.alive || !detail.ok || state === undefined) continue;
-        this.#endOf(process, job, state);
+        this.#endOf(process, job, state, detail.value.body.round);
         // Of a cancelled job only the tombstone stays, at its author's too.
         if (state === 'cancelled') continue;
         const { clock } = detail.value.body;
@@ -57,8 +57,9 @@ export class HistoryWatch {
           this.violations.add('S8', `tab ${number} has forgotten events ${first} to ${last} of ${short(author)} in job ${short(job)}`);
   }
 
-  #endOf({ number, kernel }: Process, job: JobId, state: string): void {
-    const key = `${kernel.self.peer} ${job}`;
+  #endOf({ number, kernel }: Process, job: JobId, state: string, round: number): void {
+    // A new round, in which the submitter has lost results recomputed, reopens the job.
+    const key = `${kernel.self.peer} ${job} ${round}`;
     const before = this.#ends.get(key);
     if (before !== undefined && before !== state && state !== 'cancelled')
       this.violations.add('S10', `tab ${number} says that job ${short(job)} is ${state}, which was ${before}`);

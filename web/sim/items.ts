@@ -30,8 +30,8 @@ export function sourceBytes(seed: string, job: number, plan: JobPlan): Uint8Arra
 }
 
 /** An item that is run on other bytes than its own has a value that is nobody's. */
-export function scriptOf(jobs: readonly SimJob[]): (index: number, span: SandboxSpan) => Scripted {
-  return (index, span) => {
+export function scriptOf(jobs: readonly SimJob[], liar?: number): (index: number, span: SandboxSpan, tab: number) => Scripted {
+  return (index, span, tab) => {
     const bytes = bytesOf(index, span);
     const job = jobs[bytes === undefined ? Math.round(span.offset / 1_000_000) - 1 : bytes[0]!];
     if (job === undefined) return { ms: 1, value: null };
@@ -42,6 +42,7 @@ export function scriptOf(jobs: readonly SimJob[]): (index: number, span: Sandbox
     if (plan.hangs.has(index)) return 'hang';
     const ms = plan.itemMs * (0.5 + ((index * 7) % 11) / 10);
     if (plan.throws.has(index)) return { ms, error: messageOf(index) };
+    if (tab === liar && plan.shardable?.redundancy === 2) return { ms, value: 'a lie' };
     return plan.saves ? chainOf(job, index) : { ms, value: valueOf(job, index) };
   };
 }

@@ -9,6 +9,7 @@ import { liars } from './liars/liars.ts';
 import { runLiars, type LiarsResult } from './liars/liars-run.ts';
 import { run, type RunResult } from './run.ts';
 import { heapMiBMax, runShard, semiMiB, tellAtScale } from './scale/scale-main.ts';
+import { reportSeeds } from './sharded/report.ts';
 import { hunt, lineOf } from './testing/hunt.ts';
 import { plants } from './testing/plants.ts';
 
@@ -20,6 +21,7 @@ const usage = `Simulates groups of tabs under faults.
   --plants     plants each known bug in turn and tells how many seeds it took to catch it (--seeds at most, with 6 tabs)
   --liars      what liars get through, and what checking costs: a table, for one person in five who lies
   --apps       an app under cuts, crashes, moves and upgrades: is what its callers saw linearizable? With --seeds, --first and --plants
+  --sharded    jobs that are sharded over several groups, which are cut apart and lost. With --seeds and --first, or --seed
   --seed S     one run of this seed, told line by line with --trace
   --jobs N     processes (default: one for each core)
 
@@ -40,6 +42,7 @@ const { values } = asGiven(() =>
       trace: { type: 'boolean', default: false },
       plants: { type: 'boolean', default: false },
       apps: { type: 'boolean', default: false },
+      sharded: { type: 'boolean', default: false },
       liars: { type: 'boolean', default: false },
       /** Of the process that started this one: run these and answer line by line. */
       part: { type: 'boolean', default: false },
@@ -228,6 +231,9 @@ else if (values.help) process.stdout.write(`${usage}\n`);
 else if (values.apps) {
   const { tellApps } = await import('./apps/tell.ts');
   process.exitCode = await tellApps(number('first', 0, 1e9), number('seeds', 1, 1e6), values.plants);
+} else if (values.sharded) {
+  const seeds = Array.from({ length: number('seeds', 1, 1e6) }, (_, n) => String(number('first', 0, 1e9) + n));
+  process.exitCode = await reportSeeds(values.seed === undefined ? seeds : [values.seed], values.trace);
 } else if (values.groups !== undefined) {
   const [peers, groups, churn] = [number('peers', 10, 100_000), number('groups', 1, 5_000), Number(values.churn)];
   if (!(churn >= 0 && churn <= 1)) throw new RangeError('--churn is a share from 0 to 1.');

@@ -64,6 +64,8 @@ export interface JobPlan {
   readonly saves: boolean;
   /** They do so whenever they are asked, and later states hold only what has changed. The first item takes `stoppableItemMs`. */
   readonly stoppable: boolean;
+  /** Makes it a version 3 job, which can be sharded. */
+  readonly shardable?: { readonly redundancy: 1 | 2 };
 }
 
 /** An object that somebody, not always the submitter, puts so that a job runs over it. */
@@ -92,6 +94,8 @@ export interface TabPlan {
 
 export interface Plan {
   readonly tabs: readonly TabPlan[];
+  /** Without it, all tabs form one group. */
+  readonly groupSize?: number;
   readonly delayMs: number;
   /** Most of the further delay of a message; `heavy`: seldom, but much. */
   readonly jitterMs: number;

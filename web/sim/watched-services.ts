@@ -262,7 +262,7 @@ function watchedLedger(
           ...handlers.events,
           create: async (request, call) => {
             const answer = await handlers.events.create(request, call);
-            if ('event' in answer) watch.acknowledged(store, request.job, answer.event, answer.acknowledged);
+            if ('event' in answer) watch.acknowledged(store, answer.event, answer.acknowledged);
             return answer;
           },
         },

@@ -96,7 +96,10 @@ export async function submitJob(world: World, tab: Tab, job: SimJob, source: Sim
         failuresMax: job.plan.items,
         itemMs: job.plan.saves ? 2 * stoppableItemMs : itemMs,
       };
-      const created = await bus.ask(ledgerContract, 'jobs', 'create', { manifest });
+      const { shardable } = job.plan;
+      const created = await bus.ask(ledgerContract, 'jobs', 'create', {
+        manifest: shardable === undefined ? manifest : { ...manifest, ...shardable, v: 3, itemMs: 2 * stoppableItemMs },
+      });
       if (created.ok && created.value.body.acknowledged > 0) {
         const id = created.value.body.job;
         const submitted = await bus.ask(schedulerContract, 'jobs', 'submit', { job: id }, { timeoutMs: 30_000 });
@@ -114,11 +117,11 @@ export async function submitJob(world: World, tab: Tab, job: SimJob, source: Sim
 const rangeOf = (job: SimJob, items: number) => ({ kind: 'range' as const, items, offset: offsetOf(job.number) });
 
 /** Appends what the open job is to get, one after the other, and closes it: in each life of its page what is left. */
-export async function appendRest(process: Process, job: SimJob): Promise<void> {
+export async function appendRest(process: Process, job: SimJob, everyMs = appendEveryMs): Promise<void> {
   const { bus } = process.kernel;
   const { appends } = job.plan;
   while (!job.cancelAsked) {
-    await pause(process, appendEveryMs);
+    await pause(process, everyMs);
     if (job.id === undefined) continue;
     const detail = await bus.ask(ledgerContract, 'decisions', 'get', { job: job.id });
     if (!detail.ok) continue;

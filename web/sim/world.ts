@@ -112,7 +112,7 @@ export class World {
     readonly plan: Plan,
     private readonly options: WorldOptions,
     /** What item `index` of a span does. */
-    private readonly script: (index: number, span: SandboxSpan) => Scripted,
+    private readonly script: (index: number, span: SandboxSpan, tab: number) => Scripted,
   ) {
     this.log = new EventLog(options.trace);
     this.violations = new Violations(this.log, () => this.clock.now());
@@ -125,7 +125,7 @@ export class World {
       { delayMs: plan.delayMs, jitterMs: plan.heavy ? 100 : plan.jitterMs, noticeMs: plan.noticeMs },
     );
     this.directory = new MemoryDirectory(this.clock, seededRandom(`${seed} directory`), {
-      groupPeersMax: Math.max(groupPeersMax, plan.tabs.length),
+      groupPeersMax: plan.groupSize ?? Math.max(groupPeersMax, plan.tabs.length),
     });
     this.queueWatch = new QueueWatch(this.violations, this.#stores);
     this.ledgerWatch = new LedgerWatch(this.violations);
@@ -442,7 +442,7 @@ export class World {
       process.sandboxDies = false;
       return 'die';
     }
-    return this.script(index, span);
+    return this.script(index, span, tab.number);
   }
 }
 

@@ -122,7 +122,9 @@ export async function simulate(scenario: Scenario, log: (line: string) => void =
   const submittedAt = clock.now();
   const elapsed = () => (clock.now() - submittedAt) / 1_000;
   const limits = { itemMs: Math.max(60_000, 2_000 * itemSeconds) };
-  const job = await clock.finish(lull.submit({ name: 'triple', code: 'export default (n) => 3 * n', inputs: { range: [0, items] }, limits }));
+  const job = await clock.finish(
+    lull.submit({ name: 'triple', code: 'export default (n) => 3 * n', inputs: { range: [0, items] }, limits }),
+  );
   clock.pause(progressEveryMs, () =>
     log(`${elapsed().toFixed(0)} s: ${job.progress.committed} of ${items} items, ${cluster.runs} runs, ${cluster.startsMs.length} donors`),
   );

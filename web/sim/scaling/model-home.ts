@@ -75,7 +75,11 @@ export class ModelHome {
     for (const report of reports) account.leases.find(({ lease }) => lease === report.lease)?.update(report);
     const others = this.#accounts.filter((other) => other !== account && other.leases.length > 0);
     if (wantsMore && account.leases.length < shardsPerGroupMax) this.#lease(account, others);
-    return { shards: new Map(account.leases.map(({ lease, open }) => [lease, open])), itemMs: this.#itemMs, activeGroups: others.length + 1 };
+    return {
+      shards: new Map(account.leases.map(({ lease, open }) => [lease, open])),
+      itemMs: this.#itemMs,
+      activeGroups: others.length + 1,
+    };
   }
 
   record(account: Account, ranges: RangeList, itemMs: number): void {

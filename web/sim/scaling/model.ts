@@ -90,7 +90,12 @@ class ModelGroup {
   async #heartbeat(wantsMore: boolean): Promise<void> {
     this.#heartbeatAt = Infinity;
     this.#wantedMore = wantsMore;
-    const reports = [...this.#shards].map(([lease, { open, pending, reportedUnstarted }]) => ({ lease, open, pending, unstarted: reportedUnstarted }));
+    const reports = [...this.#shards].map(([lease, { open, pending, reportedUnstarted }]) => ({
+      lease,
+      open,
+      pending,
+      unstarted: reportedUnstarted,
+    }));
     // Two hops each way, because a member of the home relays to the coordinator.
     await this.#wait(roundTripMs);
     const grant = this.home.heartbeat(this.#account, reports, wantsMore);
@@ -98,7 +103,15 @@ class ModelGroup {
     for (const [lease, open] of grant.shards) {
       if (this.#shards.has(lease)) continue;
       const readyAt = this.clock.now() + enqueueMs;
-      this.#shards.set(lease, { readyAt, open, pending: open, unstarted: open, reportedUnstarted: open, firstResultAt: Infinity, isDelivering: false });
+      this.#shards.set(lease, {
+        readyAt,
+        open,
+        pending: open,
+        unstarted: open,
+        reportedUnstarted: open,
+        firstResultAt: Infinity,
+        isDelivering: false,
+      });
       this.#wantedMore = false;
     }
     for (const [lease, shard] of this.#shards) {

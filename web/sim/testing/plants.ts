@@ -13,7 +13,7 @@ type Loose = Record<string, Record<string, Handler>>;
 type Any = any;
 
 /** The service `name` with the handler `resource` `verb` replaced; `before` is the kernel's own. */
-function handling(
+export function handling(
   name: string,
   resource: string,
   verb: string,
@@ -42,7 +42,7 @@ function handling(
 }
 
 /** The service `name` with what it asks of others changed on the way. */
-function asking(
+export function asking(
   name: string,
   change: (ask: (...given: Any[]) => Promise<Any>, context: ServiceContext<Any>) => (...given: Any[]) => Promise<Any>,
 ): Plant {

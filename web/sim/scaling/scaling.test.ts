@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { simulate } from './kernels.ts';
+import { model } from './model.ts';
+import { efficiencyOf, type Scenario } from './scenario.ts';
+
+const base: Scenario = { donors: 10_000, itemSeconds: 30, idealSeconds: 600, churn: false, groupSize: 24, seed: 'test' };
+
+test.each([
+  { donors: 10_000, itemSeconds: 30 },
+  { donors: 1_000, itemSeconds: 1 },
+])('the planner keeps $donors modelled donors busy with items of $itemSeconds s', async (changes) => {
+  const scenario = { ...base, ...changes };
+  const measured = await model(scenario);
+  expect(efficiencyOf({ ...scenario, ...measured })).toBeGreaterThan(0.9);
+  expect(measured.runsPerItem).toBeLessThan(1.03);
+  expect(measured.rootEvents).toBeLessThan(3 * scenario.donors);
+});
+
+test('the model predicts how long whole kernels take', async () => {
+  const scenario = { ...base, donors: 15, groupSize: 4, itemSeconds: 1, idealSeconds: 120 };
+  const [simulated, modelled] = [await simulate(scenario), await model(scenario)];
+  expect(modelled.seconds / simulated.seconds).toBeCloseTo(1, 1);
+  expect(simulated.rampUpSeconds).toBeLessThan(15);
+});

@@ -1,0 +1,107 @@
+// The invariants of sharded jobs. Results are read through the public API, which resolves bundles and has lost results recomputed.
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { lullOf } from '../../sdk/testing/lull-of.ts';
+import type { Result } from '../../sdk/types.ts';
+import { leftOver, summaryOf, until } from '../checks.ts';
+import { valueOf } from '../items.ts';
+import { checkShown, type SimJob } from '../work.ts';
+import type { Process, World } from '../world.ts';
+
+const retryMs = 3_000;
+const readMsMax = 240_000;
+const cleanUpMsMax = 120_000;
+
+function checkResult({ violations }: World, job: SimJob, result: Result): void {
+  const { index, by } = result;
+  const item = `item ${index} of job ${job.number}`;
+  const actual = 'error' in result ? result.error.message : result.value;
+  const expected = job.plan.throws.has(index) ? `item ${index} throws` : valueOf(job, index);
+  if (actual !== expected) violations.add('S1', `${item} is "${String(actual)}" instead of "${expected}"`);
+  if (new Set(by).size < job.plan.shardable!.redundancy) violations.add('S2', `${item} was decided by too few identities`);
+}
+
+/** Reads and checks a job's results in order, as they arrive. */
+export class Reader {
+  /** Why it has not read everything yet. */
+  obstacle: string | undefined = 'it is looking for the job';
+
+  constructor(
+    private readonly world: World,
+    readonly process: Process,
+    readonly job: SimJob,
+  ) {
+    void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    const { world, process, job } = this;
+    const lull = lullOf(process, { name: process.kernel.self.peer, kernel: process.kernel });
+    while (!job.cancelAsked) {
+      try {
+        let next = 0;
+        for await (const result of await lull.find(job.id!)) {
+          if (result.index !== next && !job.cancelAsked)
+            world.violations.add('S1', `job ${job.number} yields item ${result.index} in place of ${next}`);
+          checkResult(world, job, result);
+          this.obstacle = `it is waiting for item ${++next}`;
+        }
+        if (next !== job.plan.items && !job.cancelAsked)
+          world.violations.add('S1', `job ${job.number} yields ${next} of ${job.plan.items} items`);
+        break;
+      } catch (error) {
+        this.obstacle = String(error);
+        await new Promise<void>((resolve) => process.clock.after(retryMs, resolve));
+      }
+    }
+    this.obstacle = undefined;
+  }
+}
+
+/** S3: an accepted delivery or part stays the one that decides its items. */
+export async function checkAccepted(world: World, { kernel, memory }: Process, job: SimJob): Promise<void> {
+  // A tab without its database does not know what it has accepted before.
+  if (job.cancelAsked || memory !== undefined) return;
+  const reply = await kernel.bus.ask(ledgerContract, 'decisions', 'query', { job: job.id!, from: 0, max: 10_000, view: 'root' });
+  for (const span of reply.ok ? reply.value.body.spans : []) {
+    checkShown(world, job, span);
+    if (span.accepted) for (let index = span.range[0]; index < span.range[1]; index++) job.shown.set(index, span.event);
+  }
+}
+
+/** S1, S2 and S6: each job's submitter reads all results, and then a member of every group does. */
+export async function checkReadable(world: World, jobs: readonly SimJob[]): Promise<boolean> {
+  const kept = jobs.filter(({ cancelAsked }) => !cancelAsked);
+  const read = (readers: readonly Reader[]) => {
+    const missing = async () => {
+      const late = readers.find(({ obstacle }) => obstacle !== undefined);
+      return late && `tab ${late.process.number} has not read job ${late.job.number}: ${late.obstacle}`;
+    };
+    return until(world, readMsMax, 'all results are read', missing, 'S6');
+  };
+  if (!(await read(kept.map((job) => new Reader(world, world.tabs[job.plan.submitter]!.process!, job))))) return false;
+  const onePerGroup = new Map(world.live.map(({ process }) => [process!.kernel.self.group(), process!]));
+  return read([...onePerGroup.values()].flatMap((process) => kept.map((job) => new Reader(world, process, job))));
+}
+
+/** L: no home goes on with a job that has ended. S11: no shard, record or lock of it remains. */
+export async function checkCleanUp(world: World, jobs: readonly SimJob[]): Promise<void> {
+  await until(world, cleanUpMsMax, 'every home knows the end', async () => {
+    for (const { number, process } of world.live)
+      for (const job of jobs) {
+        const summary = await summaryOf(process!, job.id!);
+        if (summary === undefined || summary.away || summary.state === 'done') continue;
+        if (!(job.cancelAsked && summary.state === 'cancelled')) return `job ${job.number} is ${summary.state} in tab ${number}`;
+      }
+    return undefined;
+  });
+  const remains = async () => {
+    for (const { number, store, process } of world.live) {
+      for (const job of jobs)
+        if (((await summaryOf(process!, job.id!))?.sharding?.here ?? 0) > 0) return `tab ${number} keeps a shard of job ${job.number}`;
+      const left = await leftOver(store, new Set(jobs.map(({ id }) => id!)));
+      if (left !== undefined) return `tab ${number} keeps ${left}`;
+    }
+    return undefined;
+  };
+  await until(world, cleanUpMsMax, 'ended jobs are cleaned up', remains, 'S11');
+}
