@@ -112,6 +112,15 @@ test('two submitters share the network equally, and a small job overtakes them',
   for (const { progress } of [first, second]) expect(progress.committed / net.runs).toBeGreaterThan(0.42);
 });
 
+test("a job gets its turn behind another submitter's long items", async () => {
+  net = await TestNetwork.open('long turns', { groups: 2, size: 2, viewers: 2, script: tripleIn(200_000) });
+  const limits = { itemMs: 600_000 };
+  await net.map(500, { limits });
+  await net.clock.advance(20_000);
+  const second = await net.map(2, { limits }, net.tabs[1]);
+  expect(await net.settle(second.values(), 620_000)).toEqual(tripled(2));
+});
+
 test("a higher priority takes the network from its submitter's other job", async () => {
   const net = await TestNetwork.open('priority');
   await net.map(5_000);

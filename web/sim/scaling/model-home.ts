@@ -1,7 +1,7 @@
 // The coordinator in the model of groups. It feeds the real planner with what heartbeats have told it.
 import { eventId, type EventId } from '../../kernel/lib/ids.ts';
 import { countItems, intersect, subtract, type RangeList } from '../../kernel/lib/range-list.ts';
-import { eventsPerJobMax } from '../../kernel/limits.ts';
+import { eventsPerIdentityMax } from '../../kernel/limits.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { ShardReport } from '../../kernel/protocol/contracts/shards.ts';
 import { shardsPerGroupMax } from '../../kernel/protocol/shard.ts';
@@ -55,6 +55,7 @@ export class ModelHome {
   undecided: RangeList;
   events = 0;
   #free: RangeList;
+  #deliveredAt = 0;
   #itemMs: number | null = null;
   readonly #accounts: Account[] = [];
 
@@ -85,6 +86,7 @@ export class ModelHome {
   record(account: Account, ranges: RangeList, itemMs: number): void {
     this.events++;
     this.#itemMs = itemMs;
+    this.#deliveredAt = this.clock.now();
     account.deliveredItems += countItems(ranges);
     this.undecided = subtract(this.undecided, ranges);
     this.#close(ranges, ({ open }) => open[0]![0] < ranges.at(-1)![1] && ranges[0]![0] < open.at(-1)![1]);
@@ -96,7 +98,8 @@ export class ModelHome {
       freeItems: countItems(this.#free),
       undecidedItems: countItems(this.undecided),
       itemMs: this.#itemMs,
-      eventsLeft: eventsPerJobMax - this.events,
+      stalledMs: this.clock.now() - this.#deliveredAt,
+      eventsLeft: eventsPerIdentityMax - this.events,
       affordableItems: Infinity,
       maySpeculate: true,
       others,

@@ -17,6 +17,8 @@ export interface Census {
   /** Items that are being computed or committed. A part that waits for a core is not among them. */
   readonly started: readonly Range[];
   readonly claims: number;
+  /** Whether all of these workers are occupied by other jobs. */
+  readonly isOccupied: boolean;
 }
 
 export const workersOf = ({ status, offer }: Member): number => (status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0);
@@ -25,7 +27,7 @@ export const workersOf = ({ status, offer }: Member): number => (status === 'ali
 export function assumeWilling(members: readonly Member[]): Census {
   const donors = members.filter((member) => workersOf(member) > 0);
   const workers = donors.reduce((sum, member) => sum + workersOf(member), 0);
-  return { workers, identities: new Set(donors.map(({ identity }) => identity)).size, started: [], claims: 0 };
+  return { workers, identities: new Set(donors.map(({ identity }) => identity)).size, started: [], claims: 0, isOccupied: false };
 }
 
 export async function takeCensus(bus: Bus, job: JobId, members: readonly Member[]): Promise<Census> {
@@ -33,7 +35,7 @@ export async function takeCensus(bus: Bus, job: JobId, members: readonly Member[
     .filter((member) => workersOf(member) > 0)
     .map(async (member) => {
       const reply = await bus.ask(schedulerContract, 'standings', 'get', { job }, { peer: member.peer, timeoutMs });
-      return reply.ok && willingCodes.includes(reply.value.body.excludedBy) ? [{ member, runs: reply.value.body.runs }] : [];
+      return reply.ok && willingCodes.includes(reply.value.body.excludedBy) ? [{ member, ...reply.value.body }] : [];
     });
   const willing = (await Promise.all(asking)).flat();
   const waiting = new Set(willing.flatMap(({ runs }) => runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0])));
@@ -43,5 +45,6 @@ export async function takeCensus(bus: Bus, job: JobId, members: readonly Member[
     ...assumeWilling(willing.map(({ member }) => member)),
     started: claimed.filter(([first]) => !waiting.has(first)),
     claims: willing.reduce((sum, { runs }) => sum + runs.length, 0),
+    isOccupied: willing.length > 0 && willing.every(({ excludedBy }) => excludedBy === 'other-jobs'),
   };
 }

@@ -146,6 +146,7 @@ export class Coordinator {
       freeItems: Math.max(1, undecidedItems - leasedItems),
       undecidedItems,
       itemMs,
+      stalledMs: this.#monitor.stalledMs,
       eventsLeft,
       affordableItems: itemMs === null || itemMs === 0 ? Infinity : Math.ceil((totalMs - spentMs) / itemMs) - leasedItems,
       maySpeculate: !hasCheckpoints(this.manifest),

@@ -42,11 +42,18 @@ interface GroupState {
 export class LeaseMonitor {
   readonly #leases = new Map<EventId, LeaseState>();
   readonly #groups = new Map<GroupId, GroupState>();
+  #deliveredAt: number;
 
   constructor(
     private readonly clock: Clock,
     private readonly manifest: JobManifest,
-  ) {}
+  ) {
+    this.#deliveredAt = clock.now();
+  }
+
+  get stalledMs(): number {
+    return this.clock.now() - this.#deliveredAt;
+  }
 
   heard(shard: Shard, workers: number, report: ShardReport | undefined): void {
     const state = this.#lease(shard);
@@ -64,7 +71,7 @@ export class LeaseMonitor {
     const group = this.group(groups[0]!);
     group.deliveredItems += countItems(ranges) - countItems(failed);
     group.timeouts = 0;
-    group.deliveredAt = now;
+    this.#deliveredAt = group.deliveredAt = now;
     if (failed.length > 0) group.failed.set(round, union([...(group.failed.get(round) ?? []), ...failed]).slice(-shardFragmentsMax));
   }
 

@@ -11,6 +11,7 @@ const jobWith = (items: number, changes: Partial<JobLoad> = {}): JobLoad => ({
   freeItems: items,
   undecidedItems: items,
   itemMs: 999,
+  stalledMs: 0,
   eventsLeft: 100_000,
   affordableItems: Infinity,
   maySpeculate: true,
@@ -48,6 +49,12 @@ test('an idle group steals the last unstarted items of the longest backlog', () 
 
 test('a short backlog is not stolen', () => {
   expect(planShard(jobWith(0, { others: [holding(30)] }), idle)).toBeUndefined();
+});
+
+test('items that a group does not start are stolen, less often the longer the job stalls', () => {
+  const blocked = { itemMs: null, others: [holding(3, { unstarted: [[0, 3]], stalledMs: 30_000 })] };
+  expect(planShard(jobWith(0, blocked), idle)).toEqual({ round: 0, ranges: [[0, 3]], stolenFrom: lease });
+  expect(planShard(jobWith(0, { ...blocked, stalledMs: 600_000 }), idle)).toBeUndefined();
 });
 
 test('stragglers are repeated once, unless they have checkpoints', () => {

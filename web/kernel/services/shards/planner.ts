@@ -47,6 +47,8 @@ export interface JobLoad {
   readonly undecidedItems: number;
   /** Null until an item has been measured. */
   readonly itemMs: number | null;
+  /** Time since any group last delivered. */
+  readonly stalledMs: number;
   readonly eventsLeft: number;
   /** How many more items fit in the job's total time. */
   readonly affordableItems: number;
@@ -120,12 +122,15 @@ function fresh(job: JobLoad, { workers, deliveredItems }: Requester, free: Shard
   return items < 1 ? undefined : { ...free, ranges: takeFirst(free.ranges, items).slice(0, shardRangesMax) };
 }
 
-function steal({ others, itemMs }: JobLoad, requester: Requester, idle: number): ShardPlan | undefined {
+function steal({ others, itemMs, stalledMs }: JobLoad, requester: Requester, idle: number): ShardPlan | undefined {
   const { workers } = requester;
   const victims = others.flatMap((group) => {
     const lease = group.leases.findLast(({ round, unstarted }) => allowedFor(requester, round, unstarted).length > 0);
-    const surplus = pendingItems(group) - group.workers;
-    if (lease === undefined || surplus <= 0) return [];
+    if (lease === undefined) return [];
+    // Other jobs may occupy the group's workers. They may occupy the requester's too, so such moves back off while the job stalls.
+    const isBlocked = lease.stalledMs > Math.max(stragglerAfterMs, stalledMs / 4);
+    const surplus = Math.max(pendingItems(group) - group.workers, isBlocked ? countItems(lease.unstarted) : 0);
+    if (surplus <= 0) return [];
     const rounds = 1 + surplus / group.workers;
     const isLate = itemMs === null || rounds * itemMs > stealAboveMs || lease.ageMs > shardMsMax || lease.stalledMs > stragglerAfterMs;
     return isLate

@@ -81,7 +81,8 @@ export class Session {
     const shards = status?.shards ?? [];
     const pending = countItems(shards.flatMap((shard) => shard.pending));
     if (this.#homes.length === 0) this.#homes = status?.homes ?? [];
-    if (pending !== this.pending || pending === 0 || (this.#census?.claims ?? 0) > 0) this.#activeAt = this.#now;
+    if (pending !== this.pending || pending === 0 || (this.#census?.claims ?? 0) > 0 || this.#awaitsTurn(shards))
+      this.#activeAt = this.#now;
     this.pending = pending;
     this.#held = shards.length;
     if (summary !== undefined) {
@@ -103,6 +104,12 @@ export class Session {
 
   get #capacity(): Census {
     return this.#census ?? assumeWilling(this.host.members);
+  }
+
+  /** Waiting behind another job's long items is no stall: a job gets its turn only if it has a shard here when a worker becomes free. */
+  #awaitsTurn(shards: readonly ShardStatus[]): boolean {
+    const isRunnable = ({ pending, voted, unloadable }: ShardStatus) => unloadable === '' && countItems(voted) < countItems(pending);
+    return this.isChosen && this.#capacity.isOccupied && shards.some(isRunnable);
   }
 
   async #takeCensus(): Promise<void> {
