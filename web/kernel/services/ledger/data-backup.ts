@@ -1,13 +1,17 @@
 // Copies a job's data to where it survives the loss of a group: code, input and unbundled results to the standbys, and bundles to the
 // submitter's browser while it has room.
+import { backOffMs } from '../../lib/back-off.ts';
 import type { GroupId, ObjectId } from '../../lib/ids.ts';
 import { slowLineMsMax } from '../../limits.ts';
+import type { Clock } from '../../platform.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { Bus } from '../../service.ts';
 import type { JobLog } from './job-log.ts';
 
 const copiesAtOnce = 4;
-const attemptsMax = 3;
+/** A standby cannot take over without the job's data, so its retries outlast a long partition. A bundle has two other holders. */
+const attemptsMax = { standby: 12, bundle: 3 };
+const retryMs = 2_000;
 
 interface Copy {
   readonly id: ObjectId;
@@ -19,12 +23,14 @@ interface Copy {
 export class DataBackup {
   readonly #inputs = new Set<ObjectId>();
   readonly #queue: Copy[] = [];
+  readonly #retries = new Map<Copy, number>();
   #resultRow = 0;
   #bundleRow: number;
   #running = 0;
 
   constructor(
     private readonly bus: Bus,
+    private readonly clock: Clock,
     private readonly log: JobLog,
   ) {
     // Listing a finished job must not download it.
@@ -49,6 +55,15 @@ export class DataBackup {
     this.#bundleRow = this.log.size;
   }
 
+  /** Whether no copy is in progress or waits for a retry. */
+  get isIdle(): boolean {
+    return this.#running === 0 && this.#retries.size === 0;
+  }
+
+  retryDue(): void {
+    for (const [copy, dueAt] of this.#retries) if (this.clock.now() >= dueAt && this.#retries.delete(copy)) this.#enqueue(copy);
+  }
+
   #enqueue(copy: Copy): void {
     this.#queue.push(copy);
     if (this.#running < copiesAtOnce) void this.#drain();
@@ -62,7 +77,8 @@ export class DataBackup {
       const copied = await (copy.isBundle
         ? this.bus.ask(blocksContract, 'copies', 'create', { id, groups, owner: this.bus.self.identity }, options)
         : this.bus.ask(blocksContract, 'backups', 'create', { ids: [id], groups }, options));
-      if (!copied.ok && ++copy.attempts < attemptsMax) this.#queue.push(copy);
+      if (!copied.ok && ++copy.attempts < attemptsMax[copy.isBundle ? 'bundle' : 'standby'])
+        this.#retries.set(copy, this.clock.now() + backOffMs(copy.attempts, retryMs));
     }
     this.#running--;
   }

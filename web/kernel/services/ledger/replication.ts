@@ -38,7 +38,7 @@ export class Replication {
   }
 
   changed(log: JobLog): void {
-    if (!this.#active.has(log)) this.#active.set(log, { backup: new DataBackup(this.host.context, log) });
+    if (!this.#active.has(log)) this.#active.set(log, { backup: new DataBackup(this.host.context, this.host.context.platform.clock, log) });
     this.#schedule();
   }
 
@@ -72,7 +72,8 @@ export class Replication {
       entry.replica?.tick();
       if (entry.replica !== undefined && roles.standbyRank(log) !== undefined) entry.backup.asStandby();
       if (isKept && log.manifest.submitter === context.self.identity) entry.backup.asSubmitter();
-      if (!isKept || (entry.replica?.isSettled ?? log.ended)) this.#active.delete(log);
+      if (isKept) entry.backup.retryDue();
+      if (!isKept || (entry.backup.isIdle && (entry.replica?.isSettled ?? log.ended))) this.#active.delete(log);
     }
     const relations = this.relations.takeChanged();
     if (relations !== undefined) context.publish('relations', { relations });
