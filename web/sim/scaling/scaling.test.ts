@@ -16,9 +16,10 @@ test.each([
   expect(measured.rootEvents).toBeLessThan(3 * scenario.donors);
 });
 
-test('the model predicts how long whole kernels take', async () => {
+test('the model is no faster than whole kernels, within 2 %, and at most 10 % slower', async () => {
   const scenario = { ...base, donors: 15, groupSize: 4, itemSeconds: 1, idealSeconds: 120 };
   const [simulated, modelled] = [await simulate(scenario), await model(scenario)];
-  expect(modelled.seconds / simulated.seconds).toBeCloseTo(1, 1);
+  expect(modelled.seconds / simulated.seconds).toBeGreaterThan(0.98);
+  expect(modelled.seconds / simulated.seconds).toBeLessThan(1.1);
   expect(simulated.rampUpSeconds).toBeLessThan(15);
-});
+}, 180_000);

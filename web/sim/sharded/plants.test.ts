@@ -2,9 +2,9 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { eventId } from '../../kernel/lib/ids.ts';
 import type { DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
+import * as jobManifest from '../../kernel/protocol/job-manifest.ts';
 import type { Shard } from '../../kernel/protocol/shard.ts';
 import { LocalShards } from '../../kernel/services/ledger/local-shards.ts';
-import * as shardLog from '../../kernel/services/ledger/shard-log.ts';
 import { LeaseMonitor } from '../../kernel/services/shards/lease-monitor.ts';
 import type { JobPlan } from '../plan.ts';
 import { handling } from '../testing/plants.ts';
@@ -56,11 +56,8 @@ test("all parts of a delivery resolve to its first part's result", async () => {
   expect(await violated(plans.plain, plant)).toContain('S1');
 });
 
-test("a shard's ledger ignores the job's redundancy", async () => {
-  const { createShardLog } = shardLog;
-  vi.spyOn(shardLog, 'createShardLog').mockImplementation(({ id, signed, manifest }, scope) =>
-    createShardLog({ id, signed, manifest: { ...manifest, redundancy: 1 } }, scope),
-  );
+test('one vote decides a checked item', async () => {
+  vi.spyOn(jobManifest, 'quorumOf').mockReturnValue(1);
   expect(await violated(plans.checked)).toContain('S2');
 });
 
