@@ -17,5 +17,3 @@ export interface TableOptions {
   /** Of columns by name. A column is recognised as numbers where all its cells are that have anything in them. */
   readonly types?: Readonly<Record<string, ColumnType>> | undefined;
 }
-
-export const skippedRows = (skip: TableOptions['skip'] = []): readonly number[] => (skip === 'none' ? [] : skip);

@@ -1,7 +1,8 @@
 // What a form needs to know of a table. It is small whatever the table's size, so a Worker can do the reading.
 import { spread } from '../kernel/lib/spread.ts';
 import type { TableCell } from '../kernel/lib/table-cell.ts';
-import { skippedRows, type TableOptions } from './table-options.ts';
+import { skippedRows } from './skipped-rows.ts';
+import type { TableOptions } from './table-options.ts';
 import { TableError } from './table-rows.ts';
 import { openTable, openText } from './table-source.ts';
 import { readTable, type Question, type Table } from './table.ts';

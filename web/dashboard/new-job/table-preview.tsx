@@ -1,4 +1,5 @@
-import { skippedRows, type ColumnType, type TableOptions } from '../../text/table-options.ts';
+import { skippedRows } from '../../text/skipped-rows.ts';
+import type { ColumnType, TableOptions } from '../../text/table-options.ts';
 import type { TableSummary } from '../../text/table-summary.ts';
 import { count } from '../view/format.ts';
 

@@ -1,0 +1,3 @@
+import type { TableOptions } from './table-options.ts';
+
+export const skippedRows = (skip: TableOptions['skip'] = []): readonly number[] => (skip === 'none' ? [] : skip);
