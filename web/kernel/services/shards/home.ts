@@ -15,6 +15,7 @@ import { Coordinator } from './coordinator.ts';
 import { Demand } from './demand.ts';
 import { leaderOf, remoteTimeoutMs, type ShardHost } from './host.ts';
 import { inFairOrder } from './offer-order.ts';
+import { whileResponsive } from './watchdog.ts';
 
 const callersMax = 64;
 const backupAttemptsMax = 3;
@@ -125,7 +126,12 @@ export class Home {
     const request = { ids: [bundle], groups: [source] };
     for (const group of rankByRendezvous(bundle, candidates).slice(0, backupAttemptsMax)) {
       const kept = await caller.call(group, (peer) =>
-        context.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowLineMsMax }),
+        whileResponsive(
+          context,
+          context.platform.clock,
+          peer,
+          context.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowLineMsMax }),
+        ),
       );
       if (kept.ok) return [source, group];
     }

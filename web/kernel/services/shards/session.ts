@@ -13,6 +13,7 @@ import { assumeWilling, takeCensus, type Census } from './census.ts';
 import { Courier, type CallHome } from './courier.ts';
 import { isRunning, remoteTimeoutMs, retryLater, type ShardHost } from './host.ts';
 import { needsShard } from './planner.ts';
+import { whileResponsive } from './watchdog.ts';
 
 export const heartbeatMsMin = 2_000;
 /** Heartbeats slow down with the number of groups, so that a coordinator gets about 50 a second at most. */
@@ -238,7 +239,7 @@ export class Session {
     if (summary !== undefined && !summary.away) return request(context.self.peer);
     let first: Outcome<T> | undefined;
     for (const group of this.#homes) {
-      const outcome = await caller.call(group, request);
+      const outcome = await caller.call(group, (peer) => whileResponsive(context, context.platform.clock, peer, request(peer)));
       if (outcome.ok) return outcome;
       first ??= outcome;
     }

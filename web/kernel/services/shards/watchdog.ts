@@ -1,0 +1,27 @@
+// Transfers have a deadline of minutes. A relayed call to a crashed tab, or any call to a frozen one, would wait for all of it.
+import type { PeerId } from '../../lib/ids.ts';
+import { failure, type Outcome } from '../../lib/outcome.ts';
+import { heartbeatTimeoutMs } from '../../limits.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import type { Clock } from '../../platform.ts';
+import type { Bus } from '../../service.ts';
+
+const probeEveryMs = 10_000;
+
+/** The outcome of `call`, or 'unreachable' once `peer` stops answering probes. */
+export function whileResponsive<T>(bus: Bus, clock: Clock, peer: PeerId, call: Promise<Outcome<T>>): Promise<Outcome<T>> {
+  return new Promise((resolve, reject) => {
+    let isPending = true;
+    const probe = async () => {
+      const reply = await bus.ask(ledgerContract, 'aliases', 'query', {}, { peer, timeoutMs: heartbeatTimeoutMs });
+      if (!reply.ok && ['unreachable', 'too-late'].includes(reply.fault.code))
+        resolve(failure('unreachable', 'The tab stopped responding.'));
+      else if (isPending) cancel = clock.after(probeEveryMs, () => void probe());
+    };
+    let cancel = clock.after(probeEveryMs, () => void probe());
+    void call.then(resolve, reject).finally(() => {
+      isPending = false;
+      cancel();
+    });
+  });
+}
