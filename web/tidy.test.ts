@@ -95,7 +95,7 @@ const rooms: readonly {
     files: /^web\/adapters\//,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter'],
   },
-  { room: 'sim', files: /^web\/sim\//, uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling'] },
+  { room: 'sim', files: /^web\/sim\//, uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'] },
   { room: 'text', files: /^web\/text\//, uses: ['lib'] },
   { room: 'seeding', files: /^worker\/(item-random|seeded-globals)\.ts$/, uses: [] },
   { room: 'python', files: /^web\/python\//, uses: [] },
@@ -128,7 +128,7 @@ test('imports point one way', () => {
       const here = roomOf(from);
       const there = roomOf(to);
       // The simulator is made of the ports in memory that the tests use, and plants the bugs its checkers must catch.
-      if (here?.room === 'sim' && /^web\/(kernel|sim)\/testing\//.test(to)) return false;
+      if (here?.room === 'sim' && /^web\/(kernel|sdk|sim)\/testing\//.test(to)) return false;
       if (isTest(to) || there === undefined || here === undefined) return true;
       return here !== there && !here.uses.includes(there.room) && !(typeOnly && here.types?.includes(there.room) === true);
     });

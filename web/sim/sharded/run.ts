@@ -4,6 +4,7 @@ import { Draw } from '../draw.ts';
 import { Faults } from '../faults.ts';
 import { HistoryWatch } from '../history-watch.ts';
 import { scriptOf, sourceBytes } from '../items.ts';
+import { checkUsage } from '../usage-check.ts';
 import type { Violation } from '../watch.ts';
 import { appendRest, putSource, submitJob, type SimJob } from '../work.ts';
 import { World, type Process, type WorldOptions } from '../world.ts';
@@ -91,7 +92,7 @@ export async function runSharded(seed: string, options: WorldOptions = {}, plan 
   if (hasEnded) {
     // Before anybody reads, because a reader would tell its group that the job has ended.
     await checkCleanUp(world, submitted());
-    await checkReadable(world, submitted());
+    if (await checkReadable(world, submitted())) await clock.finish(checkUsage(world, submitted()), finishMsMax);
     await clock.advance(inspectEveryMs);
   }
   const needed = submitted().reduce((sum, job) => sum + job.plan.items * job.plan.shardable!.redundancy, 0);
