@@ -113,7 +113,7 @@ test('two submitters share the network equally, and a small job overtakes them',
 });
 
 test("a job gets its turn behind another submitter's long items", async () => {
-  net = await TestNetwork.open('long turns', { groups: 2, size: 2, viewers: 2, script: tripleIn(200_000) });
+  const net = await TestNetwork.open('long turns', { groups: 2, size: 2, viewers: 2, script: tripleIn(200_000) });
   const limits = { itemMs: 600_000 };
   await net.map(500, { limits });
   await net.clock.advance(20_000);
