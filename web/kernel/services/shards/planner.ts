@@ -128,7 +128,7 @@ function steal({ others, itemMs, stalledMs }: JobLoad, requester: Requester, idl
     const lease = group.leases.findLast(({ round, unstarted }) => allowedFor(requester, round, unstarted).length > 0);
     if (lease === undefined) return [];
     // Other jobs may occupy the group's workers. They may occupy the requester's too, so such moves back off while the job stalls.
-    const isBlocked = lease.stalledMs > Math.max(stragglerAfterMs, stalledMs / 4);
+    const isBlocked = lease.stalledMs > Math.max(stragglerAfterMs, stragglerAfterItems * (itemMs ?? 0), stalledMs / 4);
     const surplus = Math.max(pendingItems(group) - group.workers, isBlocked ? countItems(lease.unstarted) : 0);
     if (surplus <= 0) return [];
     const rounds = 1 + surplus / group.workers;
