@@ -249,7 +249,7 @@ const recorded = {
     tracker: '13502029aa4afd8e',
     resources: '774f5484fac3f9ac',
     scheduler: '53a4949b014cc815',
-    signed: '425d2328d2574b1e',
+    signed: '2ca08ee0939aa739',
   },
 };
 

@@ -4,6 +4,7 @@ import { eventId, jobId } from '../kernel/lib/ids.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { scriptedSandbox } from '../kernel/testing/scripted-sandbox.ts';
+import { catchUp } from './catch-up.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from './testing/test-network.ts';
 import type { Job } from './types.ts';
 
@@ -102,6 +103,28 @@ test('results whose two groups are lost are computed again for a waiting submitt
   const before = net.runs;
   expect(await valuesAt(net, await net.join('tab 0', false), job)).toEqual(tripled(150));
   expect(net.runs).toBeGreaterThan(before);
+});
+
+test('donors that remain when all copies of the root ledger are offline do not start a finished job over', async () => {
+  const net = await TestNetwork.open('excerpts', { groups: 5 });
+  const job = await runningJob(net, 80, 80);
+  const homes = await homesOf(net.tabs[0]!, job);
+  await net.kill(net.inGroups(...homes));
+  await net.kill(net.tabs.slice(1));
+  // Newcomers get the home's id again, and bring the remaining donor's copy there.
+  const excerpt = net.tabs[0]!;
+  while (net.inGroups(homes[0]!).length === 0) {
+    await net.join(`newcomer ${net.tabs.length}`, true);
+    await net.clock.advance(1_000);
+  }
+  const { bus } = net.inGroups(homes[0]!)[0]!.kernel;
+  const { peer } = excerpt.kernel.self;
+  const signed = unwrap(await excerpt.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job: jobId(job.id) })).body;
+  const before = net.runs;
+  await net.settle(bus.ask(ledgerContract, 'jobs', 'insert', signed).then(() => catchUp(bus, jobId(job.id), peer)));
+  await net.clock.advance(30_000);
+  expect(net.runs).toBe(before);
+  expect((await net.settle(excerpt.lull.find(job.id))).reason).toContain('Waiting for a group');
 });
 
 test('a forged delivery gives no value, and its items are computed again', async () => {

@@ -117,6 +117,8 @@ export const eventBodySchema = v.variant('kind', [
   /** The home group leases a shard, or takes items of it back (rule 13). */
   v.strictObject({ kind: v.literal('leased'), ...leaseFields }),
   v.strictObject({ kind: v.literal('revoked'), lease: eventIdSchema, ranges: shardRangesSchema }),
+  /** Follows the first lease and travels with the settings, so that a copy without leases is known to be an excerpt. */
+  v.strictObject({ kind: v.literal('sharded') }),
   /** Names the acting home and its standbys. The highest (term, event id) counts. */
   v.strictObject({ kind: v.literal('homed'), term: positive, groups: homesSchema }),
   /** Formats 1 and 2 lent items to neighbours. Such events are kept so that clocks agree, and have no effect. */

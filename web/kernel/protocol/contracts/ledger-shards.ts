@@ -44,6 +44,7 @@ const rootStatusSchema = v.strictObject({
   leases: listOf(v.strictObject({ shard: shardSchema, needed: fragmentsSchema }), eventsPerJobMax),
   /** The lowest items that are undecided and not leased. */
   free: listOf(v.strictObject({ ...aboutPart, voted: v.boolean() }), freeSpansMax),
+  isMarkedSharded: v.optional(v.boolean()),
   leasedItems: natural,
   undecidedItems: natural,
   eventsLeft: natural,

@@ -53,6 +53,8 @@ export class BundleReader {
     this.#cache.set(key, entry);
     forgetOldest(this.#cache, cachedBundlesMax);
     const log = await entry.log;
+    // The blocks service may have evicted the bundle's index meanwhile.
+    if (log.ok && entry === cached) await this.bus.ask(blocksContract, 'bundles', 'get', { id: delivery.bundle, groups: delivery.groups });
     if (!log.ok) entry.expiresAt = Math.min(entry.expiresAt, clock.now() + retryAfterMs);
     else this.#caught.set(root, [...new Set([...this.caughtIn(root), ...(log.value.fold.votes?.caught ?? [])])]);
     return log;

@@ -91,6 +91,7 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
     case 'revoked':
       if (body.ranges.some(outside)) return 'The event is about items the job does not have.';
       return isShardable(manifest) ? undefined : notShardable;
+    case 'sharded':
     case 'homed':
       return isShardable(manifest) ? undefined : notShardable;
     case 'lent':

@@ -18,7 +18,7 @@ export class Election {
     private readonly members: Members,
   ) {}
 
-  /** A ledger takes a limited number of authors, so a job prefers members that have written to it before. */
+  /** A ledger takes a limited number of authors, so a job prefers members that have written to it before. Donors come before visitors. */
   leader(log?: JobLog): PeerId {
     const others = this.members.others.filter(({ peer, status }) => status === 'alive' && this.#eligible.get(peer) !== false);
     const writers = [this.bus.self, ...others].filter(({ identity, peer }) => log?.quotaOf({ identity, actor: peer }) === undefined);
@@ -29,6 +29,7 @@ export class Election {
     const leader =
       ranked.find((peer) => log?.fold.leases.authors.has(peer)) ??
       ranked.find((peer) => log?.clock.hasAny(peer)) ??
+      ranked.find((peer) => this.members.keepers.has(peer)) ??
       ranked[0] ??
       this.bus.self.peer;
     if (leader !== this.bus.self.peer && !this.#eligible.has(leader)) void this.#probe(leader);

@@ -106,7 +106,7 @@ export class Finder {
   }
 
   #isServed(log: JobLog): boolean {
-    return log.denial === undefined && !this.roles.isPartial(log);
+    return log.denial === undefined && !log.isExcerpt && !this.roles.isPartial(log);
   }
 
   #served(): JobLog[] {

@@ -112,6 +112,7 @@ export class JobFold {
       case 'homed':
         if (body.term > this.term || (body.term === this.term && id > this.#homed!.id)) this.#homed = { id, ...body };
         break;
+      case 'sharded':
       case 'lent':
         break;
       default:

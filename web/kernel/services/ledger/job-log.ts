@@ -63,6 +63,7 @@ export class JobLog {
   #of = new Map<IdentityId, { events: number; bytes: number; readonly actors: Set<PeerId> }>();
   /** The rows of settings. */
   readonly #settings: number[] = [];
+  #shardedRow: number | undefined;
   #size = 0;
   #bytes = 0;
   #entombed = false;
@@ -88,6 +89,15 @@ export class JobLog {
 
   get ended(): boolean {
     return this.denial !== undefined || this.limitReached !== undefined || this.fold.ended;
+  }
+
+  get isMarkedSharded(): boolean {
+    return this.#shardedRow !== undefined;
+  }
+
+  /** The copy of a group that has only computed shards. It looks like a job that has not started, and must never be run as one. */
+  get isExcerpt(): boolean {
+    return this.isMarkedSharded && this.fold.leases.version === 0 && this.fold.work.parts === 0;
   }
 
   /** Why the log takes no further results; undefined while it does. An unfinished job then fails, so that nobody computes in vain. */
@@ -165,7 +175,8 @@ export class JobLog {
     const prefix = this.clock.prefix(actor);
     if (prefix === 0 && this.clock.actorCount >= actorsPerJobMax && !this.clock.hasAny(actor))
       return `A job keeps events of at most ${actorsPerJobMax} tabs.`;
-    if (n > prefix + eventsAheadMax) return 'Earlier events of that tab are missing here; they must come first.';
+    if (n > prefix + eventsAheadMax && (body.kind !== 'sharded' || this.isMarkedSharded))
+      return 'Earlier events of that tab are missing here; they must come first.';
     return undefined;
   }
 
@@ -178,6 +189,7 @@ export class JobLog {
     this.#hold(row);
     this.version++;
     if (setting) this.#settings.push(row);
+    if (event.body.kind === 'sharded') this.#shardedRow ??= row;
     if (loose && !setting) this.#loose.push(row);
     return added;
   }
@@ -228,7 +240,7 @@ export class JobLog {
   }
 
   *settingsMissingFrom(theirs: IntervalClock): Generator<SignedEvent> {
-    for (const row of this.#settings)
+    for (const row of [this.#shardedRow ?? [], this.#settings].flat())
       if (!theirs.has(this.#table.authorAt(row).actor, this.#table.nAt(row))) yield this.#table.signedAt(row);
   }
 

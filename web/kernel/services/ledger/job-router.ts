@@ -125,6 +125,8 @@ export class JobRouter {
 
   /** Whether the home group, too, gets its work by leases. */
   #isSharding({ manifest, fold, size, clock }: JobLog): boolean {
-    return isShardable(manifest) && (fold.leases.size > 0 || size >= directEventsMax || clock.actorCount >= directActorsMax);
+    // Callers of an open job wait for each result, which a shard would delay.
+    const eventsMax = directEventsMax * (fold.open ? 4 : 1);
+    return isShardable(manifest) && (fold.leases.size > 0 || size >= eventsMax || clock.actorCount >= directActorsMax);
   }
 }

@@ -10,6 +10,8 @@ const askMoreAfterMs = 700;
 
 export class Members {
   #others: readonly Member[] = [];
+  /** Members that have agreed to store data, this tab among them. */
+  keepers: ReadonlySet<PeerId> = new Set();
 
   constructor(
     private readonly self: { readonly peer: PeerId; readonly identity: IdentityId },
@@ -18,6 +20,7 @@ export class Members {
 
   /** Takes the group view, and returns the members that are new in it. */
   replace(members: readonly Member[]): readonly Member[] {
+    this.keepers = new Set(members.filter(({ offer }) => offer?.storage.keeps).map(({ peer }) => peer));
     const before = new Set(this.#others.map((member) => member.peer));
     this.#others = members.filter((member) => member.peer !== this.self.peer);
     return this.#others.filter((member) => !before.has(member.peer));

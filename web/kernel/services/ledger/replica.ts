@@ -47,6 +47,7 @@ export class Replica {
   #searchAt: number;
   #busySince: number;
   #writing = false;
+  #slowdown = 1;
 
   constructor(
     private readonly host: ReplicaHost,
@@ -67,7 +68,9 @@ export class Replica {
     for (const link of this.#links.values()) if (link.failures === 0) link.dueAt = 0;
   }
 
-  tick(): void {
+  /** `slowdown` stretches the intervals of a tab that has many replicas. */
+  tick(slowdown: number): void {
+    this.#slowdown = slowdown;
     const { log } = this;
     const { roles } = this.host;
     const isHome = roles.isHome(log);
@@ -77,9 +80,9 @@ export class Replica {
     );
     for (const group of this.#links.keys()) if (!partners.includes(group)) this.#links.delete(group);
     for (const group of partners) void this.#poll(group);
-    const isHomeSilent = !isHome && [...this.#links.values()].some(({ failures }) => failures > 0);
+    const isHomeSilent = log.isExcerpt || (!isHome && [...this.#links.values()].some(({ failures }) => failures > 0));
     if (this.#now >= this.#searchAt && (isHomeSilent || (isHome && !log.ended))) void this.#search(isHome ? rivalSearchMs : idlePollMs);
-    if (log.ended || this.#writing) return;
+    if (log.ended || log.isExcerpt || this.#writing) return;
     this.#writing = true;
     void (isHome ? this.#appointStandbys() : this.#takeOverIfLost()).finally(() => (this.#writing = false));
   }
@@ -96,21 +99,23 @@ export class Replica {
   async #poll(group: GroupId): Promise<void> {
     const link = this.#links.get(group) ?? { answeredAt: this.#now, dueAt: 0, failures: 0, version: -1, busy: false };
     this.#links.set(group, link);
-    if (link.busy || this.#now < link.dueAt) return;
+    const { roles } = this.host;
+    const hasNews = roles.isHome(this.log) && link.failures === 0 && link.version !== this.log.version;
+    if (link.busy || this.#now < (hasNews ? Math.min(link.dueAt, link.answeredAt + pollMs) : link.dueAt)) return;
     link.busy = true;
     const { version } = this.log;
     if (await this.host.groups.sync(this.log, group)) Object.assign(link, { answeredAt: this.#now, failures: 0, version });
     else link.failures++;
-    const isUrgent = this.#hasWork && !this.host.roles.isHome(this.log);
+    const isUrgent = this.#hasWork && !roles.isHome(this.log) && roles.isFollowed(this.log);
     const retryMs = backOffMs(link.failures, pollMs, this.#silentMs(group) < standbyLostMs ? idlePollMs : backoffMsMax);
-    link.dueAt = this.#now + (link.failures > 0 ? retryMs : isUrgent ? pollMs : idlePollMs);
+    link.dueAt = this.#now + (link.failures > 0 ? retryMs : this.#slowdown * (isUrgent ? pollMs : idlePollMs));
     link.busy = false;
   }
 
-  /** 0 until an exchange has failed, so that a tab that was frozen does not blame the others. */
+  /** 0 until two exchanges have failed, so that a tab that was frozen does not blame the others. */
   #silentMs(group: GroupId): number {
     const link = this.#links.get(group);
-    return link === undefined || link.failures === 0 ? 0 : this.#now - link.answeredAt;
+    return link === undefined || link.failures < 2 ? 0 : this.#now - link.answeredAt;
   }
 
   /** Asks other holders of the job, which may know of a takeover. */
@@ -123,7 +128,7 @@ export class Replica {
     const announcers = found.ok && found.value.body.online ? found.value.body.groups.map(({ group }) => group) : [];
     const others = new Set([...[fold.settings.home, ...fold.homes].filter(isOther), ...announcers.filter(isOther).slice(0, 2)]);
     await Promise.all([...others].map((group) => groups.sync(this.log, group)));
-    this.#searchAt = this.#now + againMs;
+    this.#searchAt = this.#now + this.#slowdown * againMs;
   }
 
   #liveStandbys(): GroupId[] {

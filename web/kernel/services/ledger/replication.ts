@@ -10,6 +10,7 @@ import type { Relations } from './relations.ts';
 import { Replica, type ReplicaHost } from './replica.ts';
 
 const tickMs = 500;
+const replicasAtFullPace = 20;
 
 export class Replication {
   /** Jobs that are unfinished, or have changed since their last exchange. */
@@ -66,10 +67,11 @@ export class Replication {
 
   #tick(): void {
     const { context, roles } = this.host;
+    const replicas = [...this.#active.values()].filter(({ replica }) => replica !== undefined).length;
     for (const [log, entry] of this.#active) {
       const isKept = this.book.get(log.id) === log && log.denial === undefined;
       entry.replica = isKept && this.#isResponsible(log) ? (entry.replica ?? new Replica(this.host, log)) : undefined;
-      entry.replica?.tick();
+      entry.replica?.tick(Math.max(1, replicas / replicasAtFullPace));
       if (entry.replica !== undefined && roles.standbyRank(log) !== undefined) entry.backup.asStandby();
       if (isKept && log.manifest.submitter === context.self.identity) entry.backup.asSubmitter();
       if (isKept) entry.backup.retryDue();

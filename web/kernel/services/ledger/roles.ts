@@ -17,8 +17,8 @@ export class Roles {
   }
 
   /** Anybody can sign a takeover, so none deposes the home that the submitter has named. */
-  isHome({ fold }: JobLog): boolean {
-    return this.answersFor(fold.settings.home) || this.answersFor(fold.homes[0]!);
+  isHome({ fold, isExcerpt }: JobLog): boolean {
+    return !isExcerpt && (this.answersFor(fold.settings.home) || this.answersFor(fold.homes[0]!));
   }
 
   /** 1 for the first standby, and so on; undefined if this group is none. */

@@ -99,6 +99,8 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
 
   function describe(log: JobLog): Partial<JobSummary> {
     const placement = router.describe(log);
+    if (log.isExcerpt && roles.isFollowed(log) && !log.ended)
+      return { ...placement, reason: "Waiting for a group that has the job's ledger." };
     const noMemory = log.ended ? undefined : book.noRoomFor(self.identity, eventBytesMax);
     if (noMemory !== undefined) return { ...placement, unwritable: true, reason: `${noMemory} The job waits until older jobs expire.` };
     const isOverQuota = placement.sharding === undefined && log.quotaOf({ identity: self.identity, actor: self.peer }) !== undefined;

@@ -39,6 +39,7 @@ function rootStatus(root: JobLog, writer: IdentityId, groups: readonly GroupId[]
       return { shard, needed: rangesOf(current).slice(0, shardFragmentsMax) };
     }),
     free: free.map(({ range, round, said }) => ({ part: batchAt(range[0]), range, round, voted: said !== undefined })),
+    isMarkedSharded: root.isMarkedSharded,
     leasedItems: countItems(fold.leases.leased),
     undecidedItems: fold.items - fold.committed - fold.failed,
     eventsLeft: root.roomFor(writer),

@@ -132,6 +132,7 @@ export class Coordinator {
     const { part, round, ranges, stolenFrom } = plan;
     const previous = (await this.#checkpointHolders(ranges)).filter((group) => group !== to).slice(0, previousGroupsMax);
     await this.#write({ kind: 'leased', ...(part && { part }), round, ranges, to, workers, previous });
+    if (!status.isMarkedSharded) await this.#write({ kind: 'sharded' });
     if (stolenFrom !== undefined) await this.#revoke(stolenFrom, ranges);
   }
 

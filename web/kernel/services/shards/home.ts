@@ -115,16 +115,17 @@ export class Home {
     );
   }
 
-  /** Returns the groups that hold the bundle. If no other group takes it, one has to do. */
+  /** Returns the groups that hold the bundle. If no other group takes it, one has to do. @throws FaultError */
   async #backUp({ bundle, groups }: Delivery): Promise<GroupId[]> {
     const { context, caller, view } = this.host;
-    const source = groups[0]!;
+    const [source, own] = [groups[0]!, context.self.group()];
     const since = context.platform.clock.now() - heartbeatTimeoutMs / 3;
     const linked = [...this.#callers].filter(([, at]) => at > since).map(([group]) => group);
     const neighbours = view.neighbours.filter(({ up }) => up).map(({ group }) => group);
-    const candidates = [...new Set([...linked, ...neighbours, context.self.group()])].filter((group) => group !== source);
+    const candidates = [...new Set([...linked, ...neighbours, own])].filter((group) => group !== source);
     const request = { ids: [bundle], groups: [source] };
-    for (const group of rankByRendezvous(bundle, candidates).slice(0, backupAttemptsMax)) {
+    for (const group of new Set([...rankByRendezvous(bundle, candidates).slice(0, backupAttemptsMax), own])) {
+      if (group === source) continue;
       const kept = await caller.call(group, (peer) =>
         whileResponsive(
           context,
@@ -134,6 +135,8 @@ export class Home {
         ),
       );
       if (kept.ok) return [source, group];
+      // Only this group is believed when it says that results are damaged or missing.
+      if (group === own && (kept.fault.code === 'malformed' || kept.fault.code === 'not-found')) unwrap(kept);
     }
     return [source];
   }
