@@ -32,6 +32,14 @@ test.each(['nobody', 'strangers'])('the home group is lost at once with its subm
   expect(net.runs).toBeLessThan(360);
 });
 
+test('a new job survives the loss of a home with a single donor', async () => {
+  const net = await TestNetwork.open('lone donor', { groups: 3, size: 2 });
+  const job = await net.map(10);
+  await net.clock.advance(2_500);
+  await net.kill(net.tabs.slice(0, 2));
+  expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(10));
+});
+
 test('a group that holds shards is lost at once', async () => {
   const net = await TestNetwork.open('group lost');
   const job = await runningJob(net, 200);

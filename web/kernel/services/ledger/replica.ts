@@ -6,7 +6,7 @@
 import { backOffMs } from '../../lib/back-off.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
-import { takeoverAfterMs } from '../../limits.ts';
+import { ackStoresMin, takeoverAfterMs } from '../../limits.ts';
 import type { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { isShardable } from '../../protocol/job-manifest.ts';
@@ -14,6 +14,7 @@ import { standbysMax } from '../../protocol/shard.ts';
 import type { ServiceContext } from '../../service.ts';
 import { jobKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from './job-log.ts';
+import type { Members } from './members.ts';
 import type { Roles } from './roles.ts';
 import type { Writer } from './writer.ts';
 
@@ -21,7 +22,7 @@ const pollMs = 1_000;
 const idlePollMs = 5_000;
 const rivalSearchMs = 15_000;
 const standbyLostMs = 60_000;
-/** A job that is not sharded gets standbys only after it has had work for this long. */
+/** A job that is not sharded gets standbys only after it has had work for this long, unless its home has few stores. */
 const unprotectedMs = 30_000;
 const backoffMsMax = 60_000;
 
@@ -30,6 +31,7 @@ export interface ReplicaHost {
   readonly roles: Roles;
   readonly groups: GroupSync;
   readonly writer: Writer;
+  readonly members: Members;
 }
 
 /** This tab's exchanges with one other group. */
@@ -138,7 +140,8 @@ export class Replica {
   /** Neighbours to fill the vacancies among the standbys. Those that fail stay in the list, but take no place. */
   #candidates(): GroupId[] {
     const { fold, manifest, id, ended } = this.log;
-    if (!isShardable(manifest) || ended || (fold.leases.version === 0 && this.#now - this.#busySince < unprotectedMs)) return [];
+    const isAtRisk = this.#now - this.#busySince >= unprotectedMs || this.host.members.keepers.size < ackStoresMin;
+    if (!isShardable(manifest) || ended || (fold.leases.version === 0 && !isAtRisk)) return [];
     const neighbours = (this.host.roles.view?.neighbours ?? [])
       .filter(({ up, answersFor }) => up && !fold.homes.some((group) => answersFor.includes(group)))
       .map(({ group }) => group);

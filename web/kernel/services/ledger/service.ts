@@ -91,7 +91,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const groups = new GroupSync(context, book, relations, antiEntropy, send);
   const locator = new Locator(context, roles, groups, shards);
   const finder = new Finder(context, book, roles, groups, locator);
-  const replication = new Replication({ context, roles, groups, writer }, book, election, relations);
+  const replication = new Replication({ context, roles, groups, writer, members }, book, election, relations);
   let loading: Promise<void> | undefined;
   let running = false;
   let readsLong = false;
