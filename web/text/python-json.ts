@@ -1,8 +1,8 @@
 // JSON as the input of a Python job: the code gets what json.loads returns, and pages get what JSON.parse returns.
 import { concatBytes } from '../kernel/lib/bytes.ts';
 import { parseJson } from '../kernel/lib/exact-json.ts';
-import { encodeValue } from '../kernel/lib/value-codec.ts';
-import { encodedPythonValue } from '../kernel/lib/python/encoded-value.ts';
+import { decodeValue, encodeValue } from '../kernel/lib/value-codec.ts';
+import { encodedPythonValue, pythonBytesOf } from '../kernel/lib/python/encoded-value.ts';
 
 /** What JavaScript may change: 2.0 and 1e3 become integers, large integers floats, and integer keys move to the front. */
 const inexact = /\.0+(?!\d)|\de|[\d.]{16}|"\d+"\s*:/i;
@@ -16,6 +16,9 @@ export function parseJsonForPython(text: string): unknown {
     node('json', sized(str32, new TextEncoder().encode(text)), node('javascript', sized(bin32, encodeValue(value)))),
   );
 }
+
+/** What a page shows of a value that may have been parsed for Python. */
+export const shownValue = (value: unknown): unknown => (pythonBytesOf(value) === undefined ? value : decodeValue(encodeValue(value)));
 
 const node = (tag: string, ...parts: Uint8Array[]) => concatBytes([Uint8Array.of(fixarray + 1 + parts.length), encodeValue(tag), ...parts]);
 

@@ -16,11 +16,11 @@ export function MoreInput({ job }: { job: Job }) {
   const [step, setStep] = useState<Step | null>(null);
   const [appended, setAppended] = useState('');
   const closing = useCommand();
-  const expires = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest.expires);
+  const { expires, runtime } = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest) ?? {};
   const under = step !== null && step.kind !== 'failed';
 
   const append = async () => {
-    const inputs = checkInput(draft);
+    const inputs = checkInput(draft, runtime);
     if ('sentence' in inputs) {
       setProblem(inputs.sentence);
       return;

@@ -124,9 +124,9 @@ export function checkDraft(draft: Draft): Checked {
   const files = filesOf(draft);
   wrong('Code', codeProblem(draft));
   wrong('Files', filesProblem(files.filter(({ role }) => role !== 'program')));
-  const inputs: ReadyInputs | Wrong = draft.open && isBlank(draft) ? { items: [] } : checkInput(draft);
+  const inputs: ReadyInputs | Wrong = draft.open && isBlank(draft) ? { items: [] } : checkInput(draft, draft.runtime);
   if ('sentence' in inputs) wrong('Input', inputs.sentence);
-  const args = jsonOf(draft.args);
+  const args = jsonOf(draft.args, draft.runtime);
   if ('sentence' in args) wrong('Arguments', `The arguments are not valid JSON: ${args.sentence}`);
   if (draft.reduce.trim() !== '')
     wrong('Reduce', draft.runtime === 'python' ? pythonProblem(draft.reduce, 'reduce') : moduleProblem(draft.reduce, '(values) => value'));

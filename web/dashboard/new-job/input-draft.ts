@@ -4,6 +4,8 @@ import { segmentBytesMax } from '../../kernel/limits.ts';
 import { rowOf } from '../../kernel/lib/table-row.ts';
 import { linesOf } from '../../text/lines.ts';
 import type { TableOptions } from '../../text/table-options.ts';
+import { jsonMembers } from '../../text/json-members.ts';
+import { parseJsonForPython } from '../../text/python-json.ts';
 import { referenceIn } from '../data/reference.ts';
 import { generatorProblem } from './generator.ts';
 import { jsonOf } from './json-of.ts';
@@ -73,7 +75,7 @@ export interface Wrong {
 /** A file that is an item goes through donors' memory whole. */
 export const tooLarge = (files: readonly File[]): File[] => files.filter(({ size }) => size >= segmentBytesMax);
 
-export function checkInput(draft: InputDraft): ReadyInputs | Wrong {
+export function checkInput(draft: InputDraft, runtime?: string): ReadyInputs | Wrong {
   const { kind, text, file, itemFiles } = draft;
   switch (kind) {
     case 'lines': {
@@ -106,7 +108,9 @@ export function checkInput(draft: InputDraft): ReadyInputs | Wrong {
       if ('sentence' in json) return { sentence: `The input is not valid JSON: ${json.sentence}` };
       if (!Array.isArray(json.value))
         return { sentence: 'The input is valid JSON but no list: each item of a list becomes one call of your code.' };
-      return json.value.length === 0 ? { sentence: 'The list is empty: there is nothing to run.' } : { items: json.value };
+      return json.value.length === 0
+        ? { sentence: 'The list is empty: there is nothing to run.' }
+        : { items: runtime === 'python' ? jsonMembers(text.json).map(parseJsonForPython) : json.value };
     }
     case 'range': {
       const range = rangeOf(text.range);

@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState, type ReactNode } from 'react';
 import { itemMsDefault } from '../../kernel/limits.ts';
+import { shownValue } from '../../text/python-json.ts';
 import { Empty } from '../pieces/pieces.tsx';
 import { sentenceOf, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
@@ -76,7 +77,7 @@ export function TryBar({
         kind: 'tried',
         stamp: draft,
         tried,
-        values: new Map(chosen.indices.map((index, i) => [index, chosen.values[i]])),
+        values: new Map(chosen.indices.map((index, i) => [index, shownValue(chosen.values[i])])),
         of: chosen.of,
       });
     } catch (error) {

@@ -7,7 +7,7 @@ import type { Form } from '../arguments.ts';
 import { offer, sdkOf, statusOf, type Status } from '../page-calls.ts';
 import { inputsMax, lineOf, Reading, type Piece } from '../page-results.ts';
 import { typed } from '../../text/typed-json.ts';
-import { inputsOf, jobIn, valueIn } from './job-in-body.ts';
+import { inputsOf, jobIn, pythonItemsIn, valueIn } from './job-in-body.ts';
 import { answerAppRequest, type AppRequest } from './page-app-requests.ts';
 import { answerSoap, type SoapAnswer } from './soap.ts';
 
@@ -47,8 +47,8 @@ class GatewayPage {
   }
 
   async submit(body: string): Promise<Status> {
-    const spec = await jobIn(await fetch(body));
     const net = await this.#connect();
+    const spec = await jobIn(await fetch(body), net.encodedValues === true);
     return statusOf(await net.submit(spec), net);
   }
 
@@ -111,8 +111,11 @@ class GatewayPage {
 
   /** Answers with the index of the first that was added. */
   async append(id: string, body: string): Promise<number> {
-    const inputs = inputsOf(await valueIn(await fetch(body), 'More input'));
-    return (await this.#find(id)).append(inputs);
+    const text = await (await fetch(body)).text();
+    const inputs = inputsOf(await valueIn(new Response(text), 'More input'));
+    const job = await this.#find(id);
+    const isPython = (await this.#connect()).encodedValues === true && (await job.source()).runtime === 'python';
+    return job.append((isPython ? pythonItemsIn(text) : undefined) ?? inputs);
   }
 
   async change(id: string, to: 'pause' | 'resume' | 'cancel' | 'close'): Promise<Status> {

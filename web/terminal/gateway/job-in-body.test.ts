@@ -1,8 +1,22 @@
 import { expect, test } from 'vitest';
+import { parseJsonForPython } from '../../text/python-json.ts';
 import { jobIn } from './job-in-body.ts';
 
 test.each(['42', 'run-7', '1.10', '12345678901234567890'])('a form passes the seed %s as written', async (seed) => {
   const form = new FormData();
   form.set('seed', seed);
   expect(await jobIn(new Response(form))).toMatchObject({ seed });
+});
+
+test('a Python job gets its JSON as json.loads reads it', async () => {
+  const items = ['2.0', '{"2": [1e3, "],\\":"], "1": {}}', '7'];
+  const expected = { inputs: { items: items.map(parseJsonForPython) }, args: parseJsonForPython('1.0') };
+  const body = (runtime: string, inputs: string) => new Response(`{"runtime": "${runtime}", "inputs": ${inputs}, "args": 1.0}`);
+  const form = new FormData();
+  for (const [name, value] of Object.entries({ runtime: 'python', inputs: `${items.join('\r\n')}\n\n`, args: '1.0' }))
+    form.set(name, value);
+  for (const request of [body('python', `[${items.join()}]`), body('python', `{"items": [${items.join()}]}`), new Response(form)])
+    expect(await jobIn(request)).toMatchObject(expected);
+  expect(await jobIn(body('python', '{"range": [0, 2]}'))).toMatchObject({ inputs: { range: [0, 2] } });
+  expect(await jobIn(body('js', '[2.0]'))).toMatchObject({ inputs: { items: [2] }, args: 1 });
 });

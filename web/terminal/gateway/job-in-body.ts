@@ -1,16 +1,19 @@
 // The job that a request asks for: JSON with what the SDK's `submit` takes, or the fields and files of a form, as `curl -F` sends them.
 import type { Inputs, JobSpec } from '../../sdk/types.ts';
+import { jsonField, jsonMembers } from '../../text/json-members.ts';
 import { linesIn, textIn } from '../../text/lines.ts';
+import { parseJsonForPython } from '../../text/python-json.ts';
 import { parseTyped } from '../../text/typed-json.ts';
 
 const nameCharsMax = 200;
 
 export const badInput = (sentence: string) => Object.assign(new Error(sentence), { code: 'bad-input' });
 
-/** @throws Error with code 'bad-input' for what is no job; what else can be wrong with it, the SDK says */
-export async function jobIn(request: Response): Promise<JobSpec> {
+/** `encodedValues`: the site takes exact Python values. @throws Error with code 'bad-input' for what is no job; what else can be wrong with it, the SDK says */
+export async function jobIn(request: Response, encodedValues = true): Promise<JobSpec> {
   const isForm = request.headers.get('content-type')?.startsWith('multipart/form-data') === true;
-  const given = isForm ? await specOf(await request.formData()) : await valueIn(request, 'A job');
+  const body = isForm ? await request.formData() : await request.text();
+  const given = typeof body === 'string' ? valueOf(body, 'A job is asked for in JSON') : await specOf(body);
   if (typeof given !== 'object' || given === null || Array.isArray(given))
     throw badInput('A job is one object: { "code": ..., "inputs": [...] }.');
   const { inputs, expiresAt, ...spec } = given as Partial<Record<keyof JobSpec, unknown>>;
@@ -20,8 +23,28 @@ export async function jobIn(request: Response): Promise<JobSpec> {
     name: typeof code === 'string' && runtime === 'wasi' ? code.slice(0, nameCharsMax) : 'map',
     ...spec,
     inputs: inputsOf(inputs),
+    ...(runtime === 'python' && encodedValues && (await pythonValuesIn(body))),
     ...(expiresAt !== undefined && { expiresAt: typeof expiresAt === 'string' ? new Date(expiresAt) : expiresAt }),
   } as JobSpec;
+}
+
+/** A value with typed forms, such as those of the Python client, already says what it is. */
+const forPython = (json: string): unknown => (json.includes('"$') ? parseTyped(json) : parseJsonForPython(json));
+
+/** The items in `inputs` as Python's json.loads reads them; undefined if it is no list of values. */
+export function pythonItemsIn(inputs: string): Inputs | undefined {
+  const list = inputs.trimStart().startsWith('{') && jsonMembers(inputs).length === 2 ? jsonField(inputs, 'items') : inputs;
+  return list?.trimStart().startsWith('[') ? { items: jsonMembers(list).map(forPython) } : undefined;
+}
+
+async function pythonValuesIn(body: string | FormData): Promise<Partial<JobSpec>> {
+  const field = async (name: string) => {
+    const value = typeof body === 'string' ? jsonField(body, name) : body.getAll(name).at(-1);
+    return typeof value === 'object' ? textIn(new Uint8Array(await value.arrayBuffer())) : value;
+  };
+  const [items, args] = [await field('inputs'), await field('args')];
+  const inputs = items && pythonItemsIn(typeof body === 'string' ? items : `[${items.replaceAll('\n', ',')}]`);
+  return { ...(inputs && { inputs }), ...(args !== undefined && { args: forPython(args) }) };
 }
 
 export const inputsOf = (given: unknown): Inputs => (Array.isArray(given) ? { items: given as readonly unknown[] } : (given as Inputs));
