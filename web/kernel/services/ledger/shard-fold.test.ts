@@ -44,7 +44,9 @@ test('decisions, leases and homes do not depend on the order of events', () => {
     .chain((bodies) => fc.tuple(fc.constant(bodies), fc.shuffledSubarray([...bodies.keys()], { minLength: bodies.length })));
   const stateOf = (fold: JobFold) => [fold.state, fold.decidedSpans(0, 100), new Set(fold.leases.list()), fold.homes];
   fc.assert(
-    fc.property(shuffled, ([bodies, order]) => void expect(stateOf(foldOf(bodies, order))).toEqual(stateOf(foldOf(bodies)))),
+    fc.property(shuffled, ([bodies, order]) => {
+      expect(stateOf(foldOf(bodies, order))).toEqual(stateOf(foldOf(bodies)));
+    }),
     { seed: 39, numRuns: 400 },
   );
 });
