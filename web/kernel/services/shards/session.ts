@@ -238,7 +238,8 @@ export class Session {
     const summary = jobs.get(this.job);
     if (summary !== undefined && !summary.away) return request(context.self.peer);
     let first: Outcome<T> | undefined;
-    for (const group of this.#homes) {
+    // A standby that took over in a partition does not name the original home, to which it yields afterwards.
+    for (const group of new Set([...this.#homes, ...(summary ? [summary.home, summary.manifest.home] : [])])) {
       const outcome = await caller.call(group, (peer) => whileResponsive(context, context.platform.clock, peer, request(peer)));
       if (outcome.ok) return outcome;
       first ??= outcome;
