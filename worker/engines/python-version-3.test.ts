@@ -33,6 +33,13 @@ def run(item, task):
 const fakeNumpy = 'import random\nclass mtrand: _rand = random.Random()\nGenerator = RandomState = mtrand';
 const encoded = (expression: string) => python.runEncoded(encodeValue(expression));
 
+test('strftime knows the GNU directives, and raises for one that it lacks', async () => {
+  await open(evaluating);
+  const formatted = (pattern: string) => python.run(`datetime(2020, 1, 5, 15).strftime(${JSON.stringify(pattern)})`);
+  expect(await formatted('é %-d %e %P %k %l %%k %f%z')).toBe('é 5  5 pm 15  3 %k 000000');
+  await expect(formatted('%Y %^a')).rejects.toThrow("does not support '%^a'");
+});
+
 test('JavaScript reads the same values as in version 2', async () => {
   const expression = `[
     None, __import__("math").nan, 2.0, -0.0, 2**53 + 1, -(10**30), "é😀", b"ab", bytearray(2), (1, (2,)), [0.5] * 20, range(5, 0, -2), frozenset([1]),

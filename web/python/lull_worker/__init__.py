@@ -8,6 +8,7 @@ import os
 import pathlib
 import random
 import sys
+import time
 from collections.abc import Iterable
 from types import FrameType
 from typing import Any, Callable
@@ -18,6 +19,7 @@ from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, Res
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
 from lull_worker.streams import Streams
+from lull_worker.strftime import portable_strftime
 
 _NUMPY_NOTICE = (
     "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64."
@@ -47,6 +49,7 @@ class Worker:
         self._encode_checkpoint = CheckpointEncoder(_loader, reduce_foreign).encode
         self._saved_generators: Any = None
         os.environ["PYTHONTZPATH"] = os.path.abspath(".lull/zoneinfo")
+        vars(time)["strftime"] = portable_strftime
         # Imported in the middle of an item, these would seed themselves differently in each worker.
         sys.modules["random"] = random
         random.seed()
