@@ -228,7 +228,7 @@ export const directActorsMax = actorsPerJobMax / 4;
 export const shardPartTargetMs = 5_000;
 /** A group loses its leases after this long without a heartbeat. */
 export const heartbeatTimeoutMs = 30_000;
-/** The first standby takes over after this long without an answer from home, the second after twice as long, then the submitter. */
+/** The first standby takes over after this long without an answer from home, the second after twice as long, then a reader. */
 export const takeoverAfterMs = 20_000;
 
 // Execution

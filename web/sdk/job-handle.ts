@@ -39,6 +39,7 @@ import { standingOf } from './standing.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from './types.ts';
 import type { Finding } from './usage-types.ts';
 
+const standbyWaitMs = 10_000;
 const refetchAfterMs = 1_000;
 const awaitsHoldersReason = 'Some results cannot be read until the browsers that store them are back online.';
 
@@ -62,6 +63,7 @@ export class JobHandle implements Job {
   #said = '';
   #closable = false;
   #checking = false;
+  #standbyDeadline: number | undefined;
   readonly #loadCheck = new LoadCheck();
   readonly #lost = new LostResults(
     () => this.host.bus(),
@@ -403,8 +405,9 @@ export class JobHandle implements Job {
       return;
     this.#checking = true;
     this.#stale = false;
+    this.#standbyDeadline ??= this.host.now() + standbyWaitMs;
     try {
-      this.setClosable(await isReplicated(this.host.bus(), summary));
+      this.setClosable(await isReplicated(this.host.bus(), summary, this.host.now() < this.#standbyDeadline));
     } finally {
       this.#checking = false;
     }

@@ -2,6 +2,7 @@
 import { checkLayers } from './layers-check.ts';
 import { hexOf } from '../kernel/lib/bytes.ts';
 import { isHex64, jobId, type JobId } from '../kernel/lib/ids.ts';
+import { hasEnded } from '../kernel/lib/job-ends.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { encodeWithFiles } from '../kernel/lib/value-codec.ts';
 import { itemMsDefault, jobItemsMax, jobsPublishEveryMs } from '../kernel/limits.ts';
@@ -26,6 +27,8 @@ import { mapSpec, runSpec } from './map-spec.ts';
 import { bytesOfObject, getObject, idIn, manifestOf, putObject, type StoredObject } from './objects.ts';
 import { OutdatedDonors } from './outdated-donors.ts';
 import { checkPrograms } from './program-check.ts';
+import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
+import { needsStandby } from './replication.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
 import { checkedExpiry, checkSpec, savesItems } from './spec-checks.ts';
 import { StorageWaits } from './storage-waits.ts';
@@ -238,7 +241,7 @@ export function createLull(host: KernelHost): Lull {
       for (let tries = 0; tries < 3 && !summaries.has(job); tries++) await jobHost.nextChange(2 * jobsPublishEveryMs);
       const summary = summaries.get(job);
       if (summary !== undefined) handle.update(explain(summary));
-      return acknowledged > 0 && acknowledgedCopies > 0;
+      return acknowledged > 0 && acknowledgedCopies > 0 && !(await needsStandby(bus(), manifest));
     } finally {
       underWay.delete(manifest.nonce);
     }
@@ -253,9 +256,11 @@ export function createLull(host: KernelHost): Lull {
    */
   const untilClosable = async (handle: JobHandle): Promise<void> => {
     const until = host.clock.now() + closableMsMax;
+    const isOver = () => hasEnded(summaries.get(handle.id as JobId) ?? handle);
     const mayKeep = ({ peer, store, offer }: GroupView['members'][number]) =>
       peer !== bus().self.peer && store !== null && (offer === null || offer.storage.keeps);
-    while (!handle.closable && host.clock.now() < until && (view === undefined || view.members.some(mayKeep))) {
+    const mayBeKept = async () => view === undefined || view.members.some(mayKeep) || (await storingNeighbours(bus())).length > 0;
+    while (!handle.closable && !isOver() && host.clock.now() < until && (await mayBeKept())) {
       await handle.checkClosable(true);
       if (!handle.closable) await jobHost.nextChange(closableLookMs);
     }
@@ -412,7 +417,11 @@ export function createLull(host: KernelHost): Lull {
     find: (id) => finds.run(() => find(id)),
     async put(data, options) {
       await host.started;
-      return puts.run(() => wholly(() => putObject(bus(), data, host.clock.wall(), options)));
+      return puts.run(async () => {
+        const stored = await wholly(() => putObject(bus(), data, host.clock.wall(), options));
+        const isCopied = stored.copies === 0 && (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object]));
+        return isCopied ? { ...stored, copies: 1 } : stored;
+      });
     },
     async get(ref, options) {
       await heard();

@@ -1,33 +1,50 @@
-// Whether a job would survive this tab: another live member knows it, and others hold its code and input.
+// Whether a job would survive this tab: somebody else has its ledger, its code and its input.
+import type { ObjectId } from '../kernel/lib/ids.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../kernel/protocol/contracts/membership.ts';
-import { sharedFilesOf } from '../kernel/protocol/job-manifest.ts';
+import { isShardable, sharedFilesOf, type JobManifest } from '../kernel/protocol/job-manifest.ts';
 import type { Bus } from '../kernel/service.ts';
+import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
 
-export async function isReplicated(bus: Bus, { id, manifest, items }: JobSummary): Promise<boolean> {
+/** Whether the job would rest on one other browser at most, although other groups could hold it. */
+export async function needsStandby(bus: Bus, manifest: JobManifest): Promise<boolean> {
+  const keepers = (await otherStores(bus)).filter(({ offer }) => offer?.storage.keeps !== false);
+  return isShardable(manifest) && keepers.length < 2 && (await storingNeighbours(bus)).length > 0;
+}
+
+/** `isPatient`: a standby that is needed may still come, so this group alone is not enough. */
+export async function isReplicated(bus: Bus, job: JobSummary, isPatient = false): Promise<boolean> {
+  const objects = await objectsOf(bus, job);
+  if (objects === undefined) return false;
+  if (job.manifest.submitter === bus.self.identity && (job.away || (await needsStandby(bus, job.manifest)))) {
+    const homes = await bus.ask(ledgerContract, 'replicas', 'update', { job: job.id });
+    if (homes.ok && (await copyToAnyOf(bus, homes.value.body.groups, objects))) return true;
+    if (isPatient) return false;
+  }
+  const others = await otherStores(bus);
+  if (others.length === 0) return false;
+  for (const id of objects) {
+    const held = await bus.ask(blocksContract, 'objects', 'lookup', { id });
+    if (!held.ok || held.value.body.copies < 1) return false;
+  }
+  for (const { peer } of others) if ((await bus.ask(ledgerContract, 'jobs', 'get', { job: job.id }, { peer })).ok) return true;
+  return false;
+}
+
+async function otherStores(bus: Bus): Promise<Member[]> {
   const view = await bus.ask(membershipContract, 'members', 'query', {});
   const isOther = (member: Member) => member.peer !== bus.self.peer && member.store !== null && member.status === 'alive';
-  const others = view.ok ? view.value.body.members.filter(isOther) : [];
-  if (others.length === 0) return false;
-  const { code, reduce } = manifest;
+  return view.ok ? view.value.body.members.filter(isOther) : [];
+}
+
+async function objectsOf(bus: Bus, { id, manifest, items }: JobSummary): Promise<ObjectId[] | undefined> {
   const inputs = [manifest.input];
   if (manifest.open === true) {
     const grown = await bus.ask(ledgerContract, 'batches', 'query', { job: id, from: 0, end: items });
-    if (!grown.ok) return false;
+    if (!grown.ok) return undefined;
     inputs.push(...grown.value.body.batches.map(({ input }) => input));
   }
-  const shared = sharedFilesOf(manifest).map(({ object }) => object);
-  const objects = [code, reduce, ...shared, ...inputs.map((input) => ('object' in input ? input.object : null))].filter(
-    (object) => object !== null,
-  );
-  for (const object of new Set(objects)) {
-    const held = await bus.ask(blocksContract, 'objects', 'lookup', { id: object });
-    if (!held.ok || held.value.body.copies < 1) return false;
-  }
-  for (const { peer } of others) {
-    const known = await bus.ask(ledgerContract, 'jobs', 'get', { job: id }, { peer });
-    if (known.ok) return true;
-  }
-  return false;
+  const named = [...sharedFilesOf(manifest), ...inputs].flatMap((each) => ('object' in each ? [each.object] : []));
+  return [...new Set([manifest.code, ...(manifest.reduce === null ? [] : [manifest.reduce]), ...named])];
 }

@@ -32,12 +32,20 @@ test.each(['nobody', 'strangers'])('the home group is lost at once with its subm
   expect(net.runs).toBeLessThan(360);
 });
 
-test('a new job survives the loss of a home with a single donor', async () => {
-  const net = await TestNetwork.open('lone donor', { groups: 3, size: 2 });
+test.each([0, 1])('a job survives the loss of a home with %i donors as soon as it is submitted', async (donors) => {
+  const net = await TestNetwork.open('few donors', { groups: 3, size: 2, viewers: 2 - donors });
   const job = await net.map(10);
-  await net.clock.advance(2_500);
+  expect(job.closable).toBe(true);
   await net.kill(net.tabs.slice(0, 2));
   expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(10));
+});
+
+test('a file outlives a tab that has just opened a group of its own', async () => {
+  const net = await TestNetwork.open('lone put', { groups: 2, size: 2 });
+  const visitor = await net.join('visitor', false);
+  const file = await net.settle(visitor.lull.ready.then(() => visitor.lull.put('kept elsewhere')));
+  await net.kill([visitor]);
+  expect(await (await net.settle(net.tabs[0]!.lull.get(file))).text()).toBe('kept elsewhere');
 });
 
 test('a group that holds shards is lost at once', async () => {

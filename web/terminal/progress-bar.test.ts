@@ -6,6 +6,10 @@ test('the bar tells what is known and fits its line', () => {
   const status = { id: '', name: '', reason: '', closable: true, others: 2, state: 'running', progress } as const;
   expect(progressLine(status, 100)).toBe('######.................. 500 of 2,000  1 failed  12/s  3 min left');
   expect(progressLine(status, 20)).toHaveLength(19);
-  const nothing = { ...status, others: 0, progress: { ...progress, committed: 0, failed: 0, ratePerSecond: 0, etaSeconds: null } };
+  const nothing = {
+    ...status,
+    others: 0,
+    progress: { ...progress, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null },
+  };
   expect(progressLine(nothing, 100)).toBe('........................ 0 of 2,000  nobody else is here yet');
 });

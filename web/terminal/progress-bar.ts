@@ -14,7 +14,11 @@ export function progressLine({ state, reason, progress, others }: Status, column
     ...(failed > 0 ? [`${whole.format(failed)} failed`] : []),
     ...(ratePerSecond > 0 ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : whole.format(ratePerSecond)}/s`] : []),
     ...(etaSeconds !== null && etaSeconds > 0 ? [`${duration(etaSeconds)} left`] : []),
-    ...(others === 0 ? ['nobody else is here yet'] : committed === 0 && state === 'queued' ? ['waiting for somebody idle'] : []),
+    ...(others === 0 && progress.running === 0
+      ? ['nobody else is here yet']
+      : committed === 0 && state === 'queued'
+        ? ['waiting for somebody idle']
+        : []),
     ...(state === 'paused' ? ['paused'] : []),
     ...(reason === '' ? [] : [reason]),
   ];

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { runSharded } from './run.ts';
 
 test.each([
-  ['35', ['groups cut', 'checked', 'open']],
+  ['5', ['group lost', 'groups cut', 'checked', 'open']],
   ['17', ['group lost', 'groups cut', 'plain', 'checkpoints']],
 ])(
   'the invariants hold across shards with seed %s: %j',

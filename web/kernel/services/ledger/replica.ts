@@ -2,7 +2,7 @@
 //
 //   home      pushes to its standbys, replaces those that are silent, and looks for a rival home after a partition
 //   standby   polls the home, and takes over after a timeout that grows with its rank
-//   follower  polls the home; only the submitter takes over, after all standbys
+//   follower  polls the home, and takes over after all standbys
 import { backOffMs } from '../../lib/back-off.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
@@ -143,7 +143,10 @@ export class Replica {
     const isAtRisk = this.#now - this.#busySince >= unprotectedMs || this.host.members.keepers.size < ackStoresMin;
     if (!isShardable(manifest) || ended || (fold.leases.version === 0 && !isAtRisk)) return [];
     const neighbours = (this.host.roles.view?.neighbours ?? [])
-      .filter(({ up, answersFor }) => up && !fold.homes.some((group) => answersFor.includes(group)))
+      .filter(
+        ({ up, answersFor, states }) =>
+          up && states.some((state) => state !== 'off') && !fold.homes.some((group) => answersFor.includes(group)),
+      )
       .map(({ group }) => group);
     let vacancies = standbysMax - this.#liveStandbys().length;
     return rankByRendezvous(`standby ${id}`, neighbours).filter((group) => vacancies > 0 && (this.#silentMs(group) > 0 || vacancies-- > 0));
@@ -159,7 +162,8 @@ export class Replica {
     const { context, roles, writer } = this.host;
     const { fold, manifest } = this.log;
     const [home, ...standbys] = fold.homes as [GroupId, ...GroupId[]];
-    const rank = roles.standbyRank(this.log) ?? (manifest.submitter === context.self.identity ? standbysMax + 1 : Infinity);
+    const rank =
+      roles.standbyRank(this.log) ?? (isShardable(manifest) || manifest.submitter === context.self.identity ? standbysMax + 1 : Infinity);
     if (this.#silentMs(home) < rank * takeoverAfterMs) return;
     if (isShardable(manifest)) return this.#claimHome(standbys.filter((group) => !roles.answersFor(group)));
     // An older job moves for good, so its home must be gone and not merely out of this tab's reach.

@@ -49,6 +49,12 @@ export class Replication {
     await this.host.groups.sync(log, log.fold.homes[0]!);
   }
 
+  async syncHomes(log: JobLog): Promise<GroupId[]> {
+    const others = log.fold.homes.filter((group) => !this.host.roles.answersFor(group));
+    const synced = await Promise.all(others.map((group) => this.host.groups.sync(log, group)));
+    return others.filter((_, i) => synced[i]);
+  }
+
   /** While this group drains, its ledgers follow its data to `heir`. */
   handOverTo(heir: GroupId | null): void {
     if (heir !== this.#handover?.heir) this.#handover = heir === null ? undefined : { heir, sent: new WeakMap(), busy: false };

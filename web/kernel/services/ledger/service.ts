@@ -361,6 +361,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         return { jobs: finder.latestOf(submitter) };
       },
     },
+    replicas: { update: async ({ job }) => ({ groups: await replication.syncHomes(await logOf(job)) }) },
     aliases: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
     forks: {
       query: async ({ job, actors }, call) => ({ actors: answerForkedActors(await logOf(job, call), actors) }),

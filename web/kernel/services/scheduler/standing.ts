@@ -1,5 +1,6 @@
 // How a job is doing in this group: what every member's own kernel says about it, together with the ledger. Any member can answer this.
 import type { JobId } from '../../lib/ids.ts';
+import { hasEnded } from '../../lib/job-ends.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { countItems, union } from '../../lib/range-list.ts';
 import type { ReplyOf } from '../../protocol/contract.ts';
@@ -51,7 +52,8 @@ export async function standingOf(
     summary.sharding && unwrap(await context.ask(ledgerContract, 'leases', 'query', { job, groups: [context.self.group()] })).body;
   const { records } = unwrap(await context.ask(queueContract, 'records', 'query', { job })).body;
   const count = (state: (typeof records)[number]['state']) => records.filter((record) => record.state === state).length;
-  const lentItems = root === undefined ? 0 : root.leasedItems - countItems(union(root.leases.flatMap(({ shard }) => shard.open)));
+  const lentItems =
+    root === undefined || hasEnded(summary) ? 0 : root.leasedItems - countItems(union(root.leases.flatMap(({ shard }) => shard.open)));
   return { ...ledgerFacts(summary), waiting: count('waiting'), claimed: count('claimed'), lentItems, members: await Promise.all(asked) };
 }
 

@@ -1,0 +1,32 @@
+// Has another group keep copies of objects, for a tab whose own group has too few donors.
+import { GroupCaller } from '../kernel/group-caller.ts';
+import type { GroupId, ObjectId } from '../kernel/lib/ids.ts';
+import { slowLineMsMax } from '../kernel/limits.ts';
+import { blocksContract, objectsPerBackupMax } from '../kernel/protocol/contracts/blocks.ts';
+import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
+import type { Bus } from '../kernel/service.ts';
+
+/** True once one of `groups` has all of the objects on disk. */
+export async function copyToAnyOf(bus: Bus, groups: readonly GroupId[], objects: readonly ObjectId[]): Promise<boolean> {
+  const caller = new GroupCaller(bus);
+  const copyTo = async (group: GroupId) => {
+    for (let at = 0; at < objects.length; at += objectsPerBackupMax) {
+      const request = { ids: objects.slice(at, at + objectsPerBackupMax), groups: [bus.self.group()] };
+      const kept = await caller.call(group, (peer) =>
+        bus.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowLineMsMax }),
+      );
+      if (!kept.ok) return false;
+    }
+    return true;
+  };
+  for (const group of groups) if (await copyTo(group)) return true;
+  return false;
+}
+
+/** Neighbours that have a donor, or that a new tab has not heard from yet. */
+export async function storingNeighbours(bus: Bus): Promise<GroupId[]> {
+  const view = await bus.ask(groupsContract, 'neighbours', 'query', {});
+  return (view.ok ? view.value.body.neighbours : [])
+    .filter(({ up, heardMsAgo, states }) => heardMsAgo === null || (up && states.some((state) => state !== 'off')))
+    .map(({ group }) => group);
+}
