@@ -1,6 +1,7 @@
 // S9: what each giver's own tab says it gave is what the taker's tab says it took, and every decided item is counted once.
 import type { JobId } from '../kernel/lib/ids.ts';
-import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
+import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
+import { ledgerContract, type DecidedSpan } from '../kernel/protocol/contracts/ledger.ts';
 import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 import type { UsageLine } from '../kernel/protocol/usage.ts';
 import type { Bus } from '../kernel/service.ts';
@@ -32,13 +33,24 @@ async function difference(job: JobId, taker: Bus, givers: readonly Bus[]): Promi
   const [debits = [], ...credits] = await Promise.all([taker, ...givers].map((bus) => linesAt(bus, job)));
   const spans = (await spansOf(taker, job)) ?? [];
   const decided = spans.reduce((sum, { range, checked }) => sum + (range[1] - range[0]) * (1 + (checked?.others.length ?? 0)), 0);
-  const metered = debits.reduce((sum, { used }) => sum + used.calls! - used.unmetered!, 0);
-  if (metered !== decided) return `${metered} items are metered, and ${decided} decided`;
+  const counted = debits.reduce((sum, { used }) => sum + used.calls!, 0);
+  if (counted !== decided) return `${counted} items are counted, and ${decided} decided`;
+  const unmetered = debits.reduce((sum, { used }) => sum + used.unmetered!, 0);
+  if (unmetered > 0 && unmetered > (await lostVotes(taker, spans))) return `${unmetered} items are not metered`;
   for (const [i, { self }] of givers.entries()) {
     const [gave, took] = [credits[i]!, debits].map((lines) => JSON.stringify(lines.filter(({ giver }) => giver === self.identity)));
     if (gave !== took) return `a giver has ${gave}, and the taker ${took}`;
   }
   return undefined;
+}
+
+/** A checked item survives the loss of one voter's result object, but that voter's readings were in it. */
+async function lostVotes(bus: Bus, spans: readonly DecidedSpan[]): Promise<number> {
+  let items = 0;
+  for (const { range, result, checked } of spans)
+    for (const id of checked === undefined ? [] : [result, ...checked.others.map((other) => other.result)])
+      if (!(await bus.ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: 30_000 })).ok) items += range[1] - range[0];
+  return items;
 }
 
 async function linesAt(bus: Bus, of: JobId): Promise<UsageLine[]> {
