@@ -41,7 +41,11 @@ export class DataBackup {
     const groups = [...this.log.fold.homes];
     const ids = this.log.inputs().filter((id) => !this.#inputs.has(id));
     for (const id of ids) this.#inputs.add(id);
-    for (const { event } of this.log.computed(this.#resultRow)) if (event.body.shard === undefined) ids.push(event.body.result);
+    for (const { event } of this.log.computed(this.#resultRow)) {
+      const { result, shard } = event.body;
+      // A bundle with one group found no backup when it was delivered. Its holders announce it.
+      if (shard === undefined || shard.groups.length === 1) ids.push(result);
+    }
     this.#resultRow = this.log.size;
     for (const id of ids) this.#enqueue({ id, groups, isBundle: false, attempts: 0 });
   }
