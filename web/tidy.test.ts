@@ -240,7 +240,7 @@ const recorded = {
     frame: '8c93e7250dfad2cb',
     groups: '177ad5f4628c8c33',
     hello: '6a5894b741da523d',
-    ledger: 'e751acc377c25149',
+    ledger: '069e8773b881c06c',
     shards: 'c5a538bde1220dc3',
     membership: '75eee461507335fd',
     names: 'f74c82aefbbfbe8d',

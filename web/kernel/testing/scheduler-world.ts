@@ -3,8 +3,6 @@ import { Dispatcher } from '../dispatcher.ts';
 import {
   eventId,
   groupId,
-  type EventId,
-  type GroupId,
   jobId,
   makePeerId,
   objectId,
@@ -61,8 +59,6 @@ export interface WorldJob {
   readonly spans: { range: Range; tookMs: number; by: IdentityId }[];
   unloadable: number;
   readonly long: LongItem[];
-  /** What is undecided of each, as the ledger would say. */
-  loans: { event: EventId; actor: PeerId; to: GroupId; round: number; open: [number, number][] }[];
 }
 export interface Run {
   readonly record: RecordId;
@@ -99,7 +95,6 @@ export class World {
       spans: [],
       unloadable: 0,
       long: [],
-      loans: [],
     };
     this.jobs.set(job.id, job);
     this.tell();
@@ -409,7 +404,6 @@ export class Tab {
       return job;
     };
     return {
-      loans: { query: ({ job }: { job: JobId }) => ({ loans: find(job).loans }) },
       jobs: { query: () => ({ jobs: [...this.world.jobs.values()].map((job) => this.world.summary(job)) }) },
       decisions: {
         lookup: ({ job, from, end }: { job: JobId; from: number; end?: number }) => ({
