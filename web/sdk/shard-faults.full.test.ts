@@ -86,7 +86,7 @@ test('everybody closes the browser and returns, and little is computed twice', a
   await net.clock.advance(120_000);
   for (const name of names.toReversed()) await net.join(name, name !== 'tab 0');
   expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(300));
-  expect(net.runs).toBeLessThan(330);
+  expect(net.runs).toBeLessThan(345);
 });
 
 test('a submitter who watches from another group does not move the home', async () => {

@@ -48,6 +48,7 @@ export class Replica {
   readonly #links = new Map<GroupId, Link>();
   #searchAt: number;
   #busySince: number;
+  #standbyHeardAt = -Infinity;
   #writing = false;
   #slowdown = 1;
 
@@ -129,7 +130,10 @@ export class Replica {
     const found = await this.host.context.ask(trackerContract, 'groups', 'lookup', { key: jobKey(id) });
     const announcers = found.ok && found.value.body.online ? found.value.body.groups.map(({ group }) => group) : [];
     const others = new Set([...[fold.settings.home, ...fold.homes].filter(isOther), ...announcers.filter(isOther).slice(0, 2)]);
-    await Promise.all([...others].map((group) => groups.sync(this.log, group)));
+    const ask = async (group: GroupId) => {
+      if ((await groups.sync(this.log, group)) && fold.homes.includes(group)) this.#standbyHeardAt = this.#now;
+    };
+    await Promise.all([...others].map(ask));
     this.#searchAt = this.#now + this.#slowdown * againMs;
   }
 
@@ -165,6 +169,8 @@ export class Replica {
     const rank =
       roles.standbyRank(this.log) ?? (isShardable(manifest) || manifest.submitter === context.self.identity ? standbysMax + 1 : Infinity);
     if (this.#silentMs(home) < rank * takeoverAfterMs) return;
+    // A reader that merely cannot reach the home leaves the decision to the standbys.
+    if (rank > standbysMax && this.#now - this.#standbyHeardAt < standbyLostMs) return;
     if (isShardable(manifest)) return this.#claimHome(standbys.filter((group) => !roles.answersFor(group)));
     // An older job moves for good, so its home must be gone and not merely out of this tab's reach.
     const found = await context.ask(trackerContract, 'contacts', 'get', { group: home });

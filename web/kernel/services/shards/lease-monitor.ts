@@ -60,7 +60,9 @@ export class LeaseMonitor {
     state.heardAt = this.clock.now();
     state.workers = workers;
     if (report === undefined) return;
-    if (countItems(report.pending) < countItems(state.report?.pending ?? shard.ranges)) state.movedAt = state.heardAt;
+    // Items that were taken away are no progress.
+    if (countItems(report.pending) < countItems(intersect(state.report?.pending ?? shard.ranges, report.open)))
+      state.movedAt = state.heardAt;
     state.report = report;
   }
 
@@ -88,9 +90,11 @@ export class LeaseMonitor {
     const open = new Set(leases.map(({ shard }) => shard.lease));
     for (const lease of this.#leases.keys()) if (!open.has(lease)) this.#leases.delete(lease);
     return leases.filter(({ shard }) => {
-      const { heardAt, deliveredAt } = this.#lease(shard);
+      const { heardAt, deliveredAt, report } = this.#lease(shard);
       if (now - heardAt > heartbeatTimeoutMs) return true;
       if (now - deliveredAt <= this.#deliveryTimeoutMs(shard, itemMs)) return false;
+      // A shard that has only waited behind other jobs is not the group's fault.
+      if (countItems(report?.unstarted ?? []) === countItems(shard.open)) return true;
       const group = this.group(shard.to);
       group.deliveredItems = 0;
       group.barredUntil = now + backOffMs(++group.timeouts, 5 * shardMsMax);

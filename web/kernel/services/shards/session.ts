@@ -51,7 +51,7 @@ export class Session {
   #heartbeatAt = 0;
   #censusAt = 0;
   #wantedMore = false;
-  readonly #couriers = new Map<EventId, { readonly courier: Courier; readonly since: number; dueAt: number }>();
+  readonly #couriers = new Map<EventId, { readonly courier: Courier; readonly since: number; dueAt: number; triedAt: number }>();
 
   constructor(
     private readonly host: ShardHost,
@@ -92,7 +92,9 @@ export class Session {
       this.#deliverDue(summary, shards);
     }
     const { workers } = this.#capacity;
-    const mayAsk = this.isChosen && !this.isBackingOff && (summary === undefined || isRunning(summary));
+    // Backpressure: results that cannot be bundled or sent must not pile up.
+    const isCongested = [...this.#couriers.values()].some(({ triedAt }) => this.#now - triedAt > flushAfterMs);
+    const mayAsk = this.isChosen && !isCongested && !this.isBackingOff && (summary === undefined || isRunning(summary));
     const wantsMore = mayAsk && needsShard(pending, workers, this.#grant?.itemMs ?? null);
     if (!mayAsk || workers === 0) this.isStarved = this.isChosen;
     const isUrgent = wantsMore && !this.#wantedMore && this.#heartbeatAt !== Infinity;
@@ -212,13 +214,14 @@ export class Session {
       const decided = countItems(decidedOf(local));
       if (decided === 0) continue;
       const courier = new Courier(this.host.context, this.job, summary.manifest, this.#callHome);
-      const entry = this.#couriers.get(shard.lease) ?? { courier, since: this.#now, dueAt: 0 };
+      const entry = this.#couriers.get(shard.lease) ?? { courier, since: this.#now, dueAt: 0, triedAt: Infinity };
       this.#couriers.set(shard.lease, entry);
       // Home sizes shards by the first results, and failures may end the job.
       const isAwaited = this.#grant?.itemMs === null || failed > summary.manifest.failuresMax;
       const isRipe = this.#now - entry.since >= (isAwaited ? stallMs / 4 : flushAfterMs) && decided >= (this.#grant?.deliveryItemsMin ?? 1);
       if (this.#now < entry.dueAt || !(pending.length === 0 || isRipe || !isRunning(summary))) continue;
       entry.dueAt = Infinity;
+      entry.triedAt = Math.min(entry.triedAt, this.#now);
       void retryLater(this.host, this.#deliver(entry.courier, shard)).then(
         () => (entry.dueAt = this.#now + redeliverAfterMs * (1 + Math.min(10, this.#failures))),
       );
