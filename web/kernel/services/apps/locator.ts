@@ -24,9 +24,9 @@ export class AppLocator {
     return (await this.#lookup(`app ${id}`)).groups.flatMap(({ contacts }) => contacts.slice(0, askedPerGroup));
   }
 
-  /** This identity's apps in other groups, each with a peer that knows it. */
-  async ownApps(): Promise<{ id: AppId; peer: PeerId }[]> {
-    const contactsByGroup = new Map<string, readonly PeerId[]>();
+  /** This identity's apps in other groups and at `members`, each with a peer that knows it. */
+  async ownApps(members: readonly PeerId[]): Promise<{ id: AppId; peer: PeerId }[]> {
+    const contactsByGroup = new Map<string, readonly PeerId[]>(members.map((peer) => [peer, [peer]]));
     for (let round = 0; round < ownerLookupsMax; round++) {
       const { groups, online } = await this.#lookup(`apps ${this.bus.self.identity}`);
       // Every tab does this periodically, and most own nothing: that is not worth a call to each neighbour.

@@ -68,10 +68,10 @@ export class Registry {
     }
   }
 
-  /** Learns this identity's apps in all groups, and brings the known ones up to date. */
-  async findOwn(): Promise<void> {
+  /** Learns this identity's apps in all groups, and brings the known ones up to date. `members` may not have told a new tab yet. */
+  async findOwn(members: readonly PeerId[] = []): Promise<void> {
     const known = this.all.filter((app) => app.manifest.owner === this.context.self.identity && !hasEnded(app));
-    const unknown = (await this.#locator.ownApps()).filter(({ id }) => !this.#apps.has(id));
+    const unknown = (await this.#locator.ownApps(members)).filter(({ id }) => !this.#apps.has(id));
     await Promise.all([...unknown.map(({ id, peer }) => this.#poll(id, [peer])), ...known.map((app) => this.refresh(app))]);
   }
 

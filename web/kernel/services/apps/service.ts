@@ -167,7 +167,11 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         },
       },
       owned: {
-        lookup: () => registry.findOwn().then(() => ({})),
+        lookup: async () => {
+          await context.ask(membershipContract, 'members', 'lookup', {});
+          await registry.findOwn(registry.people.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
+          return {};
+        },
         query: (_, { identity }) => ({
           apps: registry.all.filter((app) => app.manifest.owner === identity && !hasEnded(app)).map(({ id }) => id),
         }),
