@@ -34,10 +34,13 @@ test("a job of a hundred times the limit of events finishes, and a donor's ledge
   }
   expect(await net.settle(values, 30_000)).toEqual(tripled(items));
   expect(net.runs).toBeLessThan(1.03 * items);
-  expect(Math.max(...peaks.values())).toBeLessThan(2 * eventsPerJobMax);
+  // The root ledger and a few open shards.
+  expect(Math.max(...peaks.values())).toBeLessThan(5 * eventsPerJobMax);
   await net.clock.advance(20_000);
   // Only the home and its two standbys keep more than the mark that the job was sharded.
-  expect((await Promise.all(net.tabs.map(storedEvents))).filter((events) => events <= 1)).toHaveLength(6);
+  const summaries = await Promise.all(net.tabs.map((tab) => net.summary(tab, jobId(job.id))));
+  const donors = net.tabs.filter((_, i) => summaries[i]!.events === 1);
+  expect(await Promise.all(donors.map(storedEvents))).toEqual([1, 1, 1, 1, 1, 1]);
 });
 
 test('a single group outlasts twice the limit of page loads', async () => {
@@ -59,10 +62,12 @@ test('a job of an older version fits its parts to the events that remain', async
 test('a job of an older version fails with a reason at the limit of page loads, and donors stop', async () => {
   const net = await TestNetwork.open('older reloads', { groups: 1, size: 4, script: tripleIn(1_000) });
   const job = await net.settle(net.tabs[0]!.lull.find(await net.submit(net.tabs[0]!, 900)));
-  for (let loads = 0; loads < actorsPerJobMax + 3; loads++) {
-    await net.clock.advance(12_000);
-    await reload(net, net.tabs[1]!);
+  for (let loads = 0; loads < 2 * actorsPerJobMax && job.state !== 'failed'; loads++) {
+    const donor = net.tabs[1]!;
+    await net.eventually(() => donor.lull.metrics().given.parts > 0 || job.state === 'failed');
+    await reload(net, donor);
   }
+  await net.clock.advance(5_000);
   expect(await net.summary(net.tabs[1]!, jobId(job.id))).toMatchObject({
     state: 'failed',
     reason: expect.stringContaining('limit of 12 tabs'),

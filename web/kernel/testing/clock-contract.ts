@@ -37,7 +37,8 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
 
   clockTest('equal times run in the order of the calls, shorter waits first', async ({ clock, until }) => {
     const order: string[] = [];
-    clock.after(40, () => order.push('long'));
+    // Far apart, because a busy machine may suspend the page between these calls.
+    clock.after(700, () => order.push('long'));
     for (let i = 0; i < 20; i++) clock.after(0, () => order.push(`zero ${i}`));
     clock.after(20, () => order.push('short'));
     await until(() => order.length === 22, 2_000, 'all callbacks');

@@ -2,6 +2,7 @@
 import type { GroupId } from '../../kernel/lib/ids.ts';
 import type { Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
+import { putSegments } from '../objects.ts';
 import type { Job, JobSpec, Lull } from '../types.ts';
 import { lullOf } from './lull-of.ts';
 
@@ -63,8 +64,11 @@ export class TestNetwork extends TestGroup {
   }
 
   /** Submits a job over a range. */
-  map(items: number, options: Partial<JobSpec> = {}, { lull }: Tab = this.tabs[0]!): Promise<Job> {
-    return this.settle(lull.submit({ name: 'triple', code: 'export default (n) => 3 * n', inputs: { range: [0, items] }, ...options }));
+  async map(items: number, options: Partial<JobSpec> = {}, { lull, kernel }: Tab = this.tabs[0]!): Promise<Job> {
+    // Code given as text is read through a Blob in real time, which would make runs differ.
+    const stored = { name: 'triple.mjs', type: 'text/javascript', expires: this.clock.wall() + 30 * 86_400_000 };
+    const code = await this.settle(putSegments(kernel.bus, [new TextEncoder().encode('export default (n) => 3 * n')], stored));
+    return this.settle(lull.submit({ name: 'triple', code, inputs: { range: [0, items] }, ...options }));
   }
 
   /** Advances time until `work` is done. */

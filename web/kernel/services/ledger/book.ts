@@ -286,6 +286,7 @@ export class Book {
     const ops = events.map(({ id, signed }): WriteOp => ({ table: 'events', key: eventKey(log.id, id), value: encodeWire(signed) }));
     const written = await this.platform.storage.write(ops);
     if (!written.ok) return written;
+    if (!this.#logs.has(log.id)) void this.#delete(ops.map(({ table, key }) => ({ table, key, delete: true })));
     if (this.#logs.get(log.id) !== log) return failure('not-found', 'The job has expired.');
     if (log.fold.settings.cancelled) {
       // The job was cancelled while these were being written.
