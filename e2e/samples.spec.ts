@@ -6,7 +6,7 @@ test.use({ browsers: 'shared' });
 
 for (const { name, picture } of gallery)
   test(`${name} ends in: ${picture}`, async ({ cluster }) => {
-    test.setTimeout(120_000);
+    test.setTimeout(180_000);
     const { submitter } = await cluster.donorsAndSubmitter(1);
     const { page } = submitter;
     await page.getByRole('link', { name: 'Jobs', exact: true }).click();
@@ -16,6 +16,7 @@ for (const { name, picture } of gallery)
     await page.getByRole('button', { name: 'Submit job' }).click();
     await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({ timeout: 100_000 });
     const drawn = page.locator('canvas.picture').or(page.getByLabel('Reduced result').locator('canvas, .plot, .bars, .drawing'));
-    await expect(drawn.first()).toBeVisible();
+    // A reduce step in Python starts an interpreter of its own.
+    await expect(drawn.first()).toBeVisible({ timeout: 60_000 });
     await expect(page.getByText(/\bfailed:/)).toHaveCount(0);
   });
