@@ -16,6 +16,8 @@ const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.
 const sources = '{web,worker,signaling,e2e}';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/{dispersal,groups}.test.ts'];
+/** Tests of the full suite that mock a shared module, which has no effect once another file has loaded it. */
+const isolated = ['web/sdk/ledger-limits.full.test.ts'];
 
 /** A fresh clone knows nothing of how long each file takes: the simulator's, which take longest, are not to be the last, each alone on one core. */
 class LongestFirst extends BaseSequencer {
@@ -53,7 +55,8 @@ export default defineConfig({
     root: '.',
     projects: [
       { extends: true, root: '.', test: { name: 'quick', include: [`${sources}/**/*.test.{ts,tsx}`], exclude: fullSuite } },
-      { extends: true, root: '.', test: { name: 'full', include: fullSuite } },
+      { extends: true, root: '.', test: { name: 'full', include: fullSuite, exclude: isolated } },
+      { extends: true, root: '.', test: { name: 'isolated', include: isolated, isolate: true } },
     ],
     reporters: ['default', './e2e/failure-reporter.ts'],
     environment: 'node',

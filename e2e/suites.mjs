@@ -21,7 +21,7 @@ export const quick = [
 
 /** `npm run test:full`: needs what .ci/run installs. @type {readonly Step[]} */
 export const full = [
-  { name: 'unit', command: [...unitTests, '--project', 'full'] },
+  { name: 'unit', command: [...unitTests, '--project', 'full', '--project', 'isolated'] },
   { name: 'fixtures', command: ['node', 'e2e/run.mjs', '--plain', 'build-fixtures.ts'] },
   { name: 'python', command: ['npm', 'run', 'test:python'] },
   { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },

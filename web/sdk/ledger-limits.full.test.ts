@@ -34,8 +34,8 @@ test("a job of a hundred times the limit of events finishes, and a donor's ledge
   }
   expect(await net.settle(values, 30_000)).toEqual(tripled(items));
   expect(net.runs).toBeLessThan(1.03 * items);
-  // The root ledger and a few open shards.
-  expect(Math.max(...peaks.values())).toBeLessThan(5 * eventsPerJobMax);
+  // The root ledger and the open shards.
+  expect(Math.max(...peaks.values())).toBeLessThan(2 * eventsPerJobMax);
   await net.clock.advance(20_000);
   // Only the home and its two standbys keep more than the mark that the job was sharded.
   const summaries = await Promise.all(net.tabs.map((tab) => net.summary(tab, jobId(job.id))));
