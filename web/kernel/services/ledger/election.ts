@@ -1,7 +1,8 @@
 // Picks the member that acts for the group (rule 8). Two leaders at once only waste work.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
-import type { PeerId } from '../../lib/ids.ts';
+import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
+import { directActorsMax } from '../../limits.ts';
 import { isOutdatedTab } from '../../outdated-tab.ts';
 import type { Bus } from '../../service.ts';
 import type { JobLog } from './job-log.ts';
@@ -26,9 +27,12 @@ export class Election {
       `leader ${log?.id ?? ''}`,
       writers.map(({ peer }) => peer),
     );
+    // Where donors come and go so fast that they use up the ledger's authors, the submitter's tab is the steadier choice.
+    const isChurning = log !== undefined && log.clock.actorCount >= 2 * directActorsMax;
     const leader =
       ranked.find((peer) => log?.fold.leases.authors.has(peer)) ??
       ranked.find((peer) => log?.clock.hasAny(peer)) ??
+      ranked.find((peer) => isChurning && peerBelongsTo(peer, log.manifest.submitter)) ??
       ranked.find((peer) => this.members.keepers.has(peer)) ??
       ranked[0] ??
       this.bus.self.peer;
