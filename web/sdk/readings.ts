@@ -44,8 +44,7 @@ export class Readings {
           await job.nextChange(news.of(at));
           continue;
         }
-        const end = Math.min(items, at + resultsPerRead);
-        const { results } = await job.reader().read(at, end, 'final', decode);
+        const { results, end } = await job.reader().readBatch(at, Math.min(items, at + resultsPerRead), decode);
         for (const result of results) {
           if (result.index !== at) break;
           at++;
@@ -74,9 +73,13 @@ export class Readings {
     const fresh = async function* (ranges: Iterable<Span>): AsyncGenerator<Result, void> {
       for (const range of ranges) {
         for (const [first, end] of [...given.gaps(...range)]) {
-          for (const result of (await job.reader().read(first, end, 'final')).results) {
-            given.add(result.index, result.index + 1);
-            yield result;
+          for (let at = first; at < end;) {
+            const batch = await job.reader().readBatch(at, Math.min(end, at + resultsPerRead));
+            for (const result of batch.results) {
+              given.add(result.index, result.index + 1);
+              yield result;
+            }
+            at = batch.end;
           }
         }
       }

@@ -116,6 +116,40 @@ describe('reading results', () => {
   });
 });
 
+describe('reading a batch', () => {
+  function decided(items: number, value: unknown): MadeUpResults {
+    const world = new MadeUpResults(items);
+    for (let index = 0; index < items; index++) world.decide([index, index + 1], index + 1, world.blob(index, [value]));
+    return world;
+  }
+
+  it('stops after a mebibyte, and accepts only what it returns', async () => {
+    const world = decided(100, 'x'.repeat(400_000));
+    const { results, end } = await readerOf(world).readBatch(10, 100);
+    expect([results.map(({ index }) => index), end]).toEqual([[10, 11, 12], 13]);
+    expect(world.accepted.map(({ range }) => range[0])).toEqual([10, 11, 12]);
+  });
+
+  it('stops after a few parts, each of which may be in another group', async () => {
+    const { results, end } = await readerOf(decided(100, 1)).readBatch(0, 100);
+    expect([results.length, end]).toEqual([24, 24]);
+  });
+
+  it('shows the new result of an item that was computed again before a batch reached it', async () => {
+    const world = decided(5, 'x'.repeat(2_000_000));
+    const reader = readerOf(world);
+    await reader.readBatch(0, 5);
+    Object.assign(world.spans[1]!, { event: someEvent(9), result: world.blob(1, ['again']) });
+    expect((await reader.readBatch(1, 2)).results).toMatchObject([{ value: 'again' }]);
+  });
+
+  it('looks at the whole range when a result is missing', async () => {
+    const world = decided(100, 1);
+    world.away.add(world.spans[0]!.result);
+    expect(await readerOf(world).readBatch(0, 100)).toMatchObject({ end: 100, results: { length: 99 } });
+  });
+});
+
 describe('reading checked results', () => {
   const packed = (value: number) => unpack(pack([encodeValue(value)]))!;
   const stored = (world: MadeUpResults, value: number) => ({ result: world.blob(0, [value]), resultHash: hashOfPacked(packed(value)) });

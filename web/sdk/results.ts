@@ -13,17 +13,28 @@ import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../kernel/protocol/event.ts';
 import { checkingOf, type JobManifest } from '../kernel/protocol/job-manifest.ts';
+import type { Range } from '../kernel/protocol/schemas.ts';
 import type { Bus } from '../kernel/service.ts';
 import { LullError, valueOf } from './errors.ts';
-import { itemInput } from './item-input.ts';
+import { itemInput, type Decode } from './item-input.ts';
 import { manifestOf } from './objects.ts';
 import type { Result } from './types.ts';
 
 const spansPerQuery = 1_000;
+/** A stream fetches this much before it yields. Each span may need a bundle, and all must fit in the ledger's cache of them. */
+const spansPerBatch = 24;
+const bytesPerBatch = 1024 * 1024;
 /** How many result objects are fetched at the same time when results are read in order. Each takes a round trip or two. */
 const blobsAhead = 8;
 /** What a part hands in at once is far smaller. Somebody who names a larger object only wants to fill this page's memory. */
 const resultBlobBytesMax = bufferBytesMax;
+
+export interface Batch {
+  readonly results: Result[];
+  readonly missing: string | null;
+  /** The index up to which results were looked for. */
+  readonly end: number;
+}
 
 export class ResultReader {
   /** Undefined if the object is no result blob, which never changes. */
@@ -35,6 +46,7 @@ export class ResultReader {
    * one item.
    */
   readonly #showing = new RangeMap<DecidedSpan>();
+  #activeReads = 0;
 
   constructor(
     private readonly bus: () => Bus,
@@ -53,26 +65,23 @@ export class ResultReader {
   async #spans(from: number, end: number, view?: 'root'): Promise<DecidedSpan[]> {
     const found: DecidedSpan[] = [];
     for (let at = from; at < end;) {
-      const answer = valueOf(
-        await this.bus().ask(
-          ledgerContract,
-          'decisions',
-          'query',
-          { job: this.job, from: at, end, max: spansPerQuery, view },
-          { timeoutMs: slowLineMsMax },
-        ),
-        'The ledger did not answer',
-      );
-      const { spans } = answer.body;
-      for (const span of spans) {
-        const [first, last] = [Math.max(span.range[0], from), Math.min(span.range[1], end)];
-        if (first < last) found.push({ ...span, range: [first, last] });
-      }
-      const lastEnd = spans.at(-1)?.range[1];
-      if (spans.length < spansPerQuery || lastEnd === undefined) break;
-      at = lastEnd;
+      const page = await this.#page(at, end, spansPerQuery, view);
+      found.push(...page.spans);
+      at = page.end;
     }
     return found;
+  }
+
+  /** At most `max` spans, and the index up to which they are complete. */
+  async #page(from: number, end: number, max: number, view?: 'root'): Promise<{ spans: DecidedSpan[]; end: number }> {
+    const request = { job: this.job, from, end, max, view };
+    const reply = await this.bus().ask(ledgerContract, 'decisions', 'query', request, { timeoutMs: slowLineMsMax });
+    const { spans } = valueOf(reply, 'The ledger did not answer').body;
+    const clipped = spans.map((span): DecidedSpan => ({ ...span, range: [Math.max(span.range[0], from), Math.min(span.range[1], end)] }));
+    return {
+      spans: clipped.filter(({ range }) => range[0] < range[1]),
+      end: spans.length < max ? end : Math.min(end, spans.at(-1)!.range[1]),
+    };
   }
 
   /**
@@ -80,19 +89,43 @@ export class ResultReader {
    * If it cannot be read at all, its items have errors, because waiting would not change that. `final` leaves out results that
    * checks may still replace.
    */
-  async read(
-    from: number,
-    end: number,
-    which: 'all' | 'final' = 'all',
-    decode = decodeValue,
-  ): Promise<{ results: Result[]; missing: string | null }> {
+  async read(from: number, end: number, which: 'all' | 'final' = 'all', decode = decodeValue): Promise<Batch> {
+    return this.#read(await this.#spans(from, end), [from, end], which, decode, Infinity);
+  }
+
+  /** The final results of a first part of [from, end), small enough for a stream to stay prompt and bounded in memory. */
+  async readBatch(from: number, end: number, decode = decodeValue): Promise<Batch> {
+    const page = await this.#page(from, end, spansPerBatch);
+    const batch = await this.#read(page.spans, [from, page.end], 'final', decode, bytesPerBatch);
+    // Lost results must be found together, or they would be computed again one batch after the other.
+    return batch.missing === null || batch.end === end ? batch : this.read(from, end, 'final', decode);
+  }
+
+  async #read(spans: DecidedSpan[], range: Range, which: 'all' | 'final', decode: Decode, bytesMax: number): Promise<Batch> {
+    const isWanted = ({ checked, accepted }: DecidedSpan) => which === 'all' || accepted || checked?.provisional !== true;
+    const shown = this.#shown(spans.filter(isWanted), ...range).filter(isWanted);
+    this.#activeReads++;
+    try {
+      const { results, taken, unreadable, missing, end = range[1] } = await this.#fetchAll(shown, decode, bytesMax);
+      await this.#accept(taken);
+      for (const span of shown) if (span.range[0] < end) this.#showing.delete(...span.range);
+      if (which === 'final') await this.onRead?.(unreadable);
+      return { results, missing, end };
+    } finally {
+      // Spans that this reading did not reach may be shown by another.
+      if (--this.#activeReads === 0) this.#showing.delete(0, Infinity);
+    }
+  }
+
+  /** `end` is present if it stopped at `bytesMax`. */
+  async #fetchAll(shown: readonly DecidedSpan[], decode: Decode, bytesMax: number) {
     const results: Result[] = [];
     const taken: DecidedSpan[] = [];
     const unreadable: DecidedSpan[] = [];
     let missing: string | null = null;
-    const isWanted = ({ checked, accepted }: DecidedSpan) => which === 'all' || accepted || checked?.provisional !== true;
-    const shown = this.#shown((await this.#spans(from, end)).filter(isWanted), from, end).filter(isWanted);
+    let bytes = 0;
     for (const [i, span] of shown.entries()) {
+      if (bytes >= bytesMax) return { results, taken, unreadable, missing, end: span.range[0] };
       for (const { result, shard } of shown.slice(i, i + blobsAhead)) if (shard?.problem === undefined) void this.#blob(result);
       let blob: ResultBlob | undefined;
       try {
@@ -102,6 +135,7 @@ export class ResultReader {
         unreadable.push(span);
         continue;
       }
+      bytes += blob?.values.bytes.length ?? 0;
       for (let index = span.range[0]; index < span.range[1]; index++) {
         const result = blob === undefined ? undefined : await this.#result(blob, index, span, decode);
         results.push(result ?? (await this.#unreadable(index, span)));
@@ -112,10 +146,7 @@ export class ResultReader {
         else taken.push({ ...span, range: [index, index + 1] });
       }
     }
-    await this.#accept(taken);
-    for (const { range } of shown) this.#showing.delete(...range);
-    if (which === 'final') await this.onRead?.(unreadable);
-    return { results, missing };
+    return { results, taken, unreadable, missing };
   }
 
   /** `spans`, but with whatever another reading is showing now in its place. */
