@@ -168,4 +168,8 @@ test('with a seed, Math.random and crypto repeat, also across a checkpoint', asy
   const generator = 'let state = Math.random(); export default () => (state = (state * 997) % 1);';
   const refused = submitter!.page.evaluate((text) => globalThis.lull.map(text, [0, 1], { seed: 1 }).values(), generator);
   await expect(refused).rejects.toThrow(/create it inside the function.*allowRandomAtLoad = true/);
+
+  const fixed = 'let seed = 42;\nexport default () => (seed = (seed * 16807) % 2147483647);';
+  const [warned] = await submitter!.page.evaluate((text) => globalThis.lull.map(text, [0]).results(), fixed);
+  expect(warned!.logs).toEqual([expect.stringContaining('`let seed = 42;` runs once in each worker')]);
 });

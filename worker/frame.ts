@@ -154,8 +154,7 @@ function relay(host: MessagePort): void {
         sinceMs = performance.now();
         const url = blobUrl([job.code as string | Uint8Array<ArrayBuffer>]);
         urls = [url];
-        // JavaScript is loaded from its address.
-        if (engine === undefined) return command({ t: 'open', url, job: { ...job, code: '' } });
+        if (engine === undefined) return command({ t: 'open', url, job });
         const engineUrl = blobUrl([engine.script as Blob]);
         urls.push(engineUrl);
         return command({ t: 'open', url, job, engine: { url: engineUrl, assets: engine.assets } });

@@ -36,7 +36,7 @@ export interface SavedPiece {
 export interface Surroundings extends Semantics {
   /** Where a module can be imported from: the code of a JavaScript job. */
   readonly url: string;
-  /** The text of the code, for every other runtime. */
+  /** The text of the code. */
   readonly code: string;
   readonly shared: readonly ListedFile[];
   /** Bytes [from, end) of a shared file, by its place in the list. The page fetches them from whoever has them. */

@@ -1,15 +1,33 @@
 // JavaScript: an ES module whose default function is called for each item; of an app, `onCall` for each call.
 import { LoadError } from '../item-errors.ts';
 import { appOf, type AppModule } from './js-app.ts';
+import { fixedSeedLine } from './js-fixed-seed.ts';
 import type { Engine, Program } from './engine.ts';
 
+const fixedSeedWarning = (line: string) =>
+  `Lull: \`${line.trim().slice(0, 80)}\` runs once in each worker, so items on different workers may draw the same numbers. Create the ` +
+  'generator inside the function, seeded from the item. If it only makes constants, add `export const allowRandomAtLoad = true`.';
+
+/** A log belongs to an item, so the warning waits for the first one. */
+function warningOnce(run: Program['run'], warn: () => void): Program['run'] {
+  let hasWarned = false;
+  return (item, task) => {
+    if (!hasWarned) warn();
+    hasWarned = true;
+    return run(item, task);
+  };
+}
+
 export const js: Engine = {
-  async open({ url, app, epochMs, seed }) {
+  async open({ url, code, app, epochMs, seed, log }) {
     const load = () => import(/* @vite-ignore */ url) as Promise<{ default?: unknown; allowRandomAtLoad?: unknown } & AppModule>;
     if (app) return appOf(load, { at: epochMs, chance: seed });
     const module = await load();
     if (typeof module.default !== 'function')
       throw new LoadError('The code has no default function: it must have `export default (item, task) => ...`.');
-    return { run: module.default as Program['run'], allowRandomAtLoad: module.allowRandomAtLoad === true };
+    const run = module.default as Program['run'];
+    const allowRandomAtLoad = module.allowRandomAtLoad === true;
+    const suspect = allowRandomAtLoad ? undefined : fixedSeedLine(code);
+    return { run: suspect === undefined ? run : warningOnce(run, () => log(fixedSeedWarning(suspect))), allowRandomAtLoad };
   },
 };
