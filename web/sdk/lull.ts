@@ -31,7 +31,7 @@ import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
 import { needsStandby } from './replication.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
 import { checkedExpiry, checkSpec, savesItems } from './spec-checks.ts';
-import { StorageWaits } from './storage-waits.ts';
+import { StallMonitor } from './stall-monitor.ts';
 import { heldBack } from './standing.ts';
 import type { Inputs, Job, JobSpec, Lull, Metrics, ObjectRef } from './types.ts';
 import { storedFiles } from './shared-files.ts';
@@ -105,8 +105,8 @@ export function createLull(host: KernelHost): Lull {
     for (const summary of summaries.values()) handles.get(summary.id)?.update(explain(summary));
   };
   const outdated = new OutdatedDonors(bus, updateHandles);
-  const storageWaits = new StorageWaits(bus, updateHandles);
-  const explain = (summary: JobSummary) => storageWaits.explain(outdated.explain(summary));
+  const stalls = new StallMonitor(bus, updateHandles);
+  const explain = (summary: JobSummary) => stalls.explain(outdated.explain(summary));
   const jobHost = {
     bus,
     now: () => host.clock.now(),
@@ -188,7 +188,7 @@ export function createLull(host: KernelHost): Lull {
     // After a move to another group, or a restart of the kernel, a job that somebody holds must be followed anew.
     for (const { id, partial } of watched) if (partial) void bus().ask(ledgerContract, 'finds', 'lookup', { job: id });
     void outdated.refresh(watched, view?.members ?? []);
-    void storageWaits.refresh(watched, host.clock.now());
+    void stalls.refresh(watched, host.clock.now());
     host.clock.after(500, refresh);
   };
   refresh();

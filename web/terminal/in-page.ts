@@ -139,10 +139,6 @@ class TerminalPage {
     return this.#connected().usage(options);
   }
 
-  standing(): ReturnType<Job['standing']> {
-    return this.#begun().standing();
-  }
-
   async status(): Promise<Status> {
     return statusOf(this.#begun(), this.#connected());
   }

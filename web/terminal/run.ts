@@ -393,7 +393,7 @@ class Terminal {
   /** Shows how the job stands while `work` goes on. */
   async #drawing<T>(work: () => Promise<T>): Promise<T> {
     const drawing = new AbortController();
-    const stalls = new StallWatch(() => this.connection.call('standing'));
+    const stalls = new StallWatch();
     const draw = async () => {
       while (!drawing.signal.aborted) {
         const status = await this.connection.call('status');
@@ -404,8 +404,8 @@ class Terminal {
           this.#say(status.reason);
         }
         this.#bar.show(status);
-        const stall = this.command.quiet ? undefined : await stalls.check(status, performance.now()).catch(() => undefined);
-        if (stall !== undefined && !drawing.signal.aborted) this.#say(stall);
+        const stall = this.command.quiet ? undefined : stalls.check(status, performance.now());
+        if (stall !== undefined && stall !== outdatedDonorsReason) this.#say(stall);
         await sleep(drawEveryMs, undefined, { signal: drawing.signal });
       }
     };

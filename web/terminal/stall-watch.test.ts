@@ -1,34 +1,27 @@
 import { expect, test } from 'vitest';
-import type { MemberStanding, Standing } from '../sdk/types.ts';
 import { StallWatch } from './stall-watch.ts';
 
-/** Checks every 30 s, with these numbers of finished items. */
-async function messages(causes: readonly string[], finished: readonly number[], rest: Partial<Standing> = {}): Promise<string[]> {
-  const watch = new StallWatch(async () => ({
-    lentItems: 0,
-    ...rest,
-    members: causes.map((why) => ({ self: false, why }) as MemberStanding),
-  }));
-  const said = [];
-  for (const [at, committed] of finished.entries()) {
+/** Checks every 30 s, with these numbers of finished items and reasons. */
+function messages(...checks: [committed: number, reason: string][]): string[] {
+  const watch = new StallWatch();
+  return checks.flatMap(([committed, reason], at) => {
     const progress = { items: 9, committed, failed: 0, running: 0, ratePerSecond: 0, etaSeconds: null };
-    said.push(await watch.check({ state: 'running', progress }, at * 30_000));
-  }
-  return said.filter((message) => message !== undefined);
+    return watch.check({ state: 'running', reason, progress }, at * 30_000) ?? [];
+  });
 }
 
-test('a stall is reported once, with its cause', async () => {
-  expect(await messages(['No data.', 'No data.'], [1, 1, 1])).toEqual([expect.stringMatching(/They report: No data\.$/)]);
-  expect(await messages([], [0, 0])).toEqual(['Waiting for a donor to join.']);
+test('each reason for a stall is reported once', () => {
+  expect(messages([1, 'No data.'], [1, 'No data.'], [1, 'No donor.'], [1, 'No data.'])).toEqual(['No data.', 'No donor.']);
 });
 
-test('this group is not blamed for a job that runs in others', async () => {
-  expect(await messages(['Busy.'], [1, 1, 1], { lentItems: 5 })).toEqual([]);
-  expect(await messages([], [1, 1, 1], { homeGroup: 'Elm' })).toEqual(['Waiting for results from group Elm, which coordinates the job.']);
+test('progress, a long item, and waiting for more input are not stalls', () => {
+  expect(messages([1, 'Busy.'], [2, 'Busy.'], [3, 'Busy.'])).toEqual([]);
+  expect(messages([1, ''], [1, ''])).toEqual([]);
+  expect(messages([9, 'Waits for more input.'], [9, 'Waits for more input.'])).toEqual([]);
 });
 
-test('progress, a long item, and waiting for more input are not stalls', async () => {
-  expect(await messages(['Busy.'], [1, 2, 3])).toEqual([]);
-  expect(await messages(['Busy.', ''], [1, 1, 1])).toEqual([]);
-  expect(await messages(['Idle.'], [9, 9, 9])).toEqual([]);
+test('a finished job whose results cannot be fetched is a stall', () => {
+  const watch = new StallWatch();
+  const progress = { items: 9, committed: 9, failed: 0, running: 0, ratePerSecond: 0, etaSeconds: null };
+  expect([0, 30_000].map((at) => watch.check({ state: 'done', reason: 'Offline.', progress }, at))).toEqual([undefined, 'Offline.']);
 });

@@ -2,6 +2,7 @@
 import type { Job } from '../../sdk/types.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { noDonorRunningReason } from '../../kernel/protocol/exclusions.ts';
 import { sparesThePerson } from '../../kernel/protocol/reasons.ts';
 
 /** donate: this tab could compute. anyway: it could while somebody uses the machine, too. */
@@ -61,6 +62,8 @@ export function waitingOf({ job, mine, left, resources, donors, behind, waitsFor
   if (donors === 0 && reason.code !== '') return { words: `Only this tab could work on it just now. ${reason.sentence}`, wayOut };
   // Said before it happens, too: so nothing on the page moves whenever somebody touches the machine.
   if (donors === 0 && wayOut === 'anyway') return { words: 'Only this tab works on it, and only while nobody uses this machine.', wayOut };
-  if (waitsFor !== '') return { words: `${job.reason === '' ? 'Nobody works on it just now.' : job.reason} ${waitsFor}`, wayOut };
+  // `waitsFor` has the same causes, with their counts.
+  const isGeneral = job.reason === '' || job.reason.startsWith(noDonorRunningReason);
+  if (waitsFor !== '') return { words: `${isGeneral ? 'Nobody works on it just now.' : job.reason} ${waitsFor}`, wayOut };
   return own;
 }

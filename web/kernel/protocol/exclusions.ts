@@ -33,6 +33,8 @@ export type ExclusionCode = keyof typeof said;
 export const noStorageReason =
   'Waiting for storage: no donor has room for the results. The job continues when a donor joins or raises its storage limit.';
 
+export const noDonorRunningReason = 'No donor is running the job.';
+
 const isOurs = (code: string): code is ExclusionCode => Object.hasOwn(said, code);
 
 /** About another member; '' if nothing keeps the job from it. */

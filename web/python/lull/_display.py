@@ -76,8 +76,7 @@ class Display:
 def _waiting_reason(status: Any) -> str:
     if status["state"] == "paused":
         return "the job is paused"
-    is_alone = not (status["others"] or status["progress"]["running"] or status["state"] == "done")
-    return str(status["reason"] or ("waiting for a donor to join" if is_alone else ""))
+    return str(status["reason"])
 
 
 def _progress_line(status: Any) -> str:

@@ -1,0 +1,36 @@
+// Names the cause of a job's stall, from what its groups and the tracker report. Pure.
+import type { GroupId } from '../kernel/lib/ids.ts';
+import { groupNameOf } from '../kernel/lib/names.ts';
+import type { Census } from '../kernel/protocol/census.ts';
+import { constraintsOf, noDonorRunningReason, noStorageReason, type ExclusionCode } from '../kernel/protocol/exclusions.ts';
+
+export interface StallFacts {
+  /** How many donors must agree on a result. */
+  readonly quorum: number;
+  /** Why each member of the groups that were asked runs nothing of the job; '' for one that does. */
+  readonly exclusions: readonly string[];
+  /** The job's home, if it did not answer. */
+  readonly silentHome: GroupId | undefined;
+  /** Null while the server is unreachable. */
+  readonly census: Census | null;
+}
+
+const noStorage: ExclusionCode = 'no-storage';
+/** Visitors are no cause of a stall, and the others have nothing against the job. */
+const unremarkable: readonly string[] = ['not-asked', 'not-donating', 'other-tab', 'about-to', 'none-free', 'nothing-wanted'];
+
+/** '' if a donor is running the job, since a long item is no stall. */
+export function stallReason({ quorum, exclusions, silentHome, census }: StallFacts): string {
+  if (exclusions.includes(noStorage)) return noStorageReason;
+  if (exclusions.includes('')) return '';
+  if (silentHome !== undefined) return `Waiting for group ${groupNameOf(silentHome)}, which coordinates the job and does not respond.`;
+  // Without counts, so that the reason stays the same while members come and go.
+  const causes = constraintsOf(exclusions.filter((code) => !unremarkable.includes(code))).map(({ words }) => words);
+  if (census?.totals.donors === 0 && causes.length === 0) return 'Waiting for a donor to join.';
+  const largestGroup = census === null ? Infinity : Math.max(0, ...census.groups.map(({ stats }) => stats?.donors ?? 0));
+  if (quorum > 1 && largestGroup < quorum)
+    return `Waiting for more donors: ${quorum} in one group must agree on each result, and no group has more than ${largestGroup}.`;
+  if (census === null) return `${noDonorRunningReason} The server is unreachable, so no other group can join it.`;
+  if (causes.length > 0) return `${noDonorRunningReason} Donors report: ${causes.toSorted().join('; ')}.`;
+  return census.totals.cores === 0 ? 'Waiting for an idle donor: all machines are in use or paused.' : noDonorRunningReason;
+}
