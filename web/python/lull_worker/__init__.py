@@ -40,9 +40,10 @@ def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
 
 
 class Worker:
-    """Created before the job's module runs."""
+    """Created before the job's module runs. `seeded` says that the job has a seed."""
 
-    def __init__(self, reduce_foreign: Callable[[Any], Reduced | None]) -> None:
+    def __init__(self, reduce_foreign: Callable[[Any], Reduced | None], seeded: bool) -> None:
+        self._seeded = seeded
         self.decode_input = InputDecoder(_loader).decode
         self.decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
@@ -58,7 +59,7 @@ class Worker:
 
     def prepare(self, module: Any, args: Any) -> None:
         roots = [module, args, *_loader.objects.values()]
-        self.streams = Streams(roots, _loader.default_seeds, _loader.salt)
+        self.streams = Streams(roots, _loader.default_seeds, None if self._seeded else _loader.salt)
 
     def checkpoint(self, state: Any, callers: Iterable[FrameType]) -> list[bytes] | None:
         """None if resuming from this state could change the item's result."""

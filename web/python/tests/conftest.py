@@ -62,6 +62,7 @@ class Network:
         inputs = spec["inputs"]
         items = list(enumerate(range(*inputs["range"]) if "range" in inputs else inputs))
         semantics = {"version": 3, "seed": f"{int(spec.get('seed', 1000 + number)):08x}" * 8}
+        semantics["seeded"] = "seed" in spec
         shared = [{"role": "data", "path": k, "content": v} for k, v in spec["shared"].items()]
         job = dict(code=spec["code"], args=spec.get("args"), shared=shared, semantics=semantics)
         parts = [self.donor(**job, items=items[i :: self.workers]) for i in range(self.workers)]

@@ -20,7 +20,7 @@ with tempfile.TemporaryDirectory() as folder:
         path = pathlib.Path(file["path"])
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(file["content"])
-    worker = lull_worker.Worker(lambda value: None)
+    worker = lull_worker.Worker(lambda value: None, job["semantics"]["seeded"])
     module = sys.modules["job"] = types.ModuleType("job")
     module.__file__ = "job.py"
     exec(job["code"], vars(module))

@@ -58,6 +58,12 @@ def test_the_seed_option(draw):
     assert set(draw(None, seed=2)).isdisjoint(first)
 
 
+def test_the_seed_option_overrides_a_seed_in_the_code(draw):
+    first = draw(42, seed=1)
+    assert draw(7, workers=2, seed=1) == first
+    assert set(draw(42, seed=2)).isdisjoint(first)
+
+
 def test_consecutive_jobs_do_not_repeat_a_seeded_generator(network, script):
     run = script("SEED = 42" + STANDARD).run
     assert set(lull.map(run, [0])[0]).isdisjoint(lull.map(run, [0])[0])

@@ -405,7 +405,7 @@ def syntax(error):
 # The job
 
 
-def open_job(source, functions, version, checked):
+def open_job(source, functions, version, checked, seeded):
     """Runs the user's module and finds its function."""
     global outside, worker, entry, takes_task
     outside = functions
@@ -417,7 +417,7 @@ def open_job(source, functions, version, checked):
     module.__file__ = FILE
     try:
         if version >= 3:
-            worker = Worker(reduce_foreign)
+            worker = Worker(reduce_foreign, seeded)
         if checked:
             report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)

@@ -29,7 +29,7 @@ interface Checkpoint {
 
 /** The functions of program.py. */
 interface ProgramModule extends PyProxy {
-  open_job(source: string, functions: object, version: number, checked: boolean): void;
+  open_job(source: string, functions: object, version: number, checked: boolean, seeded: boolean): void;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
   run(index: number, item: unknown): unknown;
@@ -110,7 +110,7 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
     set: (values: unknown[]) => new Set(values),
     file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) => new File([bytes], name, { type }),
   };
-  program.open_job(around.code, functions, around.version ?? 2, around.checked === true);
+  program.open_job(around.code, functions, around.version ?? 2, around.checked === true, around.seeded === true);
   check();
 
   const { run } = program;
