@@ -16,6 +16,7 @@ from typing import Any, Callable
 from lull._modules import is_installed
 from lull._values.registry import Reduced
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
+from lull_worker.kept_generators import KeptGenerators, Seedings
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
 from lull_worker.streams import Streams
@@ -40,10 +41,13 @@ def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
 
 
 class Worker:
-    """Created before the job's module runs. `seeded` says that the job has a seed."""
+    """Created before the job's module runs. `seeded` and `checked` describe the job."""
 
-    def __init__(self, reduce_foreign: Callable[[Any], Reduced | None], seeded: bool) -> None:
-        self._seeded = seeded
+    def __init__(
+        self, reduce_foreign: Callable[[Any], Reduced | None], seeded: bool, checked: bool
+    ) -> None:
+        self._seeded, self._checked = seeded, checked
+        self._seedings = Seedings()
         self.decode_input = InputDecoder(_loader).decode
         self.decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
@@ -60,6 +64,9 @@ class Worker:
     def prepare(self, module: Any, args: Any) -> None:
         roots = [module, args, *_loader.objects.values()]
         self.streams = Streams(roots, _loader.default_seeds, None if self._seeded else _loader.salt)
+        self._kept_generators = KeptGenerators(
+            roots, self.streams.generator_ids, self._seedings, self._seeded or self._checked
+        )
 
     def checkpoint(self, state: Any, callers: Iterable[FrameType]) -> list[bytes] | None:
         """None if resuming from this state could change the item's result."""
@@ -83,6 +90,7 @@ class Worker:
     def end_item(self, index: int) -> None:
         self._local_generators.report_draws()
         self.streams.end_item(index)
+        self._kept_generators.end_item()
 
     def resume_generators(self) -> None:
         if self._saved_generators is not None:

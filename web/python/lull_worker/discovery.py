@@ -6,7 +6,7 @@ import functools
 import gc
 import itertools
 import types
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from typing import Any, Callable
 
 from lull._generators import is_generator
@@ -18,19 +18,31 @@ _SAMPLE = 32
 _NEAREST = 200
 _ATOMS = frozenset((int, float, str, bytes, bool, type(None)))
 _COLLECTIONS = (list, tuple, dict)
+_OPAQUE_HOLDERS = (
+    *(types.CellType, types.MethodType, types.BuiltinMethodType, types.GeneratorType),
+    *(property, type(functools.cache(len))),
+)
 
 
-def find_generators(roots: list[Any], ignored: list[Any]) -> tuple[list[Any], list[Any]]:
-    """Those that all items share, and those that are one of several in a collection."""
+def find_generators(
+    roots: list[Any], ignored: Container[int], limit: int | None = None
+) -> tuple[list[Any], list[Any]]:
+    """Those that all items share, and those that are one of several in a collection.
+
+    `ignored` are ids. With a `limit`, only that many of the nearest objects are searched.
+    """
+
+    def search(start: Iterable[Any], children: Callable[[Any], Iterable[Any]]) -> Iterator[Any]:
+        return itertools.islice(_reachable(start, children), limit)
 
     def generators(values: Iterable[Any]) -> dict[int, Any]:
-        return {id(one): one for one in values if is_generator(one) and one not in ignored}
+        return {id(one): one for one in values if is_generator(one) and id(one) not in ignored}
 
-    found = generators(_reachable(roots, lambda v: [*_state(v), *_scope(v), *_sample(v)]))
+    found = generators(search(roots, lambda v: [*_state(v), *_scope(v), *_sample(v)]))
     indexed: dict[int, Any] = {}
-    for value in _reachable(roots if found else [], lambda v: [*_state(v), *_scope(v)]):
-        if generators(_reachable(_sample(value), lambda v: [*_state(v), *_sample(v)])):
-            inside = generators(_reachable([value], lambda v: [*_state(v), *_contents(v)]))
+    for value in search(roots if found else [], lambda v: [*_state(v), *_scope(v)]):
+        if generators(search(_sample(value), lambda v: [*_state(v), *_sample(v)])):
+            inside = generators(search([value], lambda v: [*_state(v), *_contents(v)]))
             if len(inside) > 1:
                 indexed.update(inside)
     return [one for key, one in found.items() if key not in indexed], list(indexed.values())
@@ -71,7 +83,7 @@ def _state(value: Any) -> Iterable[Any]:
         return [*(value.__closure__ or ()), *defaults, *vars(value).values()]
     if kind is functools.partial:
         return [value.func, *value.args, *value.keywords.values()]
-    if kind in (types.CellType, types.MethodType, types.BuiltinMethodType, property):
+    if kind in _OPAQUE_HOLDERS:
         return gc.get_referents(value)
     if kind in (classmethod, staticmethod):
         return [value.__func__]

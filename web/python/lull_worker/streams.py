@@ -29,7 +29,7 @@ class Streams:
             defaults["numpy.random"] = sys.modules["numpy.random"].mtrand._rand
         for name in defaults.keys() & default_seeds.keys():
             seed_generator(defaults[name], default_seeds[name])
-        shared, indexed = find_generators(roots, ignored=list(defaults.values()))
+        shared, indexed = find_generators(roots, ignored={id(one) for one in defaults.values()})
         self.replaces_captured = bool(shared)
         shared = [*defaults.values(), *shared]
         self._shared = [(generator, _base_seed(generator, salt)) for generator in shared]
@@ -82,10 +82,10 @@ class Streams:
     @staticmethod
     def _used(generators: list[tuple[Any, Any]]) -> list[int]:
         states = ((generator_state(generator), initial) for generator, initial in generators)
-        return [at for at, (now, initial) in enumerate(states) if not _same_state(now, initial)]
+        return [at for at, (now, initial) in enumerate(states) if not same_state(now, initial)]
 
 
-def _same_state(a: Any, b: Any) -> bool:
+def same_state(a: Any, b: Any) -> bool:
     # NumPy's states contain arrays, which do not compare to a single truth value.
     return bool(a == b) if isinstance(a, tuple) else Encoder({}).encode(a) == Encoder({}).encode(b)
 

@@ -20,7 +20,7 @@ with tempfile.TemporaryDirectory() as folder:
         path = pathlib.Path(file["path"])
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(file["content"])
-    worker = lull_worker.Worker(lambda value: None, job["semantics"]["seeded"])
+    worker = lull_worker.Worker(lambda value: None, job["semantics"]["seeded"], False)
     module = sys.modules["job"] = types.ModuleType("job")
     module.__file__ = "job.py"
     exec(job["code"], vars(module))
@@ -33,6 +33,14 @@ with tempfile.TemporaryDirectory() as folder:
     for index, item in job["items"]:
         task.restored = worker.begin_item(index, saved[-1])
         item = worker.decode_input(item["lull:python"]) if isinstance(item, dict) else item
-        value = worker.encode_result(module.run(item, task))
+        value = module.run(item, task)
+        try:
+            worker.end_item(index)
+        except RuntimeError as error:
+            results.append(
+                {"index": index, "error": {"name": "RuntimeError", "message": str(error)}}
+            )
+            continue
+        value = worker.encode_result(value)
         results.append({"index": index, "value": {"lull:python": value}})
     print(json.dumps(to_typed(results, "results")))

@@ -133,3 +133,56 @@ def run(item, task):
     return task.restored is not None
 """
     assert lull.map(code, range(2)) == [False, resumes]
+
+
+KEPT = {
+    "cache": "@functools.cache\ndef rng(): return create()",
+    "bounded cache": "@functools.lru_cache(2)\ndef rng(): return create()",
+    "global": "kept = None\ndef rng():\n global kept\n kept = kept or create()\n return kept",
+    "attribute": "class M:\n @functools.cached_property\n def rng(self): return create()\n"
+    "model = M()\ndef rng(): return model.rng",
+}
+
+
+def keeping(script, create, where="cache", body="return rng().random()"):
+    imports = "import functools, random" + ", numpy" * ("numpy" in create)
+    return script(f"{imports}\ndef create(): return {create}\n{KEPT[where]}\ndef fn(x): {body}").fn
+
+
+def assert_later_items_are_refused(function, **options):
+    _, *later = lull.map(function, range(6), return_exceptions=True, **options)
+    assert all("generator that an earlier item created" in str(error) for error in later)
+
+
+@pytest.mark.parametrize("where", KEPT)
+def test_a_seeded_generator_that_items_keep_is_refused(network, script, where):
+    assert_later_items_are_refused(keeping(script, "random.Random(42)", where))
+
+
+@pytest.mark.parametrize("kind", ["default_rng", "RandomState"])
+def test_a_numpy_generator_that_items_keep(scientific, script, kind):
+    assert_later_items_are_refused(keeping(script, f"numpy.random.{kind}(42)"))
+    assert len(set(lull.map(keeping(script, f"numpy.random.{kind}()"), range(6)))) == 6
+
+
+def test_a_kept_generator_gets_a_notice_from_its_first_item(network, script, capsys):
+    lull.map(keeping(script, "random.Random(42)"), [0])
+    assert "outlives the item that created it" in capsys.readouterr().err
+
+
+def test_an_unseeded_kept_generator_is_refused_only_with_a_seed(network, script):
+    function = keeping(script, "random.Random()")
+    assert len(set(lull.map(function, range(6)))) == 6
+    assert_later_items_are_refused(function, seed=1)
+
+
+@pytest.mark.parametrize(
+    "create, body",
+    [
+        ("random.Random(42)", "rng().seed(x); return rng().random()"),
+        ("[random.Random(at) for at in range(6)]", "return rng()[x].random()"),
+        ("{}", "rng()['last'] = random.Random(x); return rng()['last'].random()"),
+    ],
+)
+def test_a_kept_generator_for_each_item_draws_what_a_loop_draws(network, script, create, body):
+    assert_like_loop(keeping(script, create, body=body), range(6))

@@ -417,7 +417,7 @@ def open_job(source, functions, version, checked, seeded):
     module.__file__ = FILE
     try:
         if version >= 3:
-            worker = Worker(reduce_foreign, seeded)
+            worker = Worker(reduce_foreign, seeded, checked)
         if checked:
             report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)
