@@ -14,6 +14,7 @@ from types import FrameType
 from typing import Any, Callable
 
 from lull._modules import is_installed
+from lull._revision import REVISION
 from lull._values.registry import Reduced
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
 from lull_worker.kept_generators import KeptGenerators, Seedings
@@ -21,6 +22,8 @@ from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
 from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
+
+__all__ = ["REVISION", "Worker", "load"]
 
 _NUMPY_NOTICE = (
     "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64."

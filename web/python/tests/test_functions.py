@@ -183,6 +183,18 @@ CASES = {
         class Tally(collections.Counter): pass
         def fn(x): return Failed(x, 2), KeyError(x), OSError("gone"), Config(a=x), Tally("aab")
     """,
+    "objects whose __dict__ has another name": """
+        class Params(dict):
+            def __init__(self, **given): super().__init__(given); self.__dict__ = self
+        class Borg:
+            state = {}
+            def __init__(self): self.__dict__ = self.state
+        DEFAULTS, borg = Params(beta=1), Borg()
+        def fn(p):
+            p["beta"], DEFAULTS["gamma"], Borg().last = 7, 8, 9
+            return p.beta, DEFAULTS.gamma, borg.last
+        items = [Params(beta=1), Params()]
+    """,
     "eval and globals": """
         from math import sin
         k = 4

@@ -206,3 +206,25 @@ def test_nans_keep_their_identity(request, donor):
 
 def test_numpys_nan_is_that_of_the_donor(scientific):
     assert lull.map(lambda x: x is np.nan, [np.nan, math.nan]) == [True, False]
+
+
+class Params(dict):
+    def __init__(self, entries):
+        super().__init__(entries)
+        self.__dict__ = self
+
+
+def test_an_attribute_dict_keeps_its_alias(network, pyodide):
+    [result] = lull.map(lambda item: item, [Params({"beta": 1, 2: 3})])
+    assert vars(result) is result and result == {"beta": 1, 2: 3}
+    assert pyodide(show={"lull:python": Encoder({}).encode(Params({"a": 1}))}) == {"a": 1}
+
+
+def test_only_jobs_that_need_the_current_revision_fail_on_older_donors(network):
+    lull.map(len, [{}])
+    assert "REVISION" not in network.jobs[0]["code"]
+    job = lull.submit(len, [Params({})])
+    spec = network.jobs[1]
+    spec["code"] = f"import lull_worker\ndel lull_worker.REVISION\n{spec['code']}"
+    with pytest.raises(lull.ItemError, match="too old for this job"):
+        job.results()

@@ -15,7 +15,7 @@ from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import PICKLE_PROTOCOL, JobPickler
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
-from lull._values.instances import class_kind
+from lull._values.instances import aliased_dict, class_kind
 from lull._values.nans import is_nan, nan_key
 from lull._values.registry import Reduced, UnsupportedValue, with_article
 
@@ -55,6 +55,7 @@ class ItemEncoder(Encoder):
         is_own = self.job.namespaces.is_own(cls.__module__)
         has_attributes = class_kind(cls) if is_own else class_kind(cls) == "namedtuple"
         if has_attributes and not self._customizes_pickling(cls):
+            self.job.requirements.needs_current_revision |= aliased_dict(value) is not None
             return None
         return "pickle", self._pickle(value), label_of(value)
 

@@ -8,6 +8,7 @@ import zoneinfo
 
 from lull._errors import is_lull_module
 from lull._modules import is_installed, is_standard_module
+from lull._revision import REVISION_CHECK
 from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced
 
@@ -17,6 +18,8 @@ _OPTIONAL_TAGS = ("pandas.Timestamp", "pandas.Timedelta", "pandas.missing")
 class Requirements:
     def __init__(self) -> None:
         self.files: dict[str, bytes] = {}
+        self.needs_current_revision = False
+        """Only jobs that use its additions are kept from older donors."""
         self._libraries: dict[str, bool] = {}
 
     def add_library(self, module: str, optional: bool = False) -> None:
@@ -45,6 +48,9 @@ class Requirements:
             self.files[name] = found.read_bytes()
 
     def declaration(self) -> str:
+        return self._imports() + (REVISION_CHECK if self.needs_current_revision else "")
+
+    def _imports(self) -> str:
         """The site reads a job's imports to choose its packages. This function is never called."""
         lines = [
             f"    try:\n        import {name}\n    except ImportError:\n        pass\n"

@@ -15,7 +15,7 @@ from typing import Any
 from lull._modules import is_own_module
 from lull._shipping.ordering import CachedFunction
 from lull._shipping.steps import Step
-from lull._values.instances import attributes_of
+from lull._values.instances import aliased_dict, attributes_of
 from lull._values.msgpack import FloatBuffer
 from lull._values.registry import UnsupportedValue, with_article
 
@@ -72,7 +72,20 @@ def reduce_wrapper(value: Any) -> tuple[Any, ...] | None:
         return Step("blank_instance", kind).then(*steps)
     if isinstance(value, Iterator) and kind.__module__ in ("builtins", "itertools"):
         raise UnsupportedValue(f"is {with_article(kind.__name__)}, which items cannot share")
+    if is_own_module(str(kind.__module__)) and not hasattr(kind, "__setstate__"):
+        return _reduce_aliased_dict(value)
     return None
+
+
+def _reduce_aliased_dict(value: Any) -> tuple[Any, ...] | None:
+    """Pickle would copy the entries into a new `__dict__`, which undoes `self.__dict__ = self`."""
+    aliased = aliased_dict(value)
+    if aliased is None:
+        return None
+    create, arguments, _, elements, entries = (*value.__reduce_ex__(2), None, None, None)[:5]
+    slots = {k: v for k, v in attributes_of(value).items() if k not in aliased}
+    state = Step("set_attributes", value, {"__dict__": aliased, **slots})
+    return create, arguments, state, elements, entries, operator.is_
 
 
 def _reduce_method(method: Any) -> tuple[Any, ...] | None:

@@ -106,8 +106,10 @@ class Decoder:
             shared[number] = value
             # Enum members exist already, and a result must not modify them.
             if (cls.kind if is_missing else class_kind(cls)) != "enum":
-                for name, attribute in zip(parts, parts):
-                    set_attribute(value, name, attribute)
+                for _ in range((len(node) - 3) // 2):
+                    set_attribute(value, next(parts), next(parts))
+                for aliased in parts:
+                    object.__setattr__(value, "__dict__", require_type(aliased, dict))
         else:
             value = shared[number] = self.build(tag, list(parts))
         return value

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, MappingView
 from typing import Any
 
 from lull._modules import is_own_module
-from lull._values.instances import attributes_of, class_kind, content_of, field_names
+from lull._values.instances import aliased_dict, attributes_of, class_kind, content_of, field_names
 from lull._values.msgpack import FloatBuffer, pack
 from lull._values.nans import nan_key
 from lull._values.numpy_values import reduce_numpy
@@ -115,14 +115,22 @@ class Encoder:
             node.append(self._node(part, depth + 1))
         self._incomplete.remove(id(value))
         if reduced is None and not isinstance(value, enum.Enum):
-            attributes = attributes_of(value)
-            if not is_own_module(cls.__module__):
-                # SciPy's results, for example, keep a module in a private attribute.
-                attributes = {k: v for k, v in attributes.items() if not _is_helper(k, v)}
-            self._add_entries(node, attributes, ".{}", depth)
+            self._add_attributes(node, value, depth)
         elif reduced is not None and cls.__hash__ not in (None, object.__hash__):
             # Whether two immutable values are one object depends on caches, so donors would differ.
             del self._nodes[id(value)]
+
+    def _add_attributes(self, node: list[Any], value: Any, depth: int) -> None:
+        attributes, aliased = attributes_of(value), aliased_dict(value)
+        if aliased is not None:
+            attributes = {k: v for k, v in attributes.items() if isinstance(k, str)}
+        if not is_own_module(type(value).__module__):
+            # SciPy's results, for example, keep a module in a private attribute.
+            attributes = {k: v for k, v in attributes.items() if not _is_helper(k, v)}
+        self._add_entries(node, attributes, ".{}", depth)
+        if aliased is not None:
+            # Older decoders ignore this unpaired part.
+            node.append(self._node(aliased, depth + 1))
 
     def _add_elements(self, node: list[Any], values: Iterable[Any], depth: int) -> list[Any]:
         try:

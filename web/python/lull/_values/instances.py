@@ -108,6 +108,15 @@ def attributes_of(value: Any) -> dict[str, Any]:
     return attributes
 
 
+def aliased_dict(value: Any) -> Any:
+    """Its `__dict__`, if that is also the object itself, or an attribute of it or of its class."""
+    own = _instance_dict(value)
+    if own is None or own is value:
+        return own
+    holders = (own, vars(type(value)))
+    return own if any(one is own for holder in holders for one in holder.values()) else None
+
+
 def set_attribute(instance: Any, name: str, value: Any) -> None:
     cls: type = type(instance)
     if member := _slots(cls).get(name):

@@ -1,0 +1,9 @@
+"""Lets a job say that it needs more of `lull_worker` than older donors have."""
+
+REVISION = 2
+"""Raise it with each new step or tag. Revision 1 does not have this name."""
+
+REVISION_CHECK = f"""\
+if getattr(__import__("lull_worker"), "REVISION", 1) < {REVISION}:
+    raise RuntimeError("This donor's Lull is too old for this job. Update the site or reload it.")
+"""
