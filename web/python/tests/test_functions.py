@@ -375,6 +375,7 @@ def test_refusals_name_the_cause(network, script, source, message):
     "source, message",
     [
         ("total = 0\ndef fn(x):\n global total\n total += x", "fn updates total"),
+        ("import functools\nfn = functools.cache(lambda x: {})\nfn(1)['a'] = 5", "cache of"),
         ("import os\ndef fn(x): return os.path.exists(x)", "only the files in shared="),
         ("import os\ndef fn(x): return os.environ.get(x, 1)", "reads your environment"),
         ("def fn(x): return x.parse_args()", "donors have other arguments"),
