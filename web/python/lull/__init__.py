@@ -43,7 +43,7 @@ def map(
 ) -> Results:
     """Calls `fn(item)` or `fn(item, task)` for each of `rows` on donors, and returns a list.
 
-    rows       any iterable or a DataFrame; a path stands for its file
+    rows       any iterable or a DataFrame; a path is sent with its file
     table      instead of rows: a CSV, TSV or .xlsx file, whose rows arrive as dicts
     args       becomes task.args
     shared     files that the function opens by name: paths, or {name: path}

@@ -17,6 +17,7 @@ from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
+from lull_worker.input_files import InputFiles
 from lull_worker.kept_generators import KeptGenerators, Seedings
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
@@ -51,7 +52,8 @@ class Worker:
     ) -> None:
         self._seeded, self._checked = seeded, checked
         self._seedings = Seedings()
-        self.decode_input = InputDecoder(_loader).decode
+        self._files = InputFiles()
+        self.decode_input = InputDecoder(_loader, self._files).decode
         self.decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
         self._encode_checkpoint = CheckpointEncoder(_loader, reduce_foreign).encode
@@ -65,6 +67,7 @@ class Worker:
             importlib.import_module("numpy.random")
 
     def prepare(self, module: Any, args: Any) -> None:
+        self._files.keep()
         roots = [module, args, *_loader.objects.values()]
         self.streams = Streams(roots, _loader.default_seeds, None if self._seeded else _loader.salt)
         self._kept_generators = KeptGenerators(
@@ -80,6 +83,7 @@ class Worker:
 
     def begin_item(self, index: int, checkpoint: list[bytes] | None) -> Any:
         """Returns the state that the item resumes from."""
+        self._files.remove()
         self.streams.begin_item(index)
         self._local_generators = LocalGenerators(self.streams.generator_ids)
         if index == 0 and "numpy" in sys.modules and sys.maxsize < 2**32:

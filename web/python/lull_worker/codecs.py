@@ -11,6 +11,7 @@ from lull._values.encoder import Encoder
 from lull._values.instances import find_class, is_record_class
 from lull._values.registry import Reduced, UnsupportedValue
 from lull._values.standard import reduce_standard
+from lull_worker.input_files import InputFiles, InputPath
 from lull_worker.loader import Loader
 
 
@@ -24,15 +25,20 @@ class PeerDecoder(Decoder):
     def permits(self, cls: type) -> bool:
         return _is_restorable(cls)
 
+    def build(self, tag: str, parts: list[Any]) -> Any:
+        return InputPath(*parts) if tag == "input-path" else super().build(tag, parts)
+
 
 class InputDecoder(PeerDecoder):
     """For items and args, which the author of the code wrote."""
 
-    def __init__(self, loader: Loader) -> None:
+    def __init__(self, loader: Loader, files: InputFiles) -> None:
         super().__init__(loader.objects)
-        self._loader = loader
+        self._loader, self._files = loader, files
 
     def build(self, tag: str, parts: list[Any]) -> Any:
+        if tag == "file-path":
+            return self._files.add(*parts)
         return self._loader.unpickle(parts[0]) if tag == "pickle" else super().build(tag, parts)
 
 
@@ -61,6 +67,8 @@ class CheckpointEncoder(WorkerEncoder):
     """Refuses what would be restored as a substitute."""
 
     def reduce(self, value: Any) -> Reduced | None:
+        if isinstance(value, InputPath):
+            return "input-path", str(value)
         reduced = super().reduce(value)
         if reduced is not None and reduced[0] == "class" and reduced[1] is None:
             is_global = find_class(value.__module__, value.__qualname__) is value

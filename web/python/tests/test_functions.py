@@ -337,6 +337,31 @@ def test_the_task_args_and_files(network, script):
     assert repr((index, args, file.text())) == repr((0, (2.0, {1: 10**18}), "aa"))
 
 
+def test_a_path_is_the_same_path_with_its_file(network, script):
+    source = """
+        from pathlib import Path
+        def fn(p):
+            with open(p) as file: text = file.read()
+            return p, str(p), repr(p), p.parent, p.with_suffix(".b"), text, p in {Path(p)}
+    """
+    main = script(source, {"x/s.fa": "one", "y/s.fa": "two"})
+    paths = [pathlib.Path(name) for name in ("x/s.fa", "y/s.fa", "x/s.fa", "y/../x/s.fa")]
+    assert_like_loop(main.fn, [*paths, paths[0].absolute()])
+    assert_like_loop(repr, [pathlib.PurePosixPath("x/s.fa"), pathlib.Path("missing")])
+
+
+def test_files_of_items_are_removed_and_those_of_args_stay(network, script):
+    source = """
+        import lull, os
+        def fn(p, task): return sorted(os.listdir("d")), p.size, isinstance(p, lull.File)
+    """
+    main = script(source, {"d/a": "1", "d/b": "22", "d/c": ""})
+    a, b, c = sorted(pathlib.Path("d").iterdir())
+    with pytest.warns(lull.LullWarning, match="listdir"):
+        results = lull.map(main.fn, [a, c, b], args=c)
+    assert results == [(["a", "c"], 1, True), (["c"], 0, True), (["b", "c"], 2, True)]
+
+
 def test_decimal_precision(network):
     import decimal
 

@@ -17,6 +17,7 @@ _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR
 _LOCAL_TIME = {"fromtimestamp", "timestamp", "mktime", "localtime", "today"}
 _PROCESS_STATE = {"parse_args", "parse_known_args", "expandvars", "expanduser", "getcwd"}
 _FILE_WRITES = {"write_text", "write_bytes", "savefig", "savetxt", "savez", "to_csv"}
+_FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
 _FILE_SEARCHES = {"exists", "isfile", "is_file", "isdir", "is_dir", "glob", "rglob", "listdir"}
 
 
@@ -73,6 +74,8 @@ class Usage:
             yield f"calls {name}(), but donors see only the files in shared="
         for name in sorted(self.called & _PROCESS_STATE):
             yield f"calls {name}(), but donors have other arguments, variables and folders"
+        for name in sorted(self.attributes & _FILE_TIMES):
+            yield f"reads {name}, but files on donors have other times"
         if self.writes_files and "File" not in self.called:
             yield "may write a file, which would stay on the donor. Return a lull.File to keep it"
         if time.timezone or time.daylight:

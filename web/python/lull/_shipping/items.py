@@ -9,7 +9,7 @@ import pathlib
 import pickle
 from typing import Any
 
-from lull._file import File
+from lull._errors import warn
 from lull._generators import is_generator
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import PICKLE_PROTOCOL, JobPickler
@@ -39,13 +39,8 @@ class ItemEncoder(Encoder):
 
     def reduce(self, value: Any) -> Reduced | None:
         cls: type = type(value)
-        if isinstance(value, os.PathLike):
-            path = pathlib.Path(value)
-            if path.is_dir():
-                raise UnsupportedValue("is a folder, but a path stands for a file (pass str(path))")
-            value = File(path.name, path.read_bytes())
         self.check_generator(value)
-        if reduced := reduce_library_value(value):
+        if reduced := _reduce_path(value) or reduce_library_value(value):
             self.job.requirements.add_value(reduced)
             return reduced
         if isinstance(value, (type, enum.Enum)):
@@ -89,6 +84,21 @@ class ItemEncoder(Encoder):
         except Exception as error:
             raise UnsupportedValue(f"is {with_article(type(value).__name__)} ({error})") from None
         return output.getvalue()
+
+
+def _reduce_path(value: Any) -> Reduced | None:
+    """A path travels with its file. A pure path names none."""
+    is_pure = isinstance(value, pathlib.PurePath) and not isinstance(value, pathlib.Path)
+    if is_pure or not isinstance(value, os.PathLike):
+        return None
+    path = pathlib.Path(value)
+    if path.is_dir():
+        raise UnsupportedValue("is a folder, but only files are sent (pass str(path))")
+    if type(value) is not type(path):
+        warn(f"Each {type(value).__name__} in the input arrives as a pathlib.Path.")
+    if not path.exists():
+        return reduce_library_value(path)
+    return "file-path", path.as_posix(), path.read_bytes()
 
 
 class _ItemPickler(pickle.Pickler):

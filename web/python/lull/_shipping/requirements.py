@@ -13,6 +13,7 @@ from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced
 
 _OPTIONAL_TAGS = ("pandas.Timestamp", "pandas.Timedelta", "pandas.missing")
+_CURRENT_TAGS = ("file-path",)
 
 
 class Requirements:
@@ -29,6 +30,7 @@ class Requirements:
 
     def add_value(self, reduced: Reduced) -> None:
         tag = reduced[0]
+        self.needs_current_revision |= tag in _CURRENT_TAGS
         if tag == "zone":
             self.add_zone(reduced[1])
         elif tag == "numpy.scalar":
