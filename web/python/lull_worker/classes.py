@@ -49,6 +49,9 @@ class ClassLoader:
         for cls, hook in hooks.items():
             type.__setattr__(cls, "__init_subclass__", hook)
 
+    def virtual_subclass(self, base: abc.ABCMeta, subclass: type) -> None:
+        abc.ABCMeta.register(base, subclass)
+
     def typed_dict(self, number: int, name: str) -> Any:
         make: Any = typing.TypedDict
         return self.define(number, make(name, {}))

@@ -195,6 +195,18 @@ CASES = {
             return p.beta, DEFAULTS.gamma, borg.last
         items = [Params(beta=1), Params()]
     """,
+    "virtual subclasses": """
+        import abc, collections.abc, numbers
+        class Scalar(abc.ABC): pass
+        Scalar.register(int)
+        @Scalar.register
+        @numbers.Real.register
+        @collections.abc.Sequence.register
+        class Mine: pass
+        BASES = Scalar, numbers.Number, collections.abc.Sized
+        def fn(x): return [isinstance(x, c) for c in BASES]
+        items = [1, 2.0, Mine()]
+    """,
     "eval and globals": """
         from math import sin
         k = 4

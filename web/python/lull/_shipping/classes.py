@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import abc
+import collections.abc
 import dataclasses
 import enum
 import inspect
+import numbers
 import sys
 import types
 import typing
@@ -25,6 +27,9 @@ _DERIVED_NAMES = {
 }
 _ENUM_HOOKS = ("_missing_", "_generate_next_value_")
 _GENERATORS = ("dataclasses", "collections", "enum", "typing")
+_STANDARD_ABCS = [
+    getattr(one, name) for one in (collections.abc, numbers) for name in vars(one)["__all__"]
+]
 
 
 def class_skeleton(cls: Any, number: int, is_own: Callable[[str], bool]) -> Step:
@@ -85,6 +90,21 @@ def _is_generated(cls: Any, name: str, value: Any) -> bool:
     if function.__globals__.get("__name__") in _GENERATORS:
         return True
     return "__dataclass_params__" in vars(cls) and function.__code__.co_filename == "<string>"
+
+
+def registration_steps(cls: type) -> list[Step]:
+    """Repeats `ABC.register`, for this ABC, or for this class with a standard ABC."""
+    pairs = [(cls, subclass) for subclass in _virtual_subclasses(cls)]
+    pairs += [(base, cls) for base in _STANDARD_ABCS if cls in _virtual_subclasses(base)]
+    return [Step("virtual_subclass", *pair) for pair in pairs]
+
+
+def _virtual_subclasses(cls: type) -> list[type]:
+    if not isinstance(cls, abc.ABCMeta):
+        return []
+    # The registry has no public interface. It holds weak references.
+    registered = (reference() for reference in vars(abc)["_get_dump"](cls)[0])
+    return sorted((one for one in registered if one is not None), key=lambda one: one.__qualname__)
 
 
 def dataclass_step(cls: Any, is_own: Callable[[str], bool]) -> Step | None:

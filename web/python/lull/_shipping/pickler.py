@@ -24,6 +24,7 @@ from lull._shipping.classes import (
     dataclass_step,
     enum_text_step,
     member_attributes,
+    registration_steps,
 )
 from lull._shipping.definition import parse_definition, parse_quietly
 from lull._shipping.namespaces import Namespaces
@@ -269,7 +270,11 @@ class JobPickler(pickle.Pickler):
         ]
         for member in cls.__members__.values() if issubclass(cls, enum.Enum) else ():
             steps += self._assign(member, member_attributes(member))
-        return steps + self._assign(cls, data)
+        steps += self._assign(cls, data)
+        for step in registration_steps(cls):
+            self.requirements.needs_current_revision = True
+            steps.append(self.order.defer(None, step))
+        return steps
 
     def _assign(self, target: Any, attributes: dict[str, Any]) -> list[Any]:
         return [
