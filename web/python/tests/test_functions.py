@@ -207,6 +207,13 @@ CASES = {
         def fn(x): return [isinstance(x, c) for c in BASES]
         items = [1, 2.0, Mine()]
     """,
+    "partial methods": """
+        import functools
+        class Scale:
+            def apply(self, a, b, more=0): return a * b + more
+            triple = functools.partialmethod(apply, 3, more=1)
+        def fn(x): return Scale().triple(x)
+    """,
     "eval and globals": """
         from math import sin
         k = 4

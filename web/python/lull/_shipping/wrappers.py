@@ -39,6 +39,9 @@ def reduce_wrapper(value: Any) -> tuple[Any, ...] | None:
         return kind, (value.fget, value.fset, value.fdel, value.__doc__)
     if kind is functools.cached_property:
         return kind, (value.func,), {"attrname": value.attrname}
+    if kind is functools.partialmethod:
+        create = functools.partial(functools.partialmethod, **value.keywords)
+        return create, (value.func, *value.args)
     if kind is functools.singledispatchmethod:
         return kind, (value.func,), {"dispatcher": value.dispatcher}
     if kind is CachedFunction:
