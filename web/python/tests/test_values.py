@@ -228,3 +228,9 @@ def test_only_jobs_that_need_the_current_revision_fail_on_older_donors(network):
     spec["code"] = f"import lull_worker\ndel lull_worker.REVISION\n{spec['code']}"
     with pytest.raises(lull.ItemError, match="too old for this job"):
         job.results()
+
+
+def test_adjacent_surrogates_stay_two_characters(network, pyodide):
+    texts = ["\ud83d\ude00", "\U0001f600\ud83d", "\U0001f600"]
+    assert lull.map(lambda text: (text, len(text)), texts) == [(text, len(text)) for text in texts]
+    assert pyodide(show={"lull:python": Encoder({}).encode(texts[0])}) == "\U0001f600"

@@ -104,6 +104,7 @@ const converters: Converters = {
   floats: ([data]: [unknown]) => Array.from(typedArray('f8', data)),
   int: ([hex]: [string]) => (hex.length > hexDigitsMax ? hex : hex.startsWith('-') ? -BigInt(hex.slice(1)) : BigInt(hex)),
   str: ([data]: [unknown]) => Array.from(typedArray('u2', data), (unit) => String.fromCharCode(unit as number)).join(''),
+  'utf-32': ([data]: [unknown]) => Array.from(typedArray('u4', data), (point) => String.fromCodePoint(point as number)).join(''),
   nan: () => NaN,
   complex: ([real, imag]: number[]) => ({ real, imag }),
   range: (parts: (number | bigint)[], allocate) => {

@@ -13,7 +13,7 @@ from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced
 
 _OPTIONAL_TAGS = ("pandas.Timestamp", "pandas.Timedelta", "pandas.missing")
-_CURRENT_TAGS = ("file-path",)
+_CURRENT_TAGS = ("file-path", "utf-32")
 
 
 class Requirements:

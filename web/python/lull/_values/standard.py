@@ -10,6 +10,7 @@ import fractions
 import json
 import pathlib
 import random
+import re
 import time
 import types
 import uuid
@@ -41,6 +42,13 @@ def _reduce_datetime(value: datetime.datetime) -> Reduced:
     return "datetime", *fields, zone, None if offset is None else offset.total_seconds()
 
 
+def _reduce_text(value: str) -> Reduced:
+    # UTF-16 would merge two adjacent surrogates into one character.
+    if re.search(r"[\ud800-\udbff][\udc00-\udfff]", value):
+        return "utf-32", value.encode("utf-32-le", "surrogatepass")
+    return "str", value.encode("utf-16-le", "surrogatepass")
+
+
 def _reduce_array(value: array.array[Any]) -> Reduced:
     if value.typecode in "fd":
         return "array", value.typecode, FloatBuffer(value.tobytes(), value.itemsize)
@@ -63,7 +71,7 @@ def _reduce_zone(zone: datetime.tzinfo) -> Reduced | None:
 
 _REDUCERS: dict[type, Callable[[Any], Reduced]] = {
     int: lambda value: ("int", hex(value)),
-    str: lambda value: ("str", value.encode("utf-16-le", "surrogatepass")),
+    str: _reduce_text,
     complex: lambda value: ("complex", value.real, value.imag),
     bytearray: lambda value: ("bytearray", bytes(value)),
     memoryview: lambda value: ("memoryview", value.format, value.tobytes()),
@@ -136,6 +144,7 @@ _ZONE = (datetime.tzinfo, NoneType)
 
 register("int", lambda digits: int(digits, 16), str)
 register("str", lambda data: data.decode("utf-16-le", "surrogatepass"), bytes)
+register("utf-32", lambda data: data.decode("utf-32-le", "surrogatepass"), bytes)
 register("floats", lambda data: array.array("d", data).tolist(), bytes)
 register("complex", complex, float, float)
 register("bytearray", bytearray, bytes)
