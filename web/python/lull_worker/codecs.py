@@ -5,6 +5,7 @@ from __future__ import annotations
 import collections
 from typing import Any, Callable
 
+from lull._errors import warn
 from lull._modules import is_own_module
 from lull._values.decoder import Decoder
 from lull._values.encoder import Encoder
@@ -55,6 +56,8 @@ class WorkerEncoder(Encoder):
 
 class ResultEncoder(WorkerEncoder):
     def reduce(self, value: Any) -> Reduced | None:
+        if isinstance(value, OSError) and value.errno is not None:
+            warn("A result has an OSError, whose errno and subclass follow the donor's numbering.")
         if type(value) is collections.defaultdict:
             factory = value.default_factory
             if self.reference(factory) is None and reduce_standard(factory) is None:

@@ -234,3 +234,8 @@ def test_adjacent_surrogates_stay_two_characters(network, pyodide):
     texts = ["\ud83d\ude00", "\U0001f600\ud83d", "\U0001f600"]
     assert lull.map(lambda text: (text, len(text)), texts) == [(text, len(text)) for text in texts]
     assert pyodide(show={"lull:python": Encoder({}).encode(texts[0])}) == "\U0001f600"
+
+
+def test_a_returned_error_number_gets_a_warning(network, capsys):
+    lull.map(lambda number: OSError(number, "no"), [2])
+    assert "the donor's numbering" in capsys.readouterr().err

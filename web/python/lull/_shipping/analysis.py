@@ -51,6 +51,7 @@ class Usage:
         self.attributes: set[str] = set()
         self.called: set[str] = set()
         self.writes_files = False
+        self.has_error_number = False
         self.strings: set[str] = set()
         self.accumulators: set[str] = set()
         """Outer variables that the code updates in place, as in `global total; total += x`."""
@@ -68,6 +69,7 @@ class Usage:
 
     def hazards(self, outer_names: set[str]) -> Iterator[str]:
         """What may give another answer on a donor without raising an error."""
+        roots = {chain[0] for chain in self.chains}
         for name in sorted(self.accumulators & outer_names):
             yield f"updates {name}, but every donor has its own copy of it"
         for name in sorted(self.called & _FILE_SEARCHES):
@@ -76,6 +78,8 @@ class Usage:
             yield f"calls {name}(), but donors have other arguments, variables and folders"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
+        if self.has_error_number or ("errno" in self.attributes and "errno" not in roots):
+            yield "uses error numbers, which differ on donors. Use subclasses of OSError instead"
         if self.writes_files and "File" not in self.called:
             yield "may write a file, which would stay on the donor. Return a lull.File to keep it"
         if time.timezone or time.daylight:
@@ -110,6 +114,8 @@ class Usage:
         self.called.add(name)
         arguments = [*node.args, *(keyword.value for keyword in node.keywords)]
         texts = [str(one.value) for one in arguments if isinstance(one, ast.Constant)]
+        if name in ("OSError", "IOError") and len(node.args) > 1:
+            self.has_error_number |= isinstance(node.args[0], ast.Constant)
         has_write_mode = any(re.fullmatch(r"[wax][bt+]*", text) for text in texts)
         if (name in _FILE_WRITES and node.args) or (name == "open" and has_write_mode):
             self.writes_files = True
