@@ -24,6 +24,9 @@ export function importsOf(code: string): Import[] {
   return [...found].map(([module, optional]) => ({ module, optional }));
 }
 
+/** Whether lull.py declared this import because items or variables hold values of that library. */
+export const isForValues = (code: string, module: string): boolean => code.includes(`import ${module}  # for the job's values`);
+
 const indent = (line: string) => line.length - line.trimStart().length;
 
 function isTried(lines: readonly string[], at: number): boolean {

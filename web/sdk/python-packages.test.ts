@@ -103,3 +103,8 @@ test.each([
   const { packages } = await pythonPackages(`import ${module}`, [], [], site);
   expect(names(packages).map((name) => name.toLowerCase().split('-')[0])).toContain(wheel);
 });
+
+test('a package that only values need is not blamed on the code', async () => {
+  const { problems } = await pythonPackages("import numpy  # for the job's values", [], [], folderWith());
+  expect(problems).toEqual([expect.stringMatching(/^The items or variables hold numpy values/)]);
+});

@@ -1,6 +1,6 @@
 // The packages that a Python script needs: what the submitter gave, and what the site has. Whatever is missing is said before anything runs,
 // with the file to bring.
-import { importsOf, standardModules } from './python-imports.ts';
+import { importsOf, isForValues, standardModules } from './python-imports.ts';
 import { badInput } from './errors.ts';
 import type { JobSpec, ObjectRef } from './types.ts';
 import { checkWheelName, packageName, readWheel, WheelError, type PythonBuild, type Wheel } from './wheels.ts';
@@ -91,7 +91,10 @@ export async function pythonPackages(
   for (const { module, optional } of imports) {
     if (wheels.some(({ modules }) => modules.includes(module))) continue;
     const name = byModule.get(module);
-    if ((name === undefined || !want(name, `The code imports ${module}`, optional)) && !optional)
+    const why = isForValues(code, module)
+      ? `The items or variables hold ${module} values (.tolist() converts them), so the job needs ${module}`
+      : `The code imports ${module}`;
+    if ((name === undefined || !want(name, why, optional)) && !optional)
       problems.push(
         `The code imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file. If it is your own module, add ${module}.py to the shared files.`,
       );

@@ -39,3 +39,7 @@ it('keeps the order that objects cannot keep, and lets no text become a formula'
 it('has all rows without a result where all have failed', () => {
   expect(csv([{ a: 1 }], [failed('x')])).toBe('a,result,error\n1,,x\n');
 });
+
+it('writes an error without a message by its name', () => {
+  expect([...resultsTable([1], [{ error: { name: 'AssertionError', message: '' } }])][1]).toBe(',AssertionError\r\n');
+});

@@ -5,7 +5,7 @@ import { columnsOf, csvLine, type CsvOptions } from './csv.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 /** As much of a result as is written. */
-type Outcome = ({ readonly value: unknown } | { readonly error: { readonly message: string } }) & { readonly checked?: string };
+type Outcome = ({ readonly value: unknown } | { readonly error: { readonly name?: string; readonly message: string } }) & { readonly checked?: string };
 
 /** Whether it can stand in a line of a table: an object whose values are single cells. */
 export const isRow = (item: unknown): item is Row =>
@@ -62,7 +62,8 @@ export function* resultsTable(
       [
         ...columns.map((column) => written.get(column) ?? cellOf(rows[i], column)),
         ...(added?.map((key) => valueOf(outcome, key)) ?? [isFailed ? undefined : outcome.value]),
-        isFailed ? outcome.error.message : '',
+        // An empty cell would pass for a success.
+        isFailed ? outcome.error.message || outcome.error.name : '',
         ...(isChecked ? [outcome.checked] : []),
       ],
       options,

@@ -485,3 +485,8 @@ def test_parsing_does_not_silence_the_warnings_of_other_threads(monkeypatch):
     with pytest.warns(lull.LullWarning, match="another job"), monkeypatch.context() as patch:
         patch.setattr(ast, "parse", warn_meanwhile)
         lull._shipping.definition.parse_quietly("")
+
+
+def test_an_exit_is_explained(network):
+    with pytest.raises(lull.ItemError, match=r"called sys.exit\(0\) instead of returning"):
+        lull.map(lambda code: sys.exit(code), [0])

@@ -239,3 +239,8 @@ def test_adjacent_surrogates_stay_two_characters(network, pyodide):
 def test_a_returned_error_number_gets_a_warning(network, capsys):
     lull.map(lambda number: OSError(number, "no"), [2])
     assert "the donor's numbering" in capsys.readouterr().err
+
+
+def test_values_that_need_a_package_say_so(network):
+    lull.submit(str, np.ones(1, "f4"))
+    assert "    import numpy  # for the job's values\n" in network.jobs[0]["code"]

@@ -392,6 +392,8 @@ def tell(error):
         message = str(error)
     except Exception:
         message = "The exception cannot be shown."
+    if worker and isinstance(error, SystemExit):
+        message = f"The code called sys.exit({message and repr(error.code)}) instead of returning a result."
     return outside.fail(type(error).__name__, message, stack)
 
 

@@ -22,6 +22,7 @@ class Requirements:
         self.needs_current_revision = False
         """Only jobs that use its additions are kept from older donors."""
         self._libraries: dict[str, bool] = {}
+        self._comments: dict[str, str] = {}
 
     def add_library(self, module: str, optional: bool = False) -> None:
         top = module.partition(".")[0]
@@ -34,9 +35,15 @@ class Requirements:
         if tag == "zone":
             self.add_zone(reduced[1])
         elif tag == "numpy.scalar":
-            self.add_library("numpy", optional=has_builtin_equivalent(reduced[1]))
+            self._add_library_of(tag, has_builtin_equivalent(reduced[1]))
         elif tag.startswith(("numpy.", "pandas.")):
-            self.add_library(tag, optional=tag in _OPTIONAL_TAGS)
+            self._add_library_of(tag, tag in _OPTIONAL_TAGS)
+
+    def _add_library_of(self, tag: str, optional: bool) -> None:
+        self.add_library(tag, optional)
+        if not optional:
+            # web/sdk/python-imports.ts reads this, to say why the package is needed.
+            self._comments[tag.partition(".")[0]] = "  # for the job's values"
 
     def add_zone(self, key: str) -> None:
         """Donors have no time zone database, so they get this machine's rules."""
@@ -57,7 +64,7 @@ class Requirements:
         lines = [
             f"    try:\n        import {name}\n    except ImportError:\n        pass\n"
             if optional
-            else f"    import {name}\n"
+            else f"    import {name}{self._comments.get(name, '')}\n"
             for name, optional in sorted(self._libraries.items())
         ]
         return f"def _requirements():\n{''.join(lines)}\n\n" if lines else ""
