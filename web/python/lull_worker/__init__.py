@@ -21,6 +21,7 @@ from lull_worker.input_files import InputFiles
 from lull_worker.kept_generators import KeptGenerators, Seedings
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
+from lull_worker.missing_imports import MissingImports
 from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
@@ -68,6 +69,7 @@ class Worker:
 
     def prepare(self, module: Any, args: Any) -> None:
         self._files.keep()
+        sys.meta_path.append(MissingImports(vars(module).get("_installed_locally", ())))
         roots = [module, args, *_loader.objects.values()]
         self.streams = Streams(roots, _loader.default_seeds, None if self._seeded else _loader.salt)
         self._kept_generators = KeptGenerators(

@@ -490,3 +490,16 @@ def test_parsing_does_not_silence_the_warnings_of_other_threads(monkeypatch):
 def test_an_exit_is_explained(network):
     with pytest.raises(lull.ItemError, match=r"called sys.exit\(0\) instead of returning"):
         lull.map(lambda code: sys.exit(code), [0])
+
+
+def test_a_fallback_that_only_donors_take_gets_a_notice(network, script, capsys):
+    main = script("""
+        def fn(x):
+            try: import numpy
+            except ImportError: pass
+            try: import installed_nowhere
+            except ImportError: pass
+    """)
+    lull.map(main.fn, [1])
+    notices = capsys.readouterr().err
+    assert "numpy is installed on your machine" in notices and "nowhere" not in notices

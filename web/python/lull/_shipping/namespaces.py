@@ -141,6 +141,8 @@ class Namespaces:
             else:
                 # Other functions, such as a class's plot(), may never be called.
                 self._requirements.add_library(name, optional or not is_entry)
+                if optional or not is_entry:
+                    self._requirements.add_attempted_import(name)
         paths = [(roots[root], rest, steps) for root, *rest in usage.chains if root in roots]
         for alias, (name, *imported) in usage.aliases:
             module = sys.modules.get(name)

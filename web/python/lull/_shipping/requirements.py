@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib.resources
 import pathlib
+import sys
 import zoneinfo
 
 from lull._errors import is_lull_module
@@ -23,11 +24,18 @@ class Requirements:
         """Only jobs that use its additions are kept from older donors."""
         self._libraries: dict[str, bool] = {}
         self._comments: dict[str, str] = {}
+        self._installed_locally: set[str] = set()
 
     def add_library(self, module: str, optional: bool = False) -> None:
         top = module.partition(".")[0]
         if not is_standard_module(top) and not is_lull_module(module) and top != "__main__":
             self._libraries[top] = optional and self._libraries.get(top, True)
+
+    def add_attempted_import(self, module: str) -> None:
+        """Donors report it if they take the fallback and this machine would not."""
+        top = module.partition(".")[0]
+        if top in sys.modules or is_installed(top):
+            self._installed_locally.add(top)
 
     def add_value(self, reduced: Reduced) -> None:
         tag = reduced[0]
@@ -57,7 +65,10 @@ class Requirements:
             self.files[name] = found.read_bytes()
 
     def declaration(self) -> str:
-        return self._imports() + (REVISION_CHECK if self.needs_current_revision else "")
+        text = self._imports()
+        if self._installed_locally:
+            text += f"_installed_locally = {sorted(self._installed_locally)}\n"
+        return text + (REVISION_CHECK if self.needs_current_revision else "")
 
     def _imports(self) -> str:
         """The site reads a job's imports to choose its packages. This function is never called."""

@@ -1,0 +1,22 @@
+"""Reports an import that fails here but works for the submitter, since the code may hide that."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable
+
+
+class MissingImports:
+    """As the last entry of `sys.meta_path`, it is asked only for modules that do not exist."""
+
+    def __init__(self, installed_locally: Iterable[str]) -> None:
+        self._unreported = set(installed_locally)
+
+    def find_spec(self, name: str, path: object = None, target: object = None) -> None:
+        if name in self._unreported:
+            self._unreported.remove(name)
+            print(
+                f"Lull: {name} is installed on your machine but not on this site, so importing "
+                "it fails. Pass its wheel in packages= to get the same results.",
+                file=sys.stderr,
+            )
