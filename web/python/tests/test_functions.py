@@ -425,6 +425,11 @@ def test_refusals_name_the_cause(network, script, source, message):
         ("def fn(x): return OSError(2, 'no')", "uses error numbers"),
         ("def fn(x): return x.errno == 2", "uses error numbers"),
         ("def fn(x): return x.stat().st_mtime", "other times"),
+        ("class C: n = 0\ndef fn(x): C.n += 1", "fn updates C.n"),
+        ("class C:\n def __init__(s): type(s).n += 1\nfn = lambda x: C()", "updates cls.n"),
+        ("def fn(x, seen=[]): seen.append(x)", "fn updates seen"),
+        ("counts = {}\ndef fn(x): counts[x] += 1", "fn updates counts"),
+        ("class C:\n def add(self, x): self.t += x\nfn = C().add", "add updates self.t"),
         ("def fn(x): return x.parse_args()", "donors have other arguments"),
         ("def fn(x): open(x, 'w').write('1')", "would stay on the donor"),
         ("def fn(x): return x.timestamp()", "time zone of donors is UTC"),
@@ -503,3 +508,20 @@ def test_a_fallback_that_only_donors_take_gets_a_notice(network, script, capsys)
     lull.map(main.fn, [1])
     notices = capsys.readouterr().err
     assert "numpy is installed on your machine" in notices and "nowhere" not in notices
+
+
+@pytest.mark.filterwarnings("error")
+def test_updates_that_end_with_the_item_get_no_warning(network, script):
+    main = script("""
+        import operator
+        memo = {}
+        class Walker:
+            def step(self): self.at += 1
+        class Model:
+            def __call__(self, x):
+                self.total, found = 0, []
+                self.total += x.pop()
+                found.append(Walker()); x.append(1); operator.add(1, 2)
+                memo[1] = 2
+    """)
+    lull.submit(main.Model(), [[1]])

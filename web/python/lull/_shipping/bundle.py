@@ -13,6 +13,7 @@ from typing import Any, Callable
 from lull._errors import LullError, warn
 from lull._modules import is_own_module
 from lull._shipping.items import ItemEncoder
+from lull._shipping.mutations import method_behind
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
@@ -68,6 +69,7 @@ class Bundle:
             module = getattr(function, "__module__", None)
             is_global = getattr(sys.modules.get(module or ""), name, None) is function
             entry = job.namespaces.variable(name, function, module if is_global else None)
+            job.entry_method = method_behind(function)
             job.dump(Step("entry", entry, _takes_task(function)))
         encoder = ItemEncoder(job)
         self.args = _encode(encoder, args, "args")

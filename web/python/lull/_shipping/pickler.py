@@ -27,6 +27,7 @@ from lull._shipping.classes import (
     registration_steps,
 )
 from lull._shipping.definition import parse_definition, parse_quietly
+from lull._shipping.mutations import accumulated_objects, lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.requirements import Requirements
@@ -49,6 +50,7 @@ class _Code(NamedTuple):
     step: Step
     usage: Usage
     global_names: list[str]
+    accumulated: list[str]
 
 
 class JobPickler(pickle.Pickler):
@@ -67,6 +69,8 @@ class JobPickler(pickle.Pickler):
         self.numbers: dict[int, int] = {}
         self.visited: set[int] = set()
         self.generators: list[Any] = []
+        self.entry_method: Any = None
+        """Set if the mapped function is a method, whose object all items share."""
         self._reimported = reimported
         self._code: dict[int, _Code] = {}
         self._filled: set[int] = set()
@@ -183,13 +187,14 @@ class JobPickler(pickle.Pickler):
         code = function.__code__
         if id(code) not in self._code:
             definition = find_definition(function)
-            usage = Usage(parse_definition(definition), function.__globals__.get("__package__"))
+            tree = parse_definition(definition)
+            usage = Usage(tree, function.__globals__.get("__package__"))
             self.sources.append(definition.text)
             step = Step(
                 "code", len(self.sources) - 1, self._alias(definition.file), *definition[2:]
             )
             names = global_names(code)
-            self._code[id(code)] = _Code(step, usage, names)
+            self._code[id(code)] = _Code(step, usage, names, accumulated_objects(tree))
             for hazard in usage.hazards({*names, *code.co_freevars}):
                 warn(f"{code.co_name} {hazard}.")
         return self._code[id(code)]
@@ -219,6 +224,10 @@ class JobPickler(pickle.Pickler):
                 continue
             contents = {"cell_contents": self.namespaces.variable(name, roots[name])}
             steps.append(self.order.defer(roots[name], Step("set_attributes", cell, contents)))
+        for name in lasting_updates(
+            function, code.accumulated, roots, function is self.entry_method
+        ):
+            warn(f"{function.__name__} updates {name}, but every donor has its own copy of it.")
         if {"eval", "exec", "globals"} & set(code.global_names) or (
             "sys",
             "modules",
