@@ -31,6 +31,7 @@ import { openState, savedHeadBytes, sealState } from './saved-state.ts';
 import { SharedFiles } from './shared-files.ts';
 import { quietConsole, TaskLog } from './task-log.ts';
 import { scrub } from './scrub.ts';
+import { provideRandomUUID } from './random-uuid.ts';
 import { seedGlobals } from './seeded-globals.ts';
 import { capWebAssembly } from './wasm-cap.ts';
 import { Meter } from './meter.ts';
@@ -148,6 +149,7 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
       elapsed: clockNow,
       pause,
     };
+    provideRandomUUID(crypto);
     let draws = 0;
     if (seeded && engine === undefined) {
       globalRandom = itemRandom(seed, -1, undefined, 'globals');
