@@ -1,6 +1,7 @@
 // CSV after RFC 4180, as spreadsheets open it. Users' text stays text.
 import { bytesIn } from '../kernel/lib/bytes-in.ts';
 import { isFile } from '../kernel/lib/files.ts';
+import { dateText } from '../kernel/lib/python/exact-date.ts';
 import { plain } from './plain.ts';
 
 /** Columns of values that may become columns of their own; past this an object goes into one cell as JSON. */
@@ -40,14 +41,20 @@ const inert = /^(?:[-+/]+|=+|@|[-+](?:[$€£]?[\d.,][\d.,'’ \u00a0\u2009\u202
 /** Some spreadsheets trim a cell before they evaluate it. */
 const isFormula = (text: string) => /^\s*[=+\-@]/.test(text) && !inert.test(text.trim());
 
+function withExactDates(this: Readonly<Record<string, unknown>>, key: string, value: unknown): unknown {
+  // `value` is text already where the original is a date.
+  const original = this[key];
+  return original instanceof Date ? dateText(original) : plain(key, value);
+}
+
 function cell(value: unknown, formulaGuard: boolean): string {
   if (value === undefined || value === null) return '';
   // A date that is none is an empty cell, as in JSON it is null.
   const text =
     value instanceof Date
-      ? ((value.toJSON() as string | null) ?? '')
+      ? (dateText(value) ?? '')
       : typeof value === 'object'
-        ? JSON.stringify(value, plain)
+        ? JSON.stringify(value, withExactDates)
         : Object.is(value, -0)
           ? '-0'
           : String(value);

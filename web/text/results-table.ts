@@ -5,7 +5,9 @@ import { columnsOf, csvLine, type CsvOptions } from './csv.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 /** As much of a result as is written. */
-type Outcome = ({ readonly value: unknown } | { readonly error: { readonly name?: string; readonly message: string } }) & { readonly checked?: string };
+type Outcome = ({ readonly value: unknown } | { readonly error: { readonly name?: string; readonly message: string } }) & {
+  readonly checked?: string;
+};
 
 /** Whether it can stand in a line of a table: an object whose values are single cells. */
 export const isRow = (item: unknown): item is Row =>

@@ -1,6 +1,7 @@
 // NumPy values in JavaScript: numeric arrays are typed arrays, nested in lists if they have several dimensions.
 import { bytesIn } from '../bytes-in.ts';
 import { entriesOf, first, scalar, utcDay, type Allocate, type Converters } from './converter.ts';
+import { dateOnly, withNanoseconds } from './exact-date.ts';
 
 interface Elements extends ArrayLike<unknown> {
   slice(from: number, end: number): Elements;
@@ -81,10 +82,14 @@ function timeOf(type: string, count: bigint): unknown {
   const [, multiple, unit = ''] = /\[(\d*)(\w+)\]/.exec(type) ?? [];
   const units = count * BigInt(multiple || 1);
   const isDate = type.startsWith('M');
-  if (isDate && (unit === 'Y' || unit === 'M')) return utcDay(1970, 1 + Number(units) * (unit === 'Y' ? 12 : 1), 1);
+  if (isDate && (unit === 'Y' || unit === 'M')) return dateOnly(utcDay(1970, 1 + Number(units) * (unit === 'Y' ? 12 : 1), 1));
   if (nanosecondsPer[unit] === undefined) return `${units} ${unit}`;
   const nanoseconds = units * BigInt(nanosecondsPer[unit]);
-  return isDate ? utcDay(1970, 1, 1, Number(nanoseconds / 1_000_000n)) : Number(nanoseconds) / 1e9;
+  if (!isDate) return Number(nanoseconds) / 1e9;
+  const date = utcDay(1970, 1, 1, Number(nanoseconds / 1_000_000n));
+  if (unit === 'D' || unit === 'W') return dateOnly(date);
+  // Before 1970 the Date is rounded up, so the remainder is not a continuation of its digits.
+  return nanoseconds < 0n ? date : withNanoseconds(date, Number(nanoseconds % 1_000_000n));
 }
 
 function fromFloat16(bits: number): number {

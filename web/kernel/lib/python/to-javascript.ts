@@ -2,6 +2,7 @@
 import { bytesIn } from '../bytes-in.ts';
 import { makeFile } from '../files.ts';
 import { dictionary, first, scalar, utcDay, type Allocate, type Converters, type Entry } from './converter.ts';
+import { dateOnly, withNanoseconds } from './exact-date.ts';
 import { numpyConverters, typedArray } from './numpy.ts';
 import { pandasConverters } from './pandas.ts';
 
@@ -70,7 +71,8 @@ const padded = (value: number, digits = 2) => String(value).padStart(digits, '0'
 
 /** A naive datetime counts as UTC. */
 function dateOf([year, month, day, hour = 0, minute = 0, seconds = 0, micros = 0, , , offset]: readonly number[]): Date {
-  return utcDay(year!, month!, day!, ((hour * 60 + minute) * 60 + seconds - (offset ?? 0)) * 1_000 + Math.floor(micros / 1_000));
+  const ms = ((hour * 60 + minute) * 60 + seconds - (offset ?? 0)) * 1_000 + Math.floor(micros / 1_000);
+  return withNanoseconds(utcDay(year!, month!, day!, ms), (micros % 1_000) * 1_000);
 }
 
 const arrayTypes: Readonly<Record<string, string>> = {
@@ -114,7 +116,7 @@ const converters: Converters = {
   slice: ([start, stop, step]: unknown[]) => ({ start, stop, step }),
   array: arrayOf,
   memoryview: arrayOf,
-  date: dateOf,
+  date: (parts: number[]) => dateOnly(dateOf(parts)),
   datetime: dateOf,
   time: ([hour, minute, seconds, micros]: [number, number, number, number]) =>
     `${padded(hour)}:${padded(minute)}:${padded(seconds)}${micros === 0 ? '' : `.${padded(micros, 6)}`}`,
