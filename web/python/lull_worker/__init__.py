@@ -71,10 +71,14 @@ class Worker:
         self._files.keep()
         sys.meta_path.append(MissingImports(vars(module).get("_installed_locally", ())))
         roots = [module, args, *_loader.objects.values()]
-        self.streams = Streams(roots, _loader.default_seeds, None if self._seeded else _loader.salt)
+        self.streams = Streams(roots, _loader.default_seeds, _loader.salt, self._is_overridden)
         self._kept_generators = KeptGenerators(
             roots, self.streams.generator_ids, self._seedings, self._seeded or self._checked
         )
+
+    def _is_overridden(self, generator: Any) -> bool:
+        """The others already follow from the job's seed, and must keep their numbers."""
+        return self._seeded and not self._seedings.is_unseeded(generator)
 
     def checkpoint(self, state: Any, callers: Iterable[FrameType]) -> list[bytes] | None:
         """None if resuming from this state could change the item's result."""

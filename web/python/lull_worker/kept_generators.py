@@ -28,7 +28,7 @@ class Seedings:
 
     def __init__(self) -> None:
         self.recent: set[int] = set()
-        self._from_entropy: set[int] = set()
+        self._explicit: set[int] = set()
         seed, setstate = random.Random.seed, random.Random.setstate
 
         def recording_seed(generator: Any, a: Any = None, version: int = 2) -> None:
@@ -41,14 +41,17 @@ class Seedings:
 
         type.__setattr__(random.Random, "seed", recording_seed)
         type.__setattr__(random.Random, "setstate", recording_setstate)
+        # The module's functions were bound to the original methods.
+        default = vars(random)["_inst"]
+        vars(random).update(seed=default.seed, setstate=default.setstate)
 
     def _record(self, key: int, from_entropy: bool) -> None:
         self.recent.add(key)
-        (self._from_entropy.add if from_entropy else self._from_entropy.discard)(key)
+        (self._explicit.discard if from_entropy else self._explicit.add)(key)
 
     def is_unseeded(self, generator: Any) -> bool:
         if isinstance(generator, random.Random):
-            return id(generator) in self._from_entropy
+            return id(generator) not in self._explicit
         entropy = getattr(generator._bit_generator._seed_seq, "entropy", None)
         return isinstance(entropy, int) and entropy >= _ENTROPY_MIN
 
@@ -87,7 +90,9 @@ class KeptGenerators:
 
     def _is_reused(self, generator: Any, state: Any) -> bool:
         is_independent = self._seedings.is_unseeded(generator) and not self._repeatable
-        is_reseeded = id(generator) in self._seedings.recent
+        # Reseeding NumPy's RandomState cannot be observed, so the warning has to do.
+        is_legacy = type(generator).__name__ == "RandomState"
+        is_reseeded = is_legacy or id(generator) in self._seedings.recent
         return not (is_independent or is_reseeded or same_state(generator_state(generator), state))
 
     def _search(self) -> None:

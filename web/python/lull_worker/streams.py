@@ -10,7 +10,7 @@ import hashlib
 import os
 import random
 import sys
-from typing import Any
+from typing import Any, Callable
 
 from lull._generators import generator_state, seed_generator, set_generator_state
 from lull._values.encoder import Encoder
@@ -21,9 +21,18 @@ _WATCHED = 32
 
 
 class Streams:
-    """`salt` separates jobs that capture the same generator; with None its state is ignored."""
+    """`salt` separates jobs that capture the same generator; with None its state is ignored.
 
-    def __init__(self, roots: list[Any], default_seeds: dict[str, int], salt: int | None) -> None:
+    So is the state of a generator that `is_overridden` by the job's seed.
+    """
+
+    def __init__(
+        self,
+        roots: list[Any],
+        default_seeds: dict[str, int],
+        salt: int | None,
+        is_overridden: Callable[[Any], bool],
+    ) -> None:
         defaults = {"random": vars(random)["_inst"]}
         if "numpy.random" in sys.modules:
             defaults["numpy.random"] = sys.modules["numpy.random"].mtrand._rand
@@ -32,7 +41,9 @@ class Streams:
         shared, indexed = find_generators(roots, ignored={id(one) for one in defaults.values()})
         self.replaces_captured = bool(shared)
         shared = [*defaults.values(), *shared]
-        self._shared = [(generator, _base_seed(generator, salt)) for generator in shared]
+        self._shared = [
+            (one, _base_seed(one, None if is_overridden(one) else salt)) for one in shared
+        ]
         # With `generators[item]`, each belongs to one item and draws what it draws in a loop.
         if salt:
             for generator in indexed:

@@ -64,6 +64,11 @@ def test_the_seed_option_overrides_a_seed_in_the_code(draw):
     assert set(draw(42, seed=2)).isdisjoint(first)
 
 
+def test_a_seed_gives_the_numbers_of_earlier_releases(network):
+    code = "import random\nown = random.Random()\nrun = lambda _: [random.random(), own.random()]"
+    assert lull.map(code, [0], seed=1) == [[0.4887344465541176, 0.24263743101559065]]
+
+
 def test_consecutive_jobs_do_not_repeat_a_seeded_generator(network, script):
     run = script("SEED = 42" + STANDARD).run
     assert set(lull.map(run, [0])[0]).isdisjoint(lull.map(run, [0])[0])
@@ -159,10 +164,14 @@ def test_a_seeded_generator_that_items_keep_is_refused(network, script, where):
     assert_later_items_are_refused(keeping(script, "random.Random(42)", where))
 
 
-@pytest.mark.parametrize("kind", ["default_rng", "RandomState"])
-def test_a_numpy_generator_that_items_keep(scientific, script, kind):
-    assert_later_items_are_refused(keeping(script, f"numpy.random.{kind}(42)"))
-    assert len(set(lull.map(keeping(script, f"numpy.random.{kind}()"), range(6)))) == 6
+def test_a_numpy_generator_that_items_keep(scientific, script):
+    assert_later_items_are_refused(keeping(script, "numpy.random.default_rng(42)"))
+    assert len(set(lull.map(keeping(script, "numpy.random.default_rng()"), range(6)))) == 6
+
+
+def test_a_kept_random_state_may_be_reseeded_so_it_only_warns(scientific, script, capfd):
+    assert len(lull.map(keeping(script, "numpy.random.RandomState(42)"), range(6))) == 6
+    assert "outlives the item that created it" in capfd.readouterr().err
 
 
 def test_a_kept_generator_gets_a_notice_from_its_first_item(network, script, capsys):
