@@ -172,4 +172,7 @@ test('with a seed, Math.random and crypto repeat, also across a checkpoint', asy
   const fixed = 'let seed = 42;\nexport default () => (seed = (seed * 16807) % 2147483647);';
   const [warned] = await submitter!.page.evaluate((text) => globalThis.lull.map(text, [0]).results(), fixed);
   expect(warned!.logs).toEqual([expect.stringContaining('`let seed = 42;` runs once in each worker')]);
+
+  const uuids = await submitter!.page.evaluate(() => globalThis.lull.map(() => crypto.randomUUID(), [0, 1]).values());
+  expect(new Set(uuids).size).toBe(2);
 });
