@@ -1,0 +1,70 @@
+// What users' programs depend on: the manifest that each option gives, and the routes and fields of the HTTP API.
+// Only ever add to the files in golden/.
+import { readFileSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { hexOf } from '../kernel/lib/bytes.ts';
+import { jobId } from '../kernel/lib/ids.ts';
+import { TestGroup } from '../kernel/testing/test-group.ts';
+import { lullOf } from '../sdk/testing/lull-of.ts';
+import type { JobSpec } from '../sdk/types.ts';
+import { openApi } from '../terminal/gateway/openapi.ts';
+import { emptyProgram } from '../terminal/testing/empty-program.ts';
+
+const command = { runtime: 'wasi', code: 'tool {}', programs: { tool: emptyProgram } } as const;
+const cases: Record<string, Partial<JobSpec>> = {
+  plain: {},
+  items: { name: ' padded ', inputs: { items: [1, 'a', { b: [null] }] }, args: { by: 2 } },
+  table: { inputs: { table: 'a;b\n1;0,5\n', separator: ';', decimal: ',' } },
+  open: { inputs: { items: [] }, open: true },
+  scheduling: { priority: -3, failuresMax: 2, limits: { itemMs: 5_000, totalMs: 60_000, memoryMiB: 64 } },
+  described: { purpose: { text: 'Trees', link: 'https://example.org/trees' }, seed: 42, reduce: 'export default (values) => values' },
+  tolerant: { redundancy: 3, compare: { close: 1e-9 } },
+  compared: { redundancy: 'adaptive', compare: { module: 'export default (a, b) => a === b' } },
+  checkpointed: { code: 'export default (n, task) => task.checkpoint(n)', shared: { 'data/a.txt': 'a' } },
+  python: { runtime: 'python', code: 'def run(item): return item', checkpoints: true },
+  compiled: { ...command, layers: [{ kind: 'deny', path: '/data' }], checkpoints: false },
+};
+
+/** Modules load and Blobs are read in real time, so no span of virtual time is certain to be enough. */
+async function settled<T>({ clock }: TestGroup, work: Promise<T>): Promise<T> {
+  let isDone = false;
+  void work.finally(() => (isDone = true)).catch(() => undefined);
+  while (!isDone) await Promise.all([clock.advance(1), nextTurn()]);
+  return work;
+}
+
+test('each option gives the manifest that it always gave', async () => {
+  const lines: string[] = [];
+  for (const [name, options] of Object.entries(cases)) {
+    const group = new TestGroup({ seed: 'golden', script: (index) => ({ ms: 1, value: index }) });
+    const peer = await group.start('submitter');
+    const spec = { name, code: 'export default (n) => n', inputs: { range: [0, 5] as const }, ...options };
+    const { id } = await settled(group, lullOf(group, peer).submit(spec));
+    const { createdAt, expires, home: _, ...manifest } = (await group.summary(peer, jobId(id)))!.manifest;
+    // The id of an object depends on when it was stored.
+    const replacer = (key: string, value: unknown) =>
+      ['code', 'reduce', 'object'].includes(key) && value !== null ? 'id' : value instanceof Uint8Array ? hexOf(value) : value;
+    lines.push(JSON.stringify({ ...manifest, lifeMs: expires - createdAt }, replacer));
+  }
+  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('golden/manifests.ndjson');
+});
+
+/** Each route, parameter, media type and field, as a path. */
+function* namesIn(node: unknown, path: string): Generator<string> {
+  if (typeof node !== 'object' || node === null) return;
+  for (const [key, value] of Object.entries(node)) {
+    const isNamed = /(^paths( \S+)?|properties|content|schemas)$/.test(path);
+    const isParameter = path.endsWith('parameters');
+    const here = Array.isArray(node) && !isParameter ? path : `${path} ${isParameter ? (value as { name: string }).name : key}`;
+    if (isNamed || isParameter) yield here.replaceAll(/ (properties|anyOf|content)\b/g, '');
+    yield* namesIn(value, here);
+  }
+}
+
+test('the HTTP API keeps every route and field', () => {
+  const { paths, components } = openApi('');
+  const names = new Set([...namesIn(paths, 'paths'), ...namesIn(components.schemas, 'schemas')]);
+  const recorded = readFileSync(new URL('golden/http.txt', import.meta.url), 'utf8').trimEnd();
+  expect(recorded.split('\n').filter((name) => !names.has(name))).toEqual([]);
+});
