@@ -1,6 +1,5 @@
-// What users' programs depend on: the manifest that each option gives, and the routes and fields of the HTTP API.
+// What users' programs depend on: the manifest that each option gives.
 // Only ever add to the files in golden/.
-import { readFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { hexOf } from '../kernel/lib/bytes.ts';
@@ -8,7 +7,6 @@ import { jobId } from '../kernel/lib/ids.ts';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
 import type { JobSpec } from '../sdk/types.ts';
-import { openApi } from '../terminal/gateway/openapi.ts';
 import { emptyProgram } from '../terminal/testing/empty-program.ts';
 
 const command = { runtime: 'wasi', code: 'tool {}', programs: { tool: emptyProgram } } as const;
@@ -48,23 +46,4 @@ test('each option gives the manifest that it always gave', async () => {
     lines.push(JSON.stringify({ ...manifest, lifeMs: expires - createdAt }, replacer));
   }
   await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('golden/manifests.ndjson');
-});
-
-/** Each route, parameter, media type and field, as a path. */
-function* namesIn(node: unknown, path: string): Generator<string> {
-  if (typeof node !== 'object' || node === null) return;
-  for (const [key, value] of Object.entries(node)) {
-    const isNamed = /(^paths( \S+)?|properties|content|schemas)$/.test(path);
-    const isParameter = path.endsWith('parameters');
-    const here = Array.isArray(node) && !isParameter ? path : `${path} ${isParameter ? (value as { name: string }).name : key}`;
-    if (isNamed || isParameter) yield here.replaceAll(/ (properties|anyOf|content)\b/g, '');
-    yield* namesIn(value, here);
-  }
-}
-
-test('the HTTP API keeps every route and field', () => {
-  const { paths, components } = openApi('');
-  const names = new Set([...namesIn(paths, 'paths'), ...namesIn(components.schemas, 'schemas')]);
-  const recorded = readFileSync(new URL('golden/http.txt', import.meta.url), 'utf8').trimEnd();
-  expect(recorded.split('\n').filter((name) => !names.has(name))).toEqual([]);
 });

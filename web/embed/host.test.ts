@@ -4,6 +4,7 @@ import { failure } from '../kernel/lib/outcome.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 import { TestGroup, type TestPeer } from '../kernel/testing/test-group.ts';
+import { runReduce } from '../sdk/remote/reduce.ts';
 import { netOver } from '../sdk/remote/remote-net.ts';
 import type { Allowances } from './allowance.ts';
 import { bareMachine, noSandbox } from './bare-machine.ts';
@@ -64,7 +65,7 @@ async function served(seed: string, donors: number, allowances: Partial<Allowanc
     kept: true,
     allowances,
   });
-  const connection = netOver(page, 'https://lull.example', () => undefined);
+  const connection = netOver(page, 'https://lull.example', { onEnd: () => undefined, runReduce });
   closing.push(() => connection.net.close());
   await group.clock.finish(connection.up);
   return { group, embedded, lull, net: connection.net, page, said, givers };

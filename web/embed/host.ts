@@ -1,11 +1,13 @@
 // Serves the public API to one embedding page, through one port: what it may ask (requests.ts), how often (allowance.ts), and of which
 // jobs (own-jobs.ts). It never gives, changes no limits and sees no job that is not its own identity's.
+import { appMethods } from '../api/app-methods.ts';
+import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
 import { TokenBucket } from '../kernel/lib/token-bucket.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import type { App, AppSource, HostOptions } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
-import type { JobMethod, ToPage, WireFault } from '../sdk/remote/port-protocol.ts';
+import type { ToPage, WireFault } from '../sdk/remote/port-protocol.ts';
 import { Turns } from '../sdk/turns.ts';
 import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.ts';
 import { allowances, type Allowances } from './allowance.ts';
@@ -32,11 +34,13 @@ export interface EmbedHostOptions {
   /** The identity outlives the page. */
   readonly kept: boolean;
   readonly allowances?: Partial<Allowances>;
+  /** The client is a program of this machine's user, so it may read any job whose id it has, as the site's own pages may. */
+  readonly readsAnyJob?: boolean;
 }
 
 /** Changes are told together, so often at most. */
 const tellEveryMs = 50;
-const costly = new Set<string>(['start', 'find', 'standing', 'findings', 'usage', 'put', 'get', 'host', 'findApps']);
+const costly = new Set<string>(['start', 'find', 'usage', 'put', 'get', 'host', 'findApps']);
 const appHandlesMax = 256;
 
 type Call = Extract<Frame, { t: 'call' }>;
@@ -72,7 +76,7 @@ export class EmbedHost {
     this.#port = options.port;
     this.#clock = options.clock;
     this.#limits = { ...allowances, ...options.allowances };
-    this.#jobs = new OwnJobs(options.lull);
+    this.#jobs = new OwnJobs(options.lull, options.readsAnyJob === true);
     this.#mirror = new Mirror(options.lull);
     const nowMs = () => options.clock.now();
     this.#messages = new TokenBucket(this.#limits.messages, nowMs);
@@ -166,7 +170,7 @@ export class EmbedHost {
       // An app must get its calls in order, also where one had to wait and the next did not.
       const turn = this.#turn(this.#callRate);
       await (this.#admitted = this.#admitted.then(() => turn));
-      if (costly.has(method)) await this.#turn(this.#costlyRate);
+      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method)) await this.#turn(this.#costlyRate);
       if (method === 'put') leave = await this.#puts.enter();
       const value = await this.#do(call);
       // So that what the page reads after its call is not older than the answer.
@@ -182,7 +186,8 @@ export class EmbedHost {
   }
 
   async #do(call: Call): Promise<unknown> {
-    const { id, method, args, job: key } = call;
+    const { id, method, args } = call;
+    if (isJobMethod(method)) return this.#ofJob(method, call);
     const signal = this.#calls.get(id)!.signal;
     const onProgress = (done: number, all: number) => this.#send({ t: 'progress', id, done, all });
     const onStatus = (sentence: string) => this.#send({ t: 'status', id, sentence });
@@ -205,8 +210,11 @@ export class EmbedHost {
       }
       case 'find': {
         const job = await this.#lull.find(argsOf(method, args)[0]);
-        if (!this.#jobs.owns(job))
-          throw new LullError('refused', 'That job is of another identity than this page has: it cannot be read from here.');
+        if (!this.#jobs.admit(job))
+          throw new LullError(
+            'refused',
+            "That job belongs to another identity. Open its link on the site, or use its submitter's identity.",
+          );
         return { ...snapshotOf(this.#jobs.mirrored(job)), args: job.args };
       }
       case 'put': {
@@ -226,25 +234,6 @@ export class EmbedHost {
       case 'exportIdentity':
         argsOf(method, args);
         return this.options.exportIdentity();
-      case 'pause':
-      case 'resume':
-      case 'cancel':
-      case 'setPriority':
-      case 'setLayers':
-      case 'move':
-      case 'append':
-      case 'close':
-      case 'retry':
-      case 'peek':
-      case 'overview':
-      case 'standing':
-      case 'findings':
-      case 'inputs':
-      case 'encodedInputs':
-      case 'cells':
-      case 'source':
-        if (key === null) throw new LullError('malformed', `Of which job is ${method} asked?`);
-        return this.#ofJob(method, key, args);
     }
   }
 
@@ -252,48 +241,26 @@ export class EmbedHost {
     const key = `${id} ${credential}`;
     const app = this.#apps.get(key) ?? this.#lull.app(id, { credential });
     forgetOldest(this.#apps.set(key, app), appHandlesMax);
-    if (method !== 'call') await this.#turn(this.#costlyRate);
-    if (method !== 'upgrade') return Reflect.apply(app[method], app, argsOf(`app.${method}`, args)) as unknown;
+    if (appMethods[method].costly) await this.#turn(this.#costlyRate);
+    if (method === 'configure') argsOf('app.configure', args);
+    if (method !== 'upgrade') return Reflect.apply(app[method], app, args) as unknown;
     const [code, options] = argsOf('app.upgrade', args);
     return app.upgrade(code as AppSource, { ...(options as HostOptions), onStatus });
   }
 
-  async #ofJob(method: JobMethod, key: number | string, args: readonly unknown[]): Promise<unknown> {
+  async #ofJob(method: JobMethod, { job: key, args }: Call): Promise<unknown> {
+    if (key === null) throw new LullError('malformed', `The call of ${method} names no job.`);
     const job = this.#jobs.of(key);
-    switch (method) {
-      case 'pause':
-      case 'resume':
-      case 'cancel':
-      case 'close':
-      case 'overview':
-      case 'standing':
-      case 'findings':
-      case 'source':
-        argsOf(method, args);
-        return job[method]();
-      case 'setPriority':
-        return job.setPriority(argsOf(method, args)[0]);
-      case 'move':
-        return job.move(argsOf(method, args)[0]);
-      case 'setLayers':
-        return job.setLayers(argsOf(method, args)[0]);
-      case 'append':
-        return job.append(this.#inputsOf(argsOf(method, args)[0]));
-      case 'retry':
-        return job.retry(argsOf(method, args)[0]);
-      case 'peek':
-      case 'inputs':
-      case 'encodedInputs':
-      case 'cells':
-        return job[method](...argsOf(method, args));
-    }
+    if (method === 'append') return job.append(this.#inputsOf(argsOf(method, args)[0]));
+    if (jobMethods[method].paged) argsOf('page', args);
+    return Reflect.apply(job[method], job, args) as unknown;
   }
 
   /** Answers when the tab may be closed. */
   async #start(key: number, spec: ReturnType<typeof argsOf<'start'>>[1], signal: AbortSignal): Promise<void> {
     if (this.#jobs.has(key)) throw new LullError('conflict', 'A job of that number was started before.');
     const { code, inputs, ...options } = spec;
-    // What is absent here is absent there; and what is of the wrong kind has its sentence there.
+    // The SDK validates the options.
     const job = this.#lull.map(code as string | ObjectRef, this.#inputsOf(inputs), { ...(options as Partial<JobSpec>), signal });
     this.#jobs.started(key, job);
     const unsubscribe = job.subscribe(() => this.#changed());
@@ -414,6 +381,8 @@ export class EmbedHost {
     if (!this.#over) this.#port.postMessage(message);
   }
 }
+
+const isJobMethod = (method: string): method is JobMethod => Object.hasOwn(jobMethods, method);
 
 const tooMany = (what: string) => new LullError('overloaded', `An embedding page may not have ${what}: try again in a moment.`);
 

@@ -33,7 +33,7 @@ export class Mirror {
     this.#apps = [...alive, ...ended];
   }
 
-  /** All that is not as it was told, or undefined. `jobs` are those of this page's identity, and nobody else's. */
+  /** All that is not as it was told, or undefined. `jobs` are those that the client may see. */
   changes(jobs: readonly MirroredJob[]): State | undefined {
     const { self } = this.lull;
     const peers = this.lull.peers();
@@ -47,7 +47,7 @@ export class Mirror {
       this.#told.set(mirrored.job, text);
       return before === undefined ? { ...snapshot, args: mirrored.job.args } : snapshot;
     });
-    const ids = jobs.flatMap(({ job }) => (job.id === '' ? [] : [job.id as string]));
+    const ids = jobs.flatMap(({ job }) => (job.id === '' || job.submitter !== self.identity ? [] : [job.id as string]));
     const [selfText, peersText, groupsText, metricsText, idsText] = [self, peers, groups, metrics, ids].map((part) =>
       JSON.stringify(part),
     ) as [string, string, string, string, string];

@@ -9,7 +9,13 @@ export class OwnJobs {
   readonly #started = new Map<number, Job>();
   readonly #keys = new WeakMap<Job, number>();
 
-  constructor(private readonly lull: Lull) {}
+  /** Jobs of other identities that were found by their id. */
+  readonly #foreign = new Set<Job>();
+
+  constructor(
+    private readonly lull: Lull,
+    private readonly readsAnyJob: boolean,
+  ) {}
 
   has(key: number): boolean {
     return this.#started.has(key);
@@ -27,11 +33,19 @@ export class OwnJobs {
   /** @throws LullError 'not-found' for whatever is not this identity's */
   of(key: JobKey): Job {
     const job = typeof key === 'number' ? this.#started.get(key) : this.lull.job(key);
-    if (job === undefined || !this.owns(job)) throw new LullError('not-found', 'This page has no such job: find(id) asks the network.');
+    if (job === undefined || !(this.#owns(job) || this.#foreign.has(job)))
+      throw new LullError('not-found', 'This page has no such job: find(id) asks the network.');
     return job;
   }
 
-  owns(job: Job): boolean {
+  /** Whether the client may use a job that it has asked for by id. */
+  admit(job: Job): boolean {
+    if (this.#owns(job)) return true;
+    if (this.readsAnyJob) this.#foreign.add(job);
+    return this.readsAnyJob;
+  }
+
+  #owns(job: Job): boolean {
     return job.submitter === this.lull.self.identity;
   }
 
@@ -40,7 +54,7 @@ export class OwnJobs {
   }
 
   all(): MirroredJob[] {
-    const jobs = new Set([...this.lull.jobs(), ...this.#started.values()]);
+    const jobs = new Set([...this.lull.jobs(), ...this.#started.values(), ...this.#foreign]);
     return [...jobs].map((job) => this.mirrored(job));
   }
 }

@@ -42,9 +42,9 @@ it.each([
 });
 
 it('arguments are checked one by one, and what is wrong is said', () => {
-  expect(parseArgs('peek', [0, 10])).toEqual({ ok: true, args: [0, 10] });
-  expect(parseArgs('peek', [0, 1e9])).toEqual({ ok: false, message: expect.stringContaining('At most 2000 at once') });
-  expect(parseArgs('start', [1, { name: 'x', code: 'y', inputs: { list: 1 }, limits: { cores: 8 } }])).toMatchObject({ ok: false });
+  expect(parseArgs('page', [0, 10])).toEqual({ ok: true, args: [0, 10] });
+  expect(parseArgs('page', [0, 1e9])).toEqual({ ok: false, message: expect.stringContaining('At most 2000 at once') });
+  expect(parseArgs('start', [1, { name: 'x', code: 'y', inputs: { list: 'first' } }])).toMatchObject({ ok: false });
   expect(parseArgs('put', [5, {}])).toEqual({ ok: false, message: expect.stringContaining('can be put') });
 });
 

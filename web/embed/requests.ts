@@ -1,15 +1,15 @@
 // What an embedding page may ask, word by word: it is a stranger, and what does not fit here never reaches the public API.
-import { layerSchema } from '../kernel/protocol/layers.ts';
 import * as v from 'valibot';
-import { jobItemsMax } from '../kernel/limits.ts';
+import { appMethods, type AppMethod } from '../api/app-methods.ts';
+import { appSettings, hostOptions } from '../api/app-spec.ts';
+import { jobMethods, type JobMethod } from '../api/job-methods.ts';
+import { pageItemsMax } from '../api/method.ts';
+import type { Options } from '../api/option.ts';
 import { listOf, natural, objectIdSchema, positive, text } from '../kernel/protocol/schemas.ts';
-import type { AppSettings, HostOptions } from '../sdk/app-types.ts';
-import type { JobSpec } from '../sdk/types.ts';
+import { netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
 import { tableOptionsEntries } from '../sdk/table-input.ts';
-import { appMethods, jobMethods, netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
 
 const codeCharsMax = 4 * 1024 * 1024;
-const peekedMax = 2_000;
 
 const id = positive;
 const jobKey = v.union([positive, v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))]);
@@ -18,7 +18,7 @@ const frameSchema = v.variant('t', [
   v.strictObject({
     t: v.literal('call'),
     id,
-    method: v.picklist([...jobMethods, ...netMethods]),
+    method: v.picklist([...(Object.keys(jobMethods) as JobMethod[]), ...netMethods]),
     job: v.nullable(jobKey),
     args: listOf(v.unknown(), 3),
   }),
@@ -61,76 +61,18 @@ export type WireInputs = v.InferOutput<typeof inputsSchema>;
 
 const codeSchema = v.union([text(codeCharsMax), objectRefSchema], 'The code is the text of an ES module, or an object that holds one.');
 
-const limitEntries = { itemMs: v.optional(positive), totalMs: v.optional(positive), memoryMiB: v.optional(positive) } satisfies Record<
-  keyof NonNullable<JobSpec['limits']>,
-  v.GenericSchema
->;
-
-/** All that a job may say, but for the signal: that stays in the page. */
-const specEntries = {
-  name: v.string(),
-  code: codeSchema,
-  runtime: v.optional(v.any()),
-  shared: v.optional(v.any()),
-  packages: v.optional(v.any()),
-  programs: v.optional(v.any()),
-  inputs: inputsSchema,
-  open: v.optional(v.boolean()),
-  args: v.optional(v.any()),
-  reduce: v.optional(text(codeCharsMax)),
-  expiresAt: v.optional(v.date()),
-  redundancy: v.optional(v.any()),
-  compare: v.optional(v.any()),
-  priority: v.optional(v.pipe(v.number(), v.safeInteger())),
-  seed: v.optional(v.any()),
-  failuresMax: v.optional(natural),
-  purpose: v.optional(v.any()),
-  limits: v.optional(v.strictObject(limitEntries)),
-  checkpoints: v.optional(v.any()),
-  layers: v.optional(v.any()),
-} satisfies Record<Exclude<keyof JobSpec, 'signal'>, v.GenericSchema>;
-const specSchema = v.strictObject(specEntries);
-
 const nothing = v.strictTuple([]);
-const window = v.strictTuple([natural, v.pipe(natural, v.maxValue(peekedMax, `At most ${peekedMax} at once.`))]);
 const putOptions = v.strictObject({ name: v.optional(text(200)), type: v.optional(text(100)), expiresAt: v.optional(v.date()) });
 
-// The public API checks the values, and says what is wrong with them.
-const anyValue = v.optional(v.any());
-const appSettings = {
-  name: anyValue,
-  replicas: anyValue,
-  callMs: anyValue,
-  memoryMiB: anyValue,
-  args: anyValue,
-  access: anyValue,
-} satisfies Record<keyof AppSettings, v.GenericSchema>;
-const appOptions = { ...appSettings, programs: anyValue, shared: anyValue, expiresAt: v.optional(v.date()) } satisfies Record<
-  Exclude<keyof HostOptions, 'onStatus'>,
-  v.GenericSchema
->;
-const appImage = v.strictTuple([codeSchema, v.strictObject(appOptions)]);
+/** Refuses unknown names. The public API checks the values. */
+const namesOf = (options: Options) => v.strictObject(Object.fromEntries(Object.keys(options).map((name) => [name, v.optional(v.any())])));
+const appImage = v.strictTuple([codeSchema, namesOf(hostOptions)]);
 
-/** The arguments of each method. What is not here cannot be called: giving, limits and the person's own things among it. */
+/** The arguments that the public API does not check itself. Giving, limits and the person's own things cannot be called at all. */
 export const argsSchemas = {
-  pause: nothing,
-  resume: nothing,
-  cancel: nothing,
-  move: v.strictTuple([natural]),
-  setLayers: v.strictTuple([v.array(layerSchema)]),
-  setPriority: v.strictTuple([v.pipe(v.number(), v.safeInteger())]),
   append: v.strictTuple([inputsSchema]),
-  close: nothing,
-  retry: v.union([nothing, v.strictTuple([listOf(natural, jobItemsMax)])]),
-  peek: window,
-  overview: nothing,
-  standing: nothing,
-  findings: nothing,
-  inputs: window,
-  encodedInputs: window,
-  cells: window,
-  source: nothing,
-  start: v.strictTuple([positive, specSchema]),
+  page: v.strictTuple([natural, v.pipe(natural, v.maxValue(pageItemsMax, `At most ${pageItemsMax} at once.`))]),
+  start: v.strictTuple([positive, v.looseObject({ inputs: inputsSchema })]),
   /** Of list number n: more values, and whether they are the last. */
   values: v.strictTuple([positive, listOf(v.any(), valuesPerMessageMax), v.boolean()]),
   find: v.strictTuple([v.string()]),
@@ -140,18 +82,13 @@ export const argsSchemas = {
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   host: appImage,
   findApps: nothing,
-  app: v.strictTuple([v.strictObject({ id: text(64), credential: v.optional(text(200)) }), v.picklist(appMethods), listOf(v.unknown(), 2)]),
-  'app.find': nothing,
-  'app.call': v.strictTuple([v.unknown()]),
+  app: v.strictTuple([
+    v.strictObject({ id: text(64), credential: v.optional(text(200)) }),
+    v.picklist(Object.keys(appMethods) as AppMethod[]),
+    listOf(v.unknown(), 2),
+  ]),
   'app.upgrade': appImage,
-  'app.configure': v.strictTuple([v.strictObject(appSettings)]),
-  'app.grant': v.strictTuple([v.string()]),
-  'app.allow': v.strictTuple([v.string(), v.string()]),
-  'app.revoke': v.strictTuple([v.string()]),
-  'app.move': v.strictTuple([v.optional(v.string())]),
-  'app.copies': nothing,
-  'app.restart': nothing,
-  'app.end': nothing,
+  'app.configure': v.strictTuple([namesOf(appSettings)]),
   exportIdentity: nothing,
 } as const;
 export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<(typeof argsSchemas)[Method]>;

@@ -216,6 +216,7 @@ export const tableColumnsMax = 2_000;
 export const tableColumnCharsMax = 16_000;
 /** What a job is for, in a sentence or two. */
 export const purposeCharsMax = 300;
+export const jobNameCharsMax = 200;
 export const seedCharsMax = 200;
 /** The highest priority of a job among its submitter's own, and the lowest below 0. */
 export const priorityMax = 100;

@@ -1,18 +1,19 @@
 // Checks what the owner of an app gives, stores its code and files, and makes the fields of its manifest. Throws LullError.
+import { appSettings } from '../api/app-spec.ts';
 import { hexOf } from '../kernel/lib/bytes.ts';
 import { parseCommandLine } from '../kernel/lib/command-line.ts';
 import { encodeValue } from '../kernel/lib/value-codec.ts';
-import { memoryMiBMax } from '../kernel/limits.ts';
-import { appArgsBytesMax, appMembersMax, callMsMax, type AppManifest } from '../kernel/protocol/app.ts';
+import { appArgsBytesMax, type AppManifest } from '../kernel/protocol/app.ts';
 import { sourceOf } from './app-source.ts';
 import type { AppSettings, AppSource, HostOptions, UpgradeOptions } from './app-types.ts';
+import { checkedExpiry, checkOptions } from './argument-checks.ts';
 import { badInput } from './errors.ts';
 import { givenFiles, isRef } from './given-files.ts';
 import type { KernelHost } from './lull.ts';
 import { bytesOfObject, idIn, manifestOf, putObject } from './objects.ts';
 import { checkPrograms } from './program-check.ts';
 import { storedFiles } from './shared-files.ts';
-import { checkedExpiry, checkOptions } from './spec-checks.ts';
+import { checkValue } from './spec-checks.ts';
 import { withStoppablePrograms, type Rewrite } from './stoppable-programs.ts';
 import type { ObjectRef } from './types.ts';
 
@@ -45,22 +46,19 @@ export async function firstManifest(host: KernelHost, code: AppSource, options: 
 /** Only those that are given. */
 export function settingsOf(given: AppSettings = {}): Partial<Pick<AppManifest, keyof AppSettings>> {
   checkOptions(given);
+  for (const [setting, option] of Object.entries(appSettings)) {
+    const value: unknown = Reflect.get(given, setting);
+    if (value !== undefined) checkValue(setting, option, value);
+  }
   const { name = '', replicas, callMs, memoryMiB, args, access } = given;
-  if (typeof name !== 'string') throw badInput('name is a text.');
-  if (access !== undefined && access !== 'anybody' && access !== 'invited') throw badInput("access is 'anybody' or 'invited'.");
   return {
     ...(name.trim() !== '' && { name: name.trim().slice(0, 200) }),
-    ...(replicas !== undefined && { replicas: whole('replicas', replicas, appMembersMax) }),
-    ...(callMs !== undefined && { callMs: whole('callMs', callMs, callMsMax) }),
-    ...(memoryMiB !== undefined && { memoryMiB: whole('memoryMiB', memoryMiB, memoryMiBMax) }),
+    ...(replicas !== undefined && { replicas }),
+    ...(callMs !== undefined && { callMs }),
+    ...(memoryMiB !== undefined && { memoryMiB }),
     ...(args !== undefined && { args: encodedArgs(args) }),
     ...(access !== undefined && { access }),
   };
-}
-
-function whole(name: string, value: number, most: number): number {
-  if (Number.isSafeInteger(value) && value >= 1 && value <= most) return value;
-  throw badInput(`${name} is a whole number from 1 to ${most}.`);
 }
 
 function encodedArgs(args: unknown): Uint8Array {

@@ -1,5 +1,9 @@
 // Apps in the public API: programs that several people keep alive.
-import type { ObjectRef, SharedData } from './types.ts';
+import type { AppMethods } from '../api/app-methods.ts';
+import type { HostOptions } from '../api/app-spec.ts';
+import type { ObjectRef } from './types.ts';
+
+export type { AppSettings, HostOptions, UpgradeOptions } from '../api/app-spec.ts';
 
 /** What a call sees beside its value. Clock and random numbers are the same on every machine that keeps the app. */
 export interface CallTask {
@@ -27,35 +31,6 @@ export interface AppCode {
 
 /** A function, an `AppCode` or the text of a module that exports `onCall`; with `programs`, a command line. */
 export type AppSource = OnCall | AppCode | string | ObjectRef;
-
-/** What the owner can change while the app runs. */
-export interface AppSettings {
-  readonly name?: string;
-  /** How many people are to keep it, 1 to 7. Default: 3. */
-  readonly replicas?: number;
-  /** How long one call may take. Default: 10 000. */
-  readonly callMs?: number;
-  readonly memoryMiB?: number;
-  /** What a JavaScript app gets as `task.args`. Everybody in the group can read it. */
-  readonly args?: unknown;
-  /** 'invited': only the owner, and those named with `grant` and `allow`. Default: 'anybody'. */
-  readonly access?: 'anybody' | 'invited';
-}
-
-/** What is left out stays as it is. */
-export interface UpgradeOptions extends Pick<AppSettings, 'args'> {
-  /** The programs of a command line, compiled for WASI, by name. */
-  readonly programs?: Readonly<Record<string, SharedData>>;
-  /** Files that the app may read. */
-  readonly shared?: Readonly<Record<string, SharedData>>;
-  /** Hears what takes long, such as preparing a program. */
-  readonly onStatus?: (sentence: string) => void;
-}
-
-export interface HostOptions extends AppSettings, UpgradeOptions {
-  /** Default: in 14 days. */
-  readonly expiresAt?: Date;
-}
 
 export interface Upgraded {
   readonly version: number;
@@ -102,34 +77,12 @@ export interface AppInfo {
   readonly problem: string;
 }
 
-export interface App {
+export interface App extends AppMethods {
   readonly id: string;
   /** Undefined while this tab has not heard of it. */
   readonly info: AppInfo | undefined;
-  /** Searches the network for it, without calling it. Rejects with 'not-found'. */
-  find(): Promise<AppInfo>;
-  /** Each call is done once, in the order in which this page makes them. Rejects with what the app throws, or with why nobody answers. */
-  call(value: unknown): Promise<unknown>;
   /** Makes the calls without waiting for each answer, and yields the answers in order. Throws at the first call that fails. */
   stream(calls: Iterable<unknown> | AsyncIterable<unknown>): AsyncIterable<unknown>;
-  /** By its owner: replaces the code between two calls. Rejects if the new version does not start; the old one then goes on. */
-  upgrade(code: AppSource, options?: UpgradeOptions): Promise<Upgraded>;
-  /** By its owner. The state stays. */
-  configure(settings: AppSettings): Promise<void>;
-  /** By its owner: a new credential, which replaces any of that name. It is stored nowhere. */
-  grant(name: string): Promise<string>;
-  /** By its owner: lets this identity call without a credential. */
-  allow(name: string, identity: string): Promise<void>;
-  /** By its owner: takes back what `grant` or `allow` gave. */
-  revoke(name: string): Promise<void>;
-  /** By its owner: another tab takes over, after the app was copied there while it ran. */
-  move(to?: string): Promise<{ readonly to: string }>;
-  /** By its owner: the copies that run, the primary first. */
-  copies(): Promise<AppCopy[]>;
-  /** By its owner: it is forgotten everywhere. */
-  end(): Promise<void>;
-  /** By its owner, when most of those who kept it are gone for good: goes on from the last state that was saved. What came after is lost. */
-  restart(): Promise<void>;
 }
 
 export interface Apps {

@@ -1,4 +1,5 @@
 // One job as the person who holds it sees it: state and progress from the ledger, results as they come, and the settings they change.
+import { jobOptions } from '../api/job-spec.ts';
 import type { IdentityId, JobId, ObjectId } from '../kernel/lib/ids.ts';
 import { hasEnded, wasStopped } from '../kernel/lib/job-ends.ts';
 import { groupNameOf } from '../kernel/lib/names.ts';
@@ -32,8 +33,8 @@ import { runReduceStep } from './reduce-step.ts';
 import { isReplicated } from './replication.ts';
 import { ResultReader } from './results.ts';
 import { Readings } from './readings.ts';
-import { checkLayers } from './layers-check.ts';
-import { checkIndices, checkPriority, checkStretch } from './spec-checks.ts';
+import { checkIndices, checkStretch } from './argument-checks.ts';
+import { checkValue } from './spec-checks.ts';
 import { reduceProgram } from './shared-files.ts';
 import { standingOf } from './standing.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from './types.ts';
@@ -325,7 +326,7 @@ export class JobHandle implements Job {
   }
 
   async setLayers(layers: readonly Layer[]): Promise<void> {
-    checkLayers({ layers, runtime: 'wasi' });
+    checkValue('layers', jobOptions.layers, layers);
     if (this.#summary?.layers === undefined)
       throw badInput('The job was submitted without layers: submit it with layers: [], then they can be changed.');
     await this.#set({ layers: [...layers] });
@@ -333,7 +334,7 @@ export class JobHandle implements Job {
   }
 
   async setPriority(priority: number): Promise<void> {
-    checkPriority(priority);
+    checkValue('priority', jobOptions.priority, priority);
     await this.#set({ priority });
     await this.#until((summary) => summary.priority === priority);
   }

@@ -1,11 +1,10 @@
 // globalThis.lull: the public API. Its kernel may be restarted underneath, when a second tab of the profile takes over.
-import { checkLayers } from './layers-check.ts';
 import { hexOf } from '../kernel/lib/bytes.ts';
 import { isHex64, jobId, type JobId } from '../kernel/lib/ids.ts';
 import { hasEnded } from '../kernel/lib/job-ends.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { encodeWithFiles } from '../kernel/lib/value-codec.ts';
-import { itemMsDefault, jobItemsMax, jobsPublishEveryMs } from '../kernel/limits.ts';
+import { jobsPublishEveryMs } from '../kernel/limits.ts';
 import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
 import { groupsContract, type GroupsView } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
@@ -23,14 +22,16 @@ import { givenFiles, type GivenFile } from './given-files.ts';
 import { groupInfos } from './groups.ts';
 import { uploadInputs, type InputCodec } from './inputs.ts';
 import { JobHandle } from './job-handle.ts';
-import { mapSpec, runSpec } from './map-spec.ts';
+import { jobStarters } from './map-spec.ts';
 import { bytesOfObject, getObject, idIn, manifestOf, putObject, type StoredObject } from './objects.ts';
 import { OutdatedDonors } from './outdated-donors.ts';
 import { checkPrograms } from './program-check.ts';
 import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
 import { needsStandby } from './replication.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
-import { checkedExpiry, checkSpec, savesItems } from './spec-checks.ts';
+import { checkedExpiry } from './argument-checks.ts';
+import { checkSpec } from './spec-checks.ts';
+import { toManifest } from './to-manifest.ts';
 import { StallMonitor } from './stall-monitor.ts';
 import { heldBack } from './standing.ts';
 import type { Inputs, Job, JobSpec, Lull, Metrics, ObjectRef } from './types.ts';
@@ -40,7 +41,7 @@ import { Turns } from './turns.ts';
 import { wrap } from './wrap.ts';
 import { catchUpAll } from './catch-up-all.ts';
 import type { Rates } from '../kernel/protocol/rates.ts';
-import { checkingFields, redundancyOf } from './checking.ts';
+import { checkingFields } from './checking.ts';
 
 /** The kernel of the page, which may be another one later. */
 export interface KernelHost {
@@ -54,6 +55,8 @@ export interface KernelHost {
   /** False if no code can be tried here, as in an embedded page. */
   readonly runsCode?: boolean;
   readonly rewrite?: Rewrite;
+  /** Requests a path of the site. Default: the page's `fetch`. */
+  readonly fetch?: (path: string) => Promise<Response>;
   /** The key pair of a secret of 32 bytes, for the credentials of apps. */
   readonly signerOf?: (seed: Uint8Array<ArrayBuffer>) => Promise<Signer>;
   /** The site's, known once the kernel has started. */
@@ -216,7 +219,6 @@ export function createLull(host: KernelHost): Lull {
   const announce = async (handle: JobHandle, spec: JobSpec): Promise<boolean> => {
     throwIfAborted(spec.signal);
     checkSpec(spec);
-    checkLayers(spec);
     await checkPrograms(spec);
     const files = await programsFor(spec, (sentence) => handle.say(sentence));
     const { manifest, acknowledgedCopies, notes } = await wholly(() => manifestFor(spec, files));
@@ -278,12 +280,11 @@ export function createLull(host: KernelHost): Lull {
     given: JobSpec,
     programs: readonly GivenFile[] | undefined,
   ): Promise<{ manifest: JobManifest; acknowledgedCopies: number; notes: readonly string[] }> => {
-    const spec = given.runtime === 'python' ? await (await import('./python-packages.ts')).withPythonPackages(given) : given;
+    const spec = given.runtime === 'python' ? await (await import('./python-packages.ts')).withPythonPackages(given, host.fetch) : given;
     const now = host.clock.wall();
     const expires = checkedExpiry(spec, now);
     const name = spec.name.trim();
     const open = spec.open === true;
-    // Older tabs compute only the versions that they know, but only version 3 spreads over several groups.
     const suitsOlderTabs = (around?.neighbours.length ?? 0) === 0 && outdated.anyAmong(view?.members ?? []);
     // All are stored at the same time. If one fails, the others are stopped.
     const storing = new AbortController();
@@ -299,12 +300,11 @@ export function createLull(host: KernelHost): Lull {
       throw error;
     });
     const { segments } = await manifestOf(bus(), code.object);
-    const described = {
+    const manifest = toManifest(spec, {
       network: bus().self.network,
       submitter: bus().self.identity,
       home: bus().self.group(),
       nonce: hexOf(host.random.bytes(16)),
-      name,
       createdAt: now,
       expires,
       code: code.object,
@@ -312,35 +312,11 @@ export function createLull(host: KernelHost): Lull {
       reduce: reduce?.object ?? null,
       args: await encodedArgs(spec.args),
       input,
-      ...(open && { open }),
-      runtime: spec.runtime ?? 'js',
-      redundancy: redundancyOf(spec, shared.files),
-      priority: spec.priority ?? 0,
-      failuresMax: spec.failuresMax ?? (open ? jobItemsMax : input.items),
-      itemMs: spec.limits?.itemMs ?? itemMsDefault,
-      ...(spec.limits?.totalMs !== undefined && { totalMs: spec.limits.totalMs }),
-      ...(spec.limits?.memoryMiB !== undefined && { memoryMiB: spec.limits.memoryMiB }),
-    } as const;
-    const { purpose } = spec;
-    const { runtime, redundancy } = described;
-    const { files } = shared;
-    const needed = {
-      ...(purpose && { purpose: { ...purpose } }),
-      ...(files.length > 0 && { shared: [...files] }),
-      ...(columns && { columns: [...columns] }),
-      ...((savesItems(spec) || files.some(({ role }) => role === 'stoppable')) && { checkpoints: true as const }),
-      ...(await checkingFields(bus(), spec)),
-      ...(spec.layers && { layers: [...spec.layers] }),
-    };
-    const version3Fields = {
-      ...(spec.seed !== undefined && { seed: String(spec.seed) }),
-    };
-    const manifest: JobManifest =
-      runtime !== 'js' || Object.keys(version3Fields).length > 0 || !(await suitsOlderTabs)
-        ? { v: 3, ...described, ...needed, ...version3Fields }
-        : redundancy === 1 && Object.keys(needed).length === 0
-          ? { v: 1, ...described, runtime, redundancy }
-          : { v: 2, ...described, ...needed };
+      files: shared.files,
+      columns,
+      checking: await checkingFields(bus(), spec),
+      suitsOlderTabs: await suitsOlderTabs,
+    });
     const known = [code.copies, reduce?.copies, copies, shared.copies].filter((count) => typeof count === 'number');
     return { manifest, acknowledgedCopies: Math.min(...known), notes };
   };
@@ -398,8 +374,7 @@ export function createLull(host: KernelHost): Lull {
         on ? 'Donating could not start' : 'Donating could not stop',
       );
     },
-    map: (fn, inputs, options) => begin(mapSpec(fn as Parameters<Lull['map']>[0], inputs, options)),
-    run: (command, options) => begin(runSpec(command, options)),
+    ...jobStarters(begin),
     wrap: ((fn, options) => wrap(lull.map, () => host.clock.wall(), fn as () => unknown, options)) as Lull['wrap'],
     async submit(spec) {
       checkSpec(spec);

@@ -1,12 +1,19 @@
 // Turns the arguments of `map` and `run` into a job.
+import { jobNameCharsMax } from '../kernel/limits.ts';
 import { moduleOf } from './module-of.ts';
-import { checkOptions, nameCharsMax } from './spec-checks.ts';
-import type { Inputs, JobSpec, Lull, RunOptions } from './types.ts';
+import { checkOptions } from './argument-checks.ts';
+import type { Inputs, Job, JobSpec, Lull, RunOptions } from './types.ts';
 
 type Given = Parameters<Lull['map']>;
 
+/** `map` and `run` of the public API. The type of the values is the caller's claim. */
+export const jobStarters = (begin: (spec: JobSpec) => Job): Pick<Lull, 'map' | 'run'> => ({
+  map: (fn, inputs, options) => begin(mapSpec(fn as Given[0], inputs, options)) as Job<never>,
+  run: (command, options) => begin(runSpec(command, options)) as Job<never>,
+});
+
 /** @throws LullError 'bad-input' for a function that cannot be sent, or for wrong options */
-export function mapSpec(fn: Given[0], inputs: Given[1], options: Given[2]): JobSpec {
+function mapSpec(fn: Given[0], inputs: Given[1], options: Given[2]): JobSpec {
   checkOptions(options);
   return {
     name: (typeof fn === 'function' && fn.name) || 'map',
@@ -17,10 +24,10 @@ export function mapSpec(fn: Given[0], inputs: Given[1], options: Given[2]): JobS
 }
 
 /** @throws LullError 'bad-input' for wrong options. What is wrong with the command is said when the job is handed over. */
-export function runSpec(command: string, options: RunOptions): JobSpec {
+function runSpec(command: string, options: RunOptions): JobSpec {
   checkOptions(options ?? null);
   return {
-    name: String(command).trim().slice(0, nameCharsMax) || 'run',
+    name: String(command).trim().slice(0, jobNameCharsMax) || 'run',
     ...options,
     runtime: 'wasi',
     code: command,

@@ -7,7 +7,7 @@ import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../kernel/protocol/object.ts';
 import { bytesIn } from '../kernel/lib/bytes-in.ts';
 import { badInput, LullError, throwIfAborted, valueOf } from './errors.ts';
-import { checkOptions } from './spec-checks.ts';
+import { checkOptions } from './argument-checks.ts';
 import type { GetOptions, ObjectRef, PutOptions } from './types.ts';
 
 export const objectBytesMax = objectSegmentsMax * segmentBytes;

@@ -32,24 +32,24 @@ export interface PackageFolder {
 }
 
 const at = '/engines/packages/';
-const folderOfSite: PackageFolder = {
+const folderOfSite = (request = (path: string) => fetch(path)): PackageFolder => ({
   async lockFile() {
-    const answer = await fetch(`${at}pyodide-lock.json`);
+    const answer = await request(`${at}pyodide-lock.json`);
     if (!answer.ok) throw new WheelError(`The site did not say which Python packages there are (${answer.status}).`);
     return (await answer.json()) as LockFile;
   },
   async file(name) {
-    const answer = await fetch(at + encodeURIComponent(name));
+    const answer = await request(at + encodeURIComponent(name));
     return answer.ok ? answer.blob() : undefined;
   },
-};
+});
 
 /** `paths` are the job's shared files: modules of the submitter's own may be among them. Never rejects for what is wrong with a package. */
 export async function pythonPackages(
   code: string,
   given: readonly (File | ObjectRef)[] = [],
   paths: readonly string[] = [],
-  folder: PackageFolder = folderOfSite,
+  folder: PackageFolder = folderOfSite(),
 ): Promise<PythonPackages> {
   const own = new Set(paths.map((path) => path.replace(/\.py$/, '').split('/')[0]!));
   const imports = importsOf(code)
@@ -117,10 +117,10 @@ export async function pythonPackages(
 }
 
 /** @throws LullError 'bad-input' with all that keeps the script from running */
-export async function withPythonPackages(spec: JobSpec): Promise<JobSpec> {
+export async function withPythonPackages(spec: JobSpec, request?: (path: string) => Promise<Response>): Promise<JobSpec> {
   // A reduce step may need packages of its own. Code that is stored already is not read again.
   const code = [spec.code, spec.reduce].filter((text) => typeof text === 'string').join('\n');
-  const { packages, problems } = await pythonPackages(code, spec.packages, Object.keys(spec.shared ?? {}));
+  const { packages, problems } = await pythonPackages(code, spec.packages, Object.keys(spec.shared ?? {}), folderOfSite(request));
   if (problems.length > 0) throw badInput(problems.join('\n'));
   return packages.length === 0 ? spec : { ...spec, packages };
 }

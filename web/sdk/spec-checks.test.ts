@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { checkedExpiry, checkSpec } from './spec-checks.ts';
+import { checkedExpiry } from './argument-checks.ts';
+import { checkSpec } from './spec-checks.ts';
 import type { JobSpec } from './types.ts';
 
 const spec: JobSpec = { name: 'a', code: 'export default (n) => n', inputs: { range: [0, 1] } };
@@ -13,36 +14,36 @@ it('takes what can be done', () => {
 });
 
 it.each([
-  [{ name: ' ' }, 'bad-input', 'A job has a name'],
-  [{ name: 5 }, 'bad-input', 'A job has a name'],
-  [{ priority: 101 }, 'bad-input', 'A priority is a whole number from -100 to 100, not 101.'],
-  [{ priority: '1' }, 'bad-input', 'A priority'],
-  [{ failuresMax: -1 }, 'bad-input', 'failuresMax is a whole number from 0 to 10,000,000'],
+  [{ name: ' ' }, 'bad-input', '"name" must be a string of 1 to 200 characters'],
+  [{ name: 5 }, 'bad-input', '"name" must be a string of 1 to 200 characters'],
+  [{ priority: 101 }, 'bad-input', '"priority" must be an integer from -100 to 100, not 101.'],
+  [{ priority: '1' }, 'bad-input', '"priority" must be an integer from -100 to 100, not "1".'],
+  [{ failuresMax: -1 }, 'bad-input', '"failuresMax" must be an integer from 0 to 10,000,000'],
   [{ limits: { itemMs: 0.5 } }, 'bad-input', 'limits.itemMs'],
-  [{ colour: 'red' }, 'bad-input', 'A job has no option "colour".'],
-  [{ limits: { cores: 2 } }, 'bad-input', 'A job has no limit "cores".'],
-  [{ toString: 1 }, 'bad-input', 'A job has no option "toString".'],
+  [{ colour: 'red' }, 'bad-input', 'Unknown option "colour".'],
+  [{ limits: { cores: 2 } }, 'bad-input', 'Unknown option "limits.cores".'],
+  [{ toString: 1 }, 'bad-input', 'Unknown option "toString".'],
   [{ comparator: 'x' }, 'not-built', 'There is no comparator'],
-  [{ redundancy: 9 }, 'bad-input', "redundancy is 'adaptive', 'intervals' or how many people"],
-  [{ redundancy: 2, compare: { close: 0 } }, 'bad-input', 'compare is { close }'],
-  [{ compare: { close: 1e-9 } }, 'bad-input', "add redundancy: 'adaptive'"],
+  [{ redundancy: 9 }, 'bad-input', '"redundancy" must be an integer from 1 to 5, "adaptive" or "intervals", not 9.'],
+  [{ redundancy: 2, compare: { close: 0 } }, 'bad-input', '"compare.close" must be a number'],
+  [{ compare: { close: 1e-9 } }, 'bad-input', 'add the redundancy "adaptive"'],
   [{ redundancy: 'intervals' }, 'bad-input', 'is for compiled programs'],
-  [{ redundancy: 2, compare: { close: 1e-9, sameEngine: true } }, 'bad-input', 'one of the three'],
-  [{ redundancy: 2, compare: null }, 'bad-input', 'one of the three'],
-  [{ redundancy: 2, compare: { module: '(a, b) => a === b' } }, 'bad-input', 'the text of an ES module'],
-  [{ runtime: 'cobol' }, 'bad-input', 'There is no runtime "cobol": it is one of js, python, wasi.'],
-  [{ packages: [] }, 'bad-input', "packages are for runtime: 'python'."],
+  [{ redundancy: 2, compare: { close: 1e-9, sameEngine: true } }, 'bad-input', 'exactly one of'],
+  [{ redundancy: 2, compare: null }, 'bad-input', '"compare" must be an object'],
+  [{ redundancy: 2, compare: { module: '(a, b) => a === b' } }, 'bad-input', 'the source of an ES module'],
+  [{ runtime: 'cobol' }, 'bad-input', '"runtime" must be one of js, python, wasi, not "cobol".'],
+  [{ packages: [] }, 'bad-input', '"packages" needs the runtime python.'],
   [{ shared: { '../secret': 'x' } }, 'bad-input', '"../secret" is no path for a shared file'],
-  [{ limits: { totalMs: 0 } }, 'bad-input', 'limits.totalMs is a whole number from 1 to'],
-  [{ limits: { memoryMiB: 0 } }, 'bad-input', 'limits.memoryMiB is a whole number from 1 to 16,384'],
-  [{ limits: null }, 'bad-input', 'limits is an object'],
-  [{ limits: 5 }, 'bad-input', 'limits is an object'],
-  [{ code: undefined }, 'bad-input', 'The code is a function, the text of an ES module'],
-  [{ code: 42 }, 'bad-input', 'The code is a function'],
-  [{ reduce: () => 0 }, 'bad-input', 'reduce is the text of an ES module'],
-  [{ open: 'yes' }, 'bad-input', 'open is true or false.'],
+  [{ limits: { totalMs: 0 } }, 'bad-input', '"limits.totalMs" must be an integer from 1 to'],
+  [{ limits: { memoryMiB: 0 } }, 'bad-input', '"limits.memoryMiB" must be an integer from 1 to 16,384'],
+  [{ limits: null }, 'bad-input', '"limits" must be an object'],
+  [{ limits: 5 }, 'bad-input', '"limits" must be an object'],
+  [{ code: undefined }, 'bad-input', '"code" must be a function, its source'],
+  [{ code: 42 }, 'bad-input', '"code" must be a function'],
+  [{ reduce: () => 0 }, 'bad-input', '"reduce" must be the source of a module'],
+  [{ open: 'yes' }, 'bad-input', '"open" must be a boolean, not "yes".'],
   [{ signal: new AbortController() }, 'bad-input', 'signal is an AbortSignal'],
-  [{ expiresAt: '2030-01-01' }, 'bad-input', 'expiresAt is a Date.'],
+  [{ expiresAt: '2030-01-01' }, 'bad-input', '"expiresAt" must be a Date'],
 ])('%j is refused as %s: %s', (more, code, sentence) => {
   expect(() => checkSpec({ ...spec, ...(more as object) })).toThrow(
     expect.objectContaining({ code, message: expect.stringContaining(sentence) }),
@@ -50,7 +51,7 @@ it.each([
 });
 
 it.each([undefined, null, 'job', 7])('%j is no job', (given) => {
-  expect(() => checkSpec(given as never)).toThrow('A job is asked for with one object: { name, code, inputs }.');
+  expect(() => checkSpec(given as never)).toThrow('A job is described by one object: { name, code, inputs }.');
 });
 
 it('a job expires later than now and within 90 days', () => {

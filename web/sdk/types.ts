@@ -1,27 +1,20 @@
 // The public API, `globalThis.lull`. What is not built yet is not listed.
+import type { Inputs, ObjectRef } from '../api/data.ts';
+import type { JobMethods } from '../api/job-methods.ts';
+import type { JobSpec } from '../api/job-spec.ts';
 import type { Apps } from './app-types.ts';
-import type { IdentityId, JobId, ObjectId, PeerId } from '../kernel/lib/ids.ts';
+import type { IdentityId, JobId, PeerId } from '../kernel/lib/ids.ts';
 import type { MemberState } from '../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../kernel/protocol/contracts/membership.ts';
 import type { Limits, ResourceState } from '../kernel/protocol/contracts/resources.ts';
 import type { Running } from '../kernel/protocol/contracts/executor.ts';
-import type { Layer } from '../kernel/lib/layer.ts';
-import type { TableCell } from '../kernel/lib/table-cell.ts';
-import type { TableOptions } from '../text/table-options.ts';
-import type { Overview } from './overview-types.ts';
-import type { Finding, Usage, UsageOptions } from './usage-types.ts';
+import type { Usage, UsageOptions } from './usage-types.ts';
 
+export type { Inputs, ObjectRef, SharedData } from '../api/data.ts';
+export type { JobSpec } from '../api/job-spec.ts';
 export type { Limits } from '../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
 export type { TableOptions } from '../text/table-options.ts';
-
-/** Refers to an object in the network. */
-export interface ObjectRef {
-  readonly object: ObjectId;
-  readonly size: number;
-  readonly name: string;
-  readonly type: string;
-}
 
 export type JobState = 'uploading' | 'queued' | 'running' | 'paused' | 'done' | 'failed' | 'cancelled';
 
@@ -56,8 +49,8 @@ interface Outcome {
   /** What `task.log` and `console` wrote while the item ran, one entry per line. Absent if nothing was written. */
   readonly logs?: readonly string[];
 }
-export type Result =
-  | (Outcome & { readonly value: unknown })
+export type Result<Value = unknown> =
+  | (Outcome & { readonly value: Value })
   /** An item that has failed for good. */
   | (Outcome & { readonly error: ItemFailure });
 
@@ -118,87 +111,7 @@ export interface Journey {
   };
 }
 
-export type Inputs =
-  | { readonly range: readonly [first: number, end: number] }
-  | { readonly items: readonly unknown[] }
-  /** One item for each line of a text in UTF-8. */
-  | { readonly lines: ObjectRef }
-  | { readonly chunks: ObjectRef; readonly bytes: number }
-  /**
-   * One item for each row of a CSV or TSV, given as a file or as its text: an object by column, with numbers, texts, and null for an empty
-   * cell.
-   */
-  | ({ readonly table: Blob | string | ObjectRef } & TableOptions)
-  /** One item for each file. `input.files` of a form will do. */
-  | { readonly files: readonly Blob[] | FileList };
-
-/** A file as it is given: stored already, or still to be. */
-export type SharedData = ObjectRef | Blob | Uint8Array | string;
-
-export interface JobSpec {
-  readonly name: string;
-  /**
-   * An ES module: `export default (item, task) => result`, async or not. For 'python' a module with `def run(item, task):`, for 'wasi' a
-   * command line.
-   */
-  readonly code: string | ObjectRef;
-  /** What the code is written for. Default: 'js'. */
-  readonly runtime?: 'js' | 'python' | 'wasi';
-  /**
-   * Files that every item may read, by their path: `await task.text('population.csv')`. Python and programs find them in their working
-   * folder.
-   */
-  readonly shared?: Readonly<Record<string, SharedData>>;
-  /** Wheels for a Python job: Files or stored objects, under their own names. */
-  readonly packages?: readonly (File | ObjectRef)[];
-  /** What a command line runs: WebAssembly programs (WASI preview 1), by the name that it calls them. */
-  readonly programs?: Readonly<Record<string, SharedData>>;
-  readonly inputs: Inputs;
-  /** More input may be appended until the job is closed. `inputs` may then be empty: `{ items: [] }`. */
-  readonly open?: boolean;
-  readonly args?: unknown;
-  /**
-   * An ES module: `export default (values, task) => value`. It gets all values in input order and the job's args, and runs where the
-   * results are collected.
-   */
-  readonly reduce?: string;
-  readonly signal?: AbortSignal;
-  readonly expiresAt?: Date;
-  /**
-   * How many different people must agree on each result, up to 5. 'adaptive': two, and later on one whose answers have agreed with others'
-   * often enough, with spot checks. 'intervals': samples of a long compiled program are repeated. Default: 1, and nothing is checked.
-   */
-  readonly redundancy?: number | 'adaptive' | 'intervals';
-  /**
-   * How results are compared, by one of these. `close`: numbers agree within this relative tolerance. `module`: an ES module,
-   * `export default (a, b, task) => boolean`. `sameEngine`: only browsers whose `Math` equals this one's compute. Default: byte by byte.
-   */
-  readonly compare?: { readonly close?: number; readonly module?: string; readonly sameEngine?: true };
-  readonly priority?: number;
-  /** What the job is for: a sentence or two, and an https link. It is shown to the people whose machines compute it. */
-  readonly purpose?: { readonly text: string; readonly link?: string };
-  /**
-   * Makes the job's random numbers repeatable: with the same seed, each item draws the same numbers in every run. An integer or a string;
-   * `42` and `'42'` are the same seed. Default: every job draws different numbers.
-   */
-  readonly seed?: number | string;
-  /** How many items may fail before the job does. Default: all of them. */
-  readonly failuresMax?: number;
-  /**
-   * `itemMs`: the longest that one item may take. `totalMs`: how much processor time all items together may take; after that the job ends
-   * as failed, with the results it has. `memoryMiB`: how large a WebAssembly memory may grow; donors who allow less do not run the job.
-   */
-  readonly limits?: { readonly itemMs?: number; readonly totalMs?: number; readonly memoryMiB?: number };
-  /**
-   * Whether items save their state by `task.checkpoint`. Default: whether the code mentions it. For a command line: whether its programs can be stopped at any instant.
-   * Default: where an item may take over a minute.
-   */
-  readonly checkpoints?: boolean;
-  /** What stands between a compiled job's programs and the files and clock they find, outermost first. */
-  readonly layers?: readonly Layer[];
-}
-
-export interface Job extends AsyncIterable<Result> {
+export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobMethods<Value> {
   readonly id: JobId | string;
   readonly name: string;
   readonly state: JobState;
@@ -217,42 +130,19 @@ export interface Job extends AsyncIterable<Result> {
    * Results in input order, from the first one on. If the job failed without any result, for example because its code cannot be loaded, the
    * loop throws with code 'job-ended' and the reason. So does `asCompleted`.
    */
-  [Symbol.asyncIterator](): AsyncIterator<Result>;
+  [Symbol.asyncIterator](): AsyncIterator<Result<Value>>;
   /** All results in input order, once the job has ended. An open job only ends after it is closed. */
-  results(): Promise<Result[]>;
+  results(): Promise<Result<Value>[]>;
   /** All values in input order. If items have failed, rejects with an AggregateError that lists them. */
-  values(): Promise<unknown[]>;
-  asCompleted(): AsyncIterable<Result>;
-  /** For clients in Python: results in input order, and `inputs`, with Python values left encoded as `{ 'lull:python': bytes }`. */
+  values(): Promise<Value[]>;
+  asCompleted(): AsyncIterable<Result<Value>>;
+  /** For clients in Python: results in input order, with Python values left encoded as `{ 'lull:python': bytes }`. */
   encodedResults(): AsyncIterable<Result>;
-  encodedInputs(from: number, max: number): Promise<unknown[]>;
-  /** The results in [from, from + max) that there are so far, in input order. */
-  peek(from: number, max: number): Promise<Result[]>;
-  /** At most `overviewSpansMax` spans (10 000). If there are more, neighbours in the same state are joined. */
-  overview(): Promise<Overview>;
-  /**
-   * Who works on the job, and who does not and why. This asks every member of the group, and takes up to two seconds if one does not
-   * answer.
-   */
-  standing(): Promise<Standing>;
-  /** Items whose time, system calls, memory or output stand out, the largest deviation first. */
-  findings(): Promise<Finding[]>;
   /**
    * Folds the values in input order as they come, so that they need not all be in memory: `step(before, value, index)`, starting with
    * `initial`. Rejects with an ItemError at the first failed item, and with code 'job-ended' if the job ended early.
    */
-  reduce<A>(step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A>;
-  /** The modules that the job runs, as they were given. `reduce` is null if there is no such step. */
-  source(): Promise<{
-    readonly runtime: 'js' | 'python' | 'wasi';
-    readonly code: string;
-    readonly reduce: string | null;
-    /** Of a job with a seed: what its reduce step draws from. */ readonly reduceSeed?: string;
-  }>;
-  /** The input values of items [from, from + max), in order; `undefined` for an input that cannot be fetched now. */
-  inputs(from: number, max: number): Promise<unknown[]>;
-  /** The same items as table cells, in column order and with their text as written; null for an item that is not a table row. */
-  cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]>;
+  reduce<A>(step: (before: A, value: Value, index: number) => A, initial: A): Promise<A>;
   /** What was left out of the input table or left as text, a sentence each. Set once `ready` resolves, on the page that submitted it. */
   readonly notes: readonly string[];
   /** The arguments that were given with the job: `task.args`. */
@@ -264,24 +154,6 @@ export interface Job extends AsyncIterable<Result> {
   readonly createdAt: number;
   /** Runs the reduce step over all values. Rejects if the job has none. */
   reduced(options?: ReduceOptions): Promise<unknown>;
-  pause(): Promise<void>;
-  resume(): Promise<void>;
-  cancel(): Promise<void>;
-  /** Moves a running item to the fastest free donor. Resolves as the move begins; false if the item does not run, or saves no state. */
-  move(index: number): Promise<boolean>;
-  setPriority(priority: number): Promise<void>;
-  /** Changes what stands between the programs of a job and their machine, also for items that run. Only for a job submitted with `layers`. */
-  setLayers(layers: readonly Layer[]): Promise<void>;
-  /**
-   * Adds more input to an open job, after what it has. Resolves with the index of the first new item once the input is acknowledged. Its
-   * place and indices stay the same from then on, unless another tab of the same identity appended at the same moment; then it may come
-   * after that tab's input. Rejects with code 'job-ended' and "The job is closed." if the job is closed.
-   */
-  append(inputs: Inputs | readonly unknown[]): Promise<number>;
-  /** The job takes no more input after this. */
-  close(): Promise<void>;
-  /** Runs all failed items again, or the items listed, even if they have a result. */
-  retry(indices?: readonly number[]): Promise<void>;
   subscribe(listener: () => void): () => void;
 }
 
@@ -427,17 +299,17 @@ export interface Lull extends Apps {
    * Runs `fn` for each input. `fn` is sent as text, so it sees its arguments and nothing around it. The text of a module, or an object that
    * holds one, also works. Returns at once, with the job in state 'uploading'.
    */
-  map<Item>(
-    fn: ((item: Item, task: Task) => unknown) | string | ObjectRef,
+  map<Item, Value = unknown>(
+    fn: ((item: Item, task: Task) => Value) | string | ObjectRef,
     inputs: readonly Item[] | Inputs,
     options?: Partial<Omit<JobSpec, 'code' | 'inputs'>>,
-  ): Job;
+  ): Job<Awaited<Value>>;
   /**
    * Runs a command line once for each input, such as `fasttree -nt {}`: `{}` is the item, `{name}` a column of a row; without either the
    * program reads the item from its standard input. `a | b`, `< file`, `> file` and `>> file` work as
    * in a shell. Each value is a `CommandResult`. Returns at once, as `map` does.
    */
-  run(command: string, options: RunOptions): Job;
+  run(command: string, options: RunOptions): Job<CommandResult>;
   /**
    * Makes a function whose calls run elsewhere. Each call is an item of an open job. `fn` gets the arguments of the call, followed by its
    * `task`.

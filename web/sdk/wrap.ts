@@ -5,7 +5,7 @@ import { badInput, ItemError, LullError } from './errors.ts';
 import { endOf } from './fold.ts';
 import { hintAtLogs } from './log-hint.ts';
 import { moduleOfCalls } from './module-of.ts';
-import { checkOptions } from './spec-checks.ts';
+import { checkOptions } from './argument-checks.ts';
 import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from './types.ts';
 import { withoutCulprits } from './without-culprits.ts';
 

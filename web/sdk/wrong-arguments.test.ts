@@ -22,8 +22,8 @@ describe('a wrong argument is told', () => {
   it('to map', async () => {
     const { group, lull, untyped } = await alone();
     for (const [given, sentence] of [
-      [[undefined, [1]], 'The code is a function'],
-      [[{}, [1]], 'The code is a function'],
+      [[undefined, [1]], '"code" must be a function'],
+      [[{}, [1]], '"code" must be a function'],
       [[{ object: 'abc' }, [1]], 'named by its id'],
       [['', [1]], 'There is no code'],
       [[fn], 'Inputs are a list'],
@@ -35,7 +35,7 @@ describe('a wrong argument is told', () => {
       [[fn, { lines: 'my file' }], 'named by its id'],
       [[fn, { lines: null }], 'named by its id'],
       [[fn, { chunks: undefined, bytes: 5 }], 'named by its id'],
-      [[fn, [1], { limits: null }], 'limits is an object'],
+      [[fn, [1], { limits: null }], '"limits" must be an object'],
     ] as [unknown[], string][])
       await expect(group.clock.finish(untyped.map(...given).ready)).rejects.toMatchObject({
         name: 'LullError',
@@ -50,8 +50,8 @@ describe('a wrong argument is told', () => {
   it('to submit, find, put and get', async () => {
     const { group, untyped } = await alone();
     for (const [asked, sentence] of [
-      [untyped.submit(), 'A job is asked for with one object'],
-      [untyped.submit(fn, [1]), 'A job is asked for with one object'],
+      [untyped.submit(), 'A job is described by one object'],
+      [untyped.submit(fn, [1]), 'A job is described by one object'],
       [untyped.find(5), 'A job id has 64 hex digits'],
       [untyped.put(5), 'Bytes, a Blob or a text can be put'],
       [untyped.put(null), 'Bytes, a Blob or a text can be put'],

@@ -1,4 +1,4 @@
-// Checks the purpose that a job states. It does without the schema library, because /sdk.js uses it too and has to stay small.
+// The purpose that a job states.
 import { purposeCharsMax } from '../limits.ts';
 
 export const purposeLinkForm = /^https:\/\/[^\s"'<>]+$/;

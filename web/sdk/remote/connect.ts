@@ -1,10 +1,11 @@
 // From a page of any origin to the network of a site: its /embed page in a hidden frame, and a port to it.
 import { parseInvite } from '../../kernel/lib/invite.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { checkOptions } from '../spec-checks.ts';
+import { checkOptions } from '../argument-checks.ts';
 import type { Lull } from '../types.ts';
 import type { ConnectOptions, Net } from './net.ts';
 import { portVersion, type WindowMessage } from './port-protocol.ts';
+import { runReduce } from './reduce.ts';
 import { netOver } from './remote-net.ts';
 
 const timeoutMsDefault = 20_000;
@@ -117,9 +118,12 @@ function throughFrame({ site, identity, network, signal, timeoutMs }: Wanted, on
           return;
         }
         const { port1, port2 } = new MessageChannel();
-        const connection = netOver(port1, site, () => {
-          frame.remove();
-          onEnd();
+        const connection = netOver(port1, site, {
+          runReduce,
+          onEnd: () => {
+            frame.remove();
+            onEnd();
+          },
         });
         end = connection.end;
         frame.contentWindow?.postMessage({ lull: 'open', version: portVersion, identity, network } satisfies WindowMessage, site, [port2]);

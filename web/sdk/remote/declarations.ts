@@ -3,6 +3,7 @@
 // they take from the kernel's contracts is written out from the schemas.
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
+import { runtimes } from '../../kernel/lib/runtimes.ts';
 import { runningSchema } from '../../kernel/protocol/contracts/executor.ts';
 import { memberStates } from '../../kernel/protocol/contracts/groups.ts';
 import { memberSchema } from '../../kernel/protocol/contracts/membership.ts';
@@ -46,6 +47,8 @@ export function declarations(): string {
     `${declared(read('../../text/table-options.ts'))}\n`,
     `${declared(read('../../kernel/lib/layer.ts'))}\n`,
     `${declared(read('../../kernel/lib/table-cell.ts'))}\n`,
+    `export type Runtime = ${typeOf(v.picklist(runtimes))};\n`,
+    ...['data', 'job-spec', 'job-methods', 'app-spec', 'app-methods'].map((name) => typesIn(read(`../../api/${name}.ts`))),
     declared(read('../types.ts')),
     `\n${declared(read('../overview-types.ts'))}`,
     `\n${declared(read('../usage-types.ts'))}`,
@@ -67,6 +70,10 @@ const declared = (source: string) =>
     .replace(/^(?:\/\/.*\n)+/, '')
     .replaceAll(/^(?:import|export type \{)[\s\S]*?from '[^']+';\n/gm, '')
     .trimStart();
+
+/** The exported interfaces and types of a module that also has code. */
+const typesIn = (source: string) =>
+  [...source.matchAll(/^(?:\/\*\*.*\*\/\n)?export (?:interface [^]*?^\}|type [^]*?;$(?=\n\n))/gm)].map(([type]) => `${type}\n\n`).join('');
 
 function declaredOf(source: string, form: RegExp): string {
   const found = form.exec(source)?.[0];

@@ -1,4 +1,5 @@
 // Calls and streams over a port. Everything waited for is settled at the latest when the far side is gone.
+import type { JobMethod } from '../../api/job-methods.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../types.ts';
 import {
@@ -9,7 +10,6 @@ import {
   streamsAtOnceMax,
   type JobKey,
   type ResultOrder,
-  type JobMethod,
   type NetMethod,
   type State,
   type ToHost,

@@ -8,6 +8,7 @@
 //    |  <== 'answer', 'fault', 'results', 'state', ...
 //
 // Structured clone carries the values. The page is a stranger to the site: web/embed/requests.ts checks every word of it.
+import type { JobMethod } from '../../api/job-methods.ts';
 import type { AppInfo } from '../app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
 import type { GroupInfo, Lull, Metrics, PeerInfo, Progress, Result, JobState } from '../types.ts';
@@ -40,29 +41,7 @@ export interface SentList {
   readonly list: number;
 }
 
-export const jobMethods = [
-  'pause',
-  'resume',
-  'cancel',
-  'setPriority',
-  'setLayers',
-  'move',
-  'append',
-  'close',
-  'retry',
-  'peek',
-  'overview',
-  'standing',
-  'findings',
-  'inputs',
-  'encodedInputs',
-  'cells',
-  'source',
-] as const;
-export type JobMethod = (typeof jobMethods)[number];
-/** Sent as the network's method 'app', with the app, one of these and its arguments. */
-export const appMethods = ['find', 'call', 'upgrade', 'configure', 'grant', 'allow', 'revoke', 'move', 'copies', 'restart', 'end'] as const;
-export type AppMethod = (typeof appMethods)[number];
+/** Those of a job and an app are in web/api. An app's is sent as 'app', with the app, the method and its arguments. */
 export const netMethods = ['start', 'values', 'find', 'put', 'get', 'usage', 'host', 'app', 'findApps', 'exportIdentity'] as const;
 export type NetMethod = (typeof netMethods)[number];
 

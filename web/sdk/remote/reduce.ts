@@ -3,11 +3,12 @@ import { itemRandom } from '../../../worker/item-random.ts';
 import { seedGlobals } from '../../../worker/seeded-globals.ts';
 import { sameEverywhere } from '../../kernel/lib/same-everywhere.ts';
 import { badInput, LullError } from '../errors.ts';
+import type { Job } from '../types.ts';
 
 /** As for the reduce step on the site itself. */
-const reduceMsMax = 10 * 60_000;
+export const reduceMsMax = 10 * 60_000;
 
-const worker = `(${sameEverywhere.toString()})(globalThis);
+export const reduceWorkerScript = `(${sameEverywhere.toString()})(globalThis);
 onmessage = async ({ data: { code, values, args, seed } }) => {
   try {
     const stream = (index, name) => (seed ? (${itemRandom.toString()})(seed, index, undefined, name) : Math.random);
@@ -25,8 +26,8 @@ onmessage = async ({ data: { code, values, args, seed } }) => {
 const urlOf = (script: string) => URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
 
 /** @throws LullError 'bad-input' where the step fails, 'refused' where the page may start no Worker, 'too-late' after ten minutes */
-export async function runReduce(code: string, values: readonly unknown[], args: unknown, seed?: string): Promise<unknown> {
-  const urls = [urlOf(worker), urlOf(code)] as const;
+export async function runReduce({ args }: Pick<Job, 'args'>, code: string, values: readonly unknown[], seed?: string): Promise<unknown> {
+  const urls = [urlOf(reduceWorkerScript), urlOf(code)] as const;
   let running: Worker | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {

@@ -1,13 +1,13 @@
 // Apps over a port. Functions become text here; everything else is checked and done in the site's frame.
+import { appMethods, type AppMethod, type AppMethods } from '../../api/app-methods.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { sourceOf } from '../app-source.ts';
 import { streamOf } from '../app-stream.ts';
 import type { App, AppInfo, Apps, AppSource, HostOptions } from '../app-types.ts';
 import { badInput } from '../errors.ts';
 import { isRef } from '../given-files.ts';
-import { checkOptions } from '../spec-checks.ts';
+import { checkOptions } from '../argument-checks.ts';
 import type { PortCalls } from './port-calls.ts';
-import type { AppMethod } from './port-protocol.ts';
 
 /** `take` is given what the frame tells of them. */
 export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: readonly AppInfo[]): void } {
@@ -19,26 +19,29 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
     if (!isHex64(id)) throw badInput("An app's id has 64 hex digits.");
     checkOptions(options);
     const target = { id, credential: options?.credential };
-    const ask = <Method extends AppMethod>(method: Method, args: readonly unknown[] = [], onStatus?: HostOptions['onStatus']) =>
-      calls.call('app', [target, method, args], { onStatus }) as ReturnType<App[Method]>;
-    const call: App['call'] = (value) => ask('call', [value]);
+    const ask = (method: AppMethod, args: readonly unknown[], onStatus?: HostOptions['onStatus']) =>
+      calls.call('app', [target, method, args], { onStatus });
+    const forwarded = Object.fromEntries(
+      (Object.keys(appMethods) as AppMethod[]).map((method) => {
+        const { arity: length = 0 } = appMethods[method];
+        return [
+          method,
+          (...args: unknown[]) =>
+            ask(
+              method,
+              Array.from({ length }, (_, at) => args[at]),
+            ),
+        ];
+      }),
+    ) as unknown as AppMethods;
     return {
+      ...forwarded,
       id,
       get info() {
         return known.find((each) => each.id === id);
       },
-      find: () => ask('find'),
-      call,
-      stream: (values) => streamOf(call, values),
-      upgrade: async (code, given) => ask('upgrade', sendable(code, given), given?.onStatus),
-      configure: (settings) => ask('configure', [settings]),
-      grant: (name) => ask('grant', [name]),
-      allow: (name, identity) => ask('allow', [name, identity]),
-      revoke: (name) => ask('revoke', [name]),
-      move: (to) => ask('move', [to]),
-      copies: () => ask('copies'),
-      restart: () => ask('restart'),
-      end: () => ask('end'),
+      stream: (values) => streamOf(forwarded.call, values),
+      upgrade: async (code, given) => ask('upgrade', sendable(code, given), given?.onStatus) as ReturnType<App['upgrade']>,
     };
   };
 

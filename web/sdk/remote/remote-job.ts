@@ -1,28 +1,45 @@
 // A job as a page of another origin sees it: a copy of its state that the site's frame keeps true, and calls for the rest.
+import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
+import { descriptorOf } from '../../api/runtimes.ts';
 import { deferred } from '../deferred.ts';
 import { badInput, LullError } from '../errors.ts';
 import { allResults, allValues, foldValues } from '../fold.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
-import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from '../types.ts';
-import type { JobKey, JobMethod, JobSnapshot, ResultOrder, SentList } from './port-protocol.ts';
+import type { Inputs, Job, JobState, Progress, ReduceOptions, Result } from '../types.ts';
+import type { JobKey, JobSnapshot, ResultOrder, SentList } from './port-protocol.ts';
 import { Listeners } from '../listeners.ts';
-import { checkIndices, checkStretch } from '../spec-checks.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
-import { runReduce } from './reduce.ts';
-import type { Finding } from '../usage-types.ts';
 
 /** Inputs as they go over the port: a list went ahead. */
 export type SentInputs = Exclude<Inputs, { items: unknown } | { files: unknown }> | SentList;
 
+/** Runs the reduce step of `job` on the caller's side. */
+export type ReduceRunner = (job: Job, code: string, values: readonly unknown[], seed: string | undefined) => Promise<unknown>;
+
 export interface RemoteJobHost {
   readonly calls: PortCalls;
+  readonly runReduce: ReduceRunner;
   /** Lists go ahead of the call that needs them, in runs; so many at a time. */
   giving<T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>): Promise<T>;
 }
 
+// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these methods
+export interface RemoteJob extends Omit<JobMethods, 'append'> {}
+
 export class RemoteJob implements Job {
+  static {
+    for (const method of Object.keys(jobMethods) as JobMethod[]) {
+      if (method in this.prototype) continue;
+      const forward = function (this: RemoteJob, ...args: unknown[]) {
+        // Surplus arguments, such as the event that a listener gets, may be impossible to send.
+        return this.#call(method, ...args.slice(0, jobMethods[method].arity ?? 0).filter((arg) => arg !== undefined));
+      };
+      Object.defineProperty(this.prototype, method, { value: forward, writable: true, configurable: true });
+    }
+  }
+
   #snapshot: JobSnapshot;
   readonly args: unknown;
   defaultOrder: ResultOrder = 'input';
@@ -131,73 +148,19 @@ export class RemoteJob implements Job {
     return foldValues(this, step, initial);
   }
 
-  /** The step is the page's own code over its own results: it runs in a Worker of this page, for the site's frame runs nothing. */
+  /** The step runs on the caller's side, because the site's frame runs nothing. */
   async reduced(options: ReduceOptions = {}): Promise<unknown> {
     await this.ready;
     const { runtime, reduce, reduceSeed } = await this.source();
     if (reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
-    if (runtime === 'python')
+    if (descriptorOf(runtime).reducesIn !== 'js')
       throw badInput("A reduce step in Python runs on the site's own pages: open the job there, or use reduce(step, initial) here.");
-    return runReduce(reduce, await allValues(this, options.onProgress), this.args, reduceSeed);
+    return this.host.runReduce(this, reduce, await allValues(this, options.onProgress), reduceSeed);
   }
 
-  source(): ReturnType<Job['source']> {
-    return this.#call('source') as ReturnType<Job['source']>;
-  }
-  overview(): Promise<Overview> {
-    return this.#call('overview') as Promise<Overview>;
-  }
-  findings(): Promise<Finding[]> {
-    return this.#call('findings') as Promise<Finding[]>;
-  }
-
-  standing(): Promise<Standing> {
-    return this.#call('standing') as Promise<Standing>;
-  }
-  async peek(from: number, max: number): Promise<Result[]> {
-    checkStretch(from, max);
-    return this.#call('peek', from, max) as Promise<Result[]>;
-  }
-  async inputs(from: number, max: number): Promise<unknown[]> {
-    checkStretch(from, max);
-    return this.#call('inputs', from, max) as Promise<unknown[]>;
-  }
-  async cells(from: number, max: number): ReturnType<Job['cells']> {
-    checkStretch(from, max);
-    return this.#call('cells', from, max) as ReturnType<Job['cells']>;
-  }
-  async encodedInputs(from: number, max: number): Promise<unknown[]> {
-    checkStretch(from, max);
-    return this.#call('encodedInputs', from, max) as Promise<unknown[]>;
-  }
-  async pause(): Promise<void> {
-    await this.#call('pause');
-  }
-  async resume(): Promise<void> {
-    await this.#call('resume');
-  }
-  async cancel(): Promise<void> {
-    await this.#call('cancel');
-  }
-  move(index: number): Promise<boolean> {
-    return this.#call('move', index) as Promise<boolean>;
-  }
-  async setLayers(layers: Parameters<Job['setLayers']>[0]): Promise<void> {
-    await this.#call('setLayers', layers);
-  }
-  async setPriority(priority: number): Promise<void> {
-    await this.#call('setPriority', priority);
-  }
   append(inputs: Inputs | readonly unknown[]): Promise<number> {
     const given = Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs);
     return this.host.giving(given, (sent) => this.#call('append', sent) as Promise<number>);
-  }
-  async close(): Promise<void> {
-    await this.#call('close');
-  }
-  async retry(indices?: readonly number[]): Promise<void> {
-    checkIndices(indices);
-    await this.#call('retry', ...(indices === undefined ? [] : [[...indices]]));
   }
 
   subscribe(listener: () => void): () => void {

@@ -3,9 +3,9 @@ import { bytesIn } from '../../kernel/lib/bytes-in.ts';
 import { unsendable } from '../../kernel/lib/unsendable.ts';
 import { deferred } from '../deferred.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { mapSpec, runSpec } from '../map-spec.ts';
+import { jobStarters } from '../map-spec.ts';
 import { RoomForJobs } from '../room-for-jobs.ts';
-import { checkOptions, checkSpec } from '../spec-checks.ts';
+import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../files-input.ts';
 import { Turns } from '../turns.ts';
 import { unsendableItem } from '../unsendable-item.ts';
@@ -16,7 +16,7 @@ import type { Net } from './net.ts';
 import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type JobSnapshot, type State } from './port-protocol.ts';
 import { remoteApps } from './remote-apps.ts';
-import { RemoteJob, type SentInputs } from './remote-job.ts';
+import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
 import type { Usage } from '../usage-types.ts';
 
 /** Lists that the site's frame keeps until the call that needs them has come. */
@@ -29,8 +29,16 @@ export interface Connection {
   end(error: LullError): void;
 }
 
-/** `onEnd` is called once, when the connection has ended, whoever ended it. */
-export function netOver(port: Port, site: string, onEnd: () => void): Connection {
+/** What differs between a page and Node. */
+export interface ConnectionHooks {
+  /** Called once, when the connection has ended, whoever ended it. */
+  readonly onEnd: () => void;
+  readonly runReduce: ReduceRunner;
+  /** Awaited before a job is sent. */
+  readonly beforeStart?: (spec: JobSpec) => Promise<void>;
+}
+
+export function netOver(port: Port, site: string, hooks: ConnectionHooks): Connection {
   const byKey = new Map<number, RemoteJob>();
   const byId = new Map<string, RemoteJob>();
   let ids: readonly string[] = [];
@@ -54,7 +62,7 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
     state: (state) => take(state),
     ended: (error) => {
       reject(error);
-      onEnd();
+      hooks.onEnd();
     },
   });
 
@@ -80,6 +88,7 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
 
   const host = {
     calls,
+    runReduce: hooks.runReduce,
     giving: <T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>) => lists.run(async () => call(await sent(inputs))),
   };
 
@@ -121,14 +130,14 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
     });
     byKey.set(key, job);
     const start = async () => {
-      checkSpec(spec);
+      checkOptions(spec);
       await up;
+      await hooks.beforeStart?.(spec);
       throwIfAborted(signal);
       await room
         .take(() => host.giving(inputs, (given) => calls.call('start', [key, { ...plain, inputs: given }], { signal })))
         .catch((error: unknown) => {
-          const why = error instanceof LullError && error.cause instanceof Error ? unsendable(spec.args) : undefined;
-          throw why === undefined ? error : badInput(`The arguments cannot be sent: ${why}.`);
+          throw error instanceof LullError && error.cause instanceof Error ? (unsendableOption(plain) ?? error) : error;
         });
       job.handedOver();
       // From here on it is the job itself that is called off.
@@ -158,12 +167,11 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
     },
     donate: () =>
       Promise.reject(new LullError('refused', `A page that embeds Lull cannot donate: only its person can, on ${site} itself.`)),
-    map: (fn, inputs, options) => begin(mapSpec(fn as Parameters<Lull['map']>[0], inputs, options)),
-    run: (command, options) => begin(runSpec(command, options)),
+    ...jobStarters(begin),
     wrap: ((fn, options) => wrap(net.map, Date.now, fn as () => unknown, options)) as Lull['wrap'],
     async submit(given) {
+      if (typeof given !== 'object' || given === null) throw badInput('A job is described by one object: { name, code, inputs }.');
       const { spec, encodedResults } = legacyOptions(given);
-      checkSpec(spec);
       const job = begin(spec);
       if (encodedResults) job.defaultOrder = 'encoded';
       await job.ready;
@@ -206,6 +214,14 @@ export function netOver(port: Port, site: string, onEnd: () => void): Connection
     close: () => end(new LullError('aborted', 'The connection was closed.')),
   };
   return { net, up, end };
+}
+
+function unsendableOption(options: object): LullError | undefined {
+  for (const [name, value] of Object.entries(options)) {
+    const why = unsendable(value);
+    if (why !== undefined) return badInput(`${name === 'args' ? 'The arguments' : `"${name}"`} cannot be sent: ${why}.`);
+  }
+  return undefined;
 }
 
 const notUp = () => new LullError('overloaded', 'The connection is not up yet: await ready first.');

@@ -1,0 +1,72 @@
+// Every option of an app: its type, its bounds, its description and its flag.
+import * as v from 'valibot';
+import { memoryMiBMax } from '../kernel/limits.ts';
+import { appMembersMax, callMsMax } from '../kernel/protocol/app.ts';
+import { filesByName, type SharedData } from './data.ts';
+import { anything, date, integer, oneOf, parseNumber, parseSeconds, type OptionsOf } from './option.ts';
+
+/** What the owner can change while the app runs. */
+export interface AppSettings {
+  readonly name?: string;
+  /** How many people are to keep it, 1 to 7. Default: 3. */
+  readonly replicas?: number;
+  /** How long one call may take. Default: 10 000. */
+  readonly callMs?: number;
+  readonly memoryMiB?: number;
+  /** What a JavaScript app gets as `task.args`. Everybody in the group can read it. */
+  readonly args?: unknown;
+  /** 'invited': only the owner, and those named with `grant` and `allow`. Default: 'anybody'. */
+  readonly access?: 'anybody' | 'invited';
+}
+
+/** What is left out stays as it is. */
+export interface UpgradeOptions extends Pick<AppSettings, 'args'> {
+  /** The programs of a command line, compiled for WASI, by name. */
+  readonly programs?: Readonly<Record<string, SharedData>>;
+  /** Files that the app may read. */
+  readonly shared?: Readonly<Record<string, SharedData>>;
+  /** Hears what takes long, such as preparing a program. */
+  readonly onStatus?: (sentence: string) => void;
+}
+
+export interface HostOptions extends AppSettings, UpgradeOptions {
+  /** Default: in 14 days. */
+  readonly expiresAt?: Date;
+}
+
+export const appSettings = {
+  name: { schema: v.string(), expected: 'a string', description: 'The name that people see.', flag: { usage: '--name <name>' } },
+  replicas: {
+    ...integer(1, appMembersMax),
+    description: 'How many donors keep it. Default: 3.',
+    flag: { usage: '--replicas <n>', parse: parseNumber },
+  },
+  callMs: {
+    ...integer(1, callMsMax),
+    description: 'The time limit of one call, in milliseconds.',
+    flag: { usage: '--call-seconds <n>', parse: parseSeconds, help: 'The time limit of one call. Default: 10.' },
+  },
+  memoryMiB: {
+    ...integer(1, memoryMiBMax),
+    description: 'How large a WebAssembly memory may grow.',
+    flag: { usage: '--memory <MiB>', parse: parseNumber },
+  },
+  args: { ...anything, description: 'task.args for every call.' },
+  access: {
+    ...oneOf(['anybody', 'invited']),
+    description: 'Who may call it.',
+    flag: { usage: '--invited', parse: () => 'invited', help: 'Only you and those with a credential may call it.' },
+  },
+} as const satisfies OptionsOf<AppSettings>;
+
+export const upgradeOptions = {
+  args: appSettings.args,
+  programs: { ...filesByName, description: 'The WebAssembly programs that a command line calls, by name.' },
+  shared: { ...filesByName, description: 'Files that it may read, by path.' },
+} as const satisfies OptionsOf<Omit<UpgradeOptions, 'onStatus'>>;
+
+export const hostOptions = {
+  ...appSettings,
+  ...upgradeOptions,
+  expiresAt: { ...date, description: 'When the app and its state are deleted. Default: in 14 days.' },
+} as const satisfies OptionsOf<Omit<HostOptions, 'onStatus'>>;

@@ -1,0 +1,96 @@
+// What an option is. Validation, the OpenAPI description and the command line's flags all follow from tables of these.
+import * as v from 'valibot';
+
+export interface Flag {
+  /** Such as `--priority <n>`. Without a placeholder, the flag sets the option to true. */
+  readonly usage: string;
+  /** Turns the flag's text into the option's value. Default: the text as written. */
+  readonly parse?: (text: string) => unknown;
+  /** Replaces the option's description, where the flag's unit differs. */
+  readonly help?: string;
+}
+
+/** The values that an option takes. */
+export interface Domain {
+  readonly schema: v.GenericSchema;
+  /** Completes "must be ...". */
+  readonly expected: string;
+}
+
+export interface Option extends Domain {
+  readonly description: string;
+  readonly required?: true;
+  readonly flag?: Flag;
+}
+
+/** An option whose value is an object of further options. */
+export interface OptionGroup {
+  readonly description: string;
+  readonly fields: Readonly<Record<string, Option>>;
+}
+
+export type Options = Readonly<Record<string, Option | OptionGroup>>;
+
+/** Has exactly the properties of `T`, so that the compiler keeps a table and its type in step. */
+export type OptionsOf<T> = { readonly [Name in keyof T]-?: Option | OptionGroup };
+
+const formatted = (bound: number) => bound.toLocaleString('en');
+
+export const integer = (min: number, max: number): Domain => ({
+  schema: v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max)),
+  expected: `an integer from ${formatted(min)} to ${formatted(max)}`,
+});
+
+export const text = (charsMax: number): Domain => ({
+  schema: v.pipe(v.string(), v.minLength(1), v.maxLength(charsMax)),
+  expected: `a string of 1 to ${formatted(charsMax)} characters`,
+});
+
+export const oneOf = (choices: readonly string[]): Domain => ({
+  schema: v.picklist(choices),
+  expected: `one of ${choices.join(', ')}`,
+});
+
+export const boolean: Domain = { schema: v.boolean(), expected: 'a boolean' };
+export const anything: Domain = { schema: v.unknown(), expected: 'a value' };
+
+/** From any realm, because a frame has classes of its own. */
+export const date: Domain = {
+  schema: v.custom((given) => Object.prototype.toString.call(given) === '[object Date]'),
+  expected: 'a Date',
+};
+
+/** Text that is no number is left as it is, so that the error can quote it. */
+export const parseNumber = (given: string): number | string => (given.trim() === '' || Number.isNaN(Number(given)) ? given : Number(given));
+
+export function parseSeconds(given: string): number | string {
+  const seconds = parseNumber(given);
+  return typeof seconds === 'number' ? Math.round(1_000 * seconds) : seconds;
+}
+
+export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> => typeof given === 'object' && given !== null;
+
+/** Why `value` is not in the domain; undefined if it is. `label` is what the user wrote, such as `"priority"` or `--priority`. */
+export function valueProblem(label: string, { schema, expected }: Domain, value: unknown): string | undefined {
+  if (v.safeParse(schema, value).success) return undefined;
+  const shown = typeof value === 'string' ? JSON.stringify(value.slice(0, 40)) : typeof value === 'number' ? String(value) : undefined;
+  return `${label} must be ${expected}${shown === undefined ? '' : `, not ${shown}`}.`;
+}
+
+/** The first thing that is wrong with the options in `given`; undefined if nothing is. An undefined option counts as absent. */
+export function optionsProblem(options: Options, given: object, prefix = ''): string | undefined {
+  const [unknown] = Object.entries(given).find(([name, value]) => value !== undefined && !Object.hasOwn(options, name)) ?? [];
+  if (unknown !== undefined) return `Unknown option "${prefix}${unknown.slice(0, 40)}".`;
+  for (const [name, option] of Object.entries(options)) {
+    const problem = optionProblem(prefix + name, option, Reflect.get(given, name));
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+}
+
+function optionProblem(path: string, option: Option | OptionGroup, value: unknown): string | undefined {
+  if (!('fields' in option)) return value === undefined && !option.required ? undefined : valueProblem(`"${path}"`, option, value);
+  if (value === undefined) return undefined;
+  if (isObject(value)) return optionsProblem(option.fields, value, `${path}.`);
+  return `"${path}" must be an object with any of ${Object.keys(option.fields).join(', ')}.`;
+}

@@ -1,0 +1,66 @@
+// Turns a job's options, and what was stored for it, into its manifest. Pure.
+import { defaultRuntime, descriptorOf } from '../api/runtimes.ts';
+import { mentionsCheckpoint } from '../kernel/lib/runtimes.ts';
+import { itemMsDefault, jobItemsMax } from '../kernel/limits.ts';
+import type { Checking, JobManifest, SharedFile } from '../kernel/protocol/job-manifest.ts';
+import { redundancyOf } from './checking.ts';
+import type { JobSpec } from './types.ts';
+
+type Origin = 'network' | 'submitter' | 'home' | 'nonce' | 'createdAt' | 'expires';
+type Stored = 'code' | 'codeHash' | 'reduce' | 'args' | 'input';
+
+export interface Submission extends Pick<JobManifest, Origin | Stored> {
+  readonly files: readonly SharedFile[];
+  readonly columns: readonly string[] | undefined;
+  readonly checking: Checking;
+  /** Older tabs compute only the versions that they know, but only version 3 spreads over several groups. */
+  readonly suitsOlderTabs: boolean;
+}
+
+export function toManifest(spec: JobSpec, submission: Submission): JobManifest {
+  const { network, submitter, home, nonce, createdAt, expires, code, codeHash, reduce, args, input, files, columns } = submission;
+  const { runtime = defaultRuntime, open = false, limits = {}, purpose } = spec;
+  const redundancy = redundancyOf(spec, files);
+  const version1 = {
+    network,
+    submitter,
+    home,
+    nonce,
+    name: spec.name.trim(),
+    createdAt,
+    expires,
+    code,
+    codeHash,
+    reduce,
+    args,
+    input,
+    ...(open && { open }),
+    runtime,
+    redundancy,
+    priority: spec.priority ?? 0,
+    failuresMax: spec.failuresMax ?? (open ? jobItemsMax : input.items),
+    itemMs: limits.itemMs ?? itemMsDefault,
+    ...(limits.totalMs !== undefined && { totalMs: limits.totalMs }),
+    ...(limits.memoryMiB !== undefined && { memoryMiB: limits.memoryMiB }),
+  } as const;
+  const version2 = {
+    ...(purpose && { purpose: { ...purpose } }),
+    ...(files.length > 0 && { shared: [...files] }),
+    ...(columns && { columns: [...columns] }),
+    ...((savesItems(spec) || files.some(({ role }) => role === 'stoppable')) && { checkpoints: true as const }),
+    ...submission.checking,
+    ...(spec.layers && { layers: [...spec.layers] }),
+  };
+  const version3 = {
+    ...(spec.seed !== undefined && { seed: String(spec.seed) }),
+  };
+  if (runtime !== 'js' || Object.keys(version3).length > 0 || !submission.suitsOlderTabs)
+    return { v: 3, ...version1, ...version2, ...version3 };
+  return redundancy === 1 && Object.keys(version2).length === 0
+    ? { v: 1, ...version1, runtime, redundancy }
+    : { v: 2, ...version1, ...version2 };
+}
+
+/** Whether its code saves the state of items: as the job says, else if it mentions that. Stored code says nothing of itself. */
+const savesItems = ({ code, runtime, checkpoints }: JobSpec): boolean =>
+  descriptorOf(runtime).checkpoints === 'explicit' && (checkpoints ?? (typeof code === 'string' && mentionsCheckpoint(code)));
