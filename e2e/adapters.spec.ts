@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { chromium, expect, test, type Browser, type BrowserContext, type Page } from '@playwright/test';
 import { build } from 'vite';
 import { startServer, type RunningServer } from '../signaling/server.ts';
-import { findBrowser } from '../web/terminal/browser.mjs';
+import { findBrowser } from '../web/node/chromium/browser.mjs';
 import type { Adapters } from './fixtures/adapters/page.ts';
 
 declare global {

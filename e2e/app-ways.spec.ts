@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { connect } from '../web/sdk/remote/connect.ts';
-import { otherSite } from '../web/terminal/other-site.ts';
+import { otherSite } from '../web/node/chromium/other-site.ts';
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
 import { expect, test as base } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';

@@ -10,7 +10,7 @@ import type { RunOptions, RunReport } from './attacks/host.ts';
 import { pythonAttacks } from './attacks/python-attacks.ts';
 import { tryTogether } from './attacks/together.ts';
 import { keepSecrets, makeVictim, readable, witnessed } from './attacks/witness.ts';
-import { ensureBrowser } from '../web/terminal/browser.mjs';
+import { ensureBrowser } from '../web/node/chromium/browser.mjs';
 import { attackSite, type AttackSite } from './harness/attack-site.ts';
 import { startServer } from './harness/server.ts';
 import type {} from './harness/profile.ts';

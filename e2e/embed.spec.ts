@@ -4,8 +4,8 @@ import type { Page } from '@playwright/test';
 import type { Net } from '../web/sdk/remote/net.ts';
 import type { Job } from '../web/sdk/types.ts';
 import { busyCode, test as base, expect, openCluster, submitRange, type Cluster } from './harness/cluster.ts';
-import { followInvite } from '../web/terminal/invite.ts';
-import { otherSite, type OtherSite } from '../web/terminal/other-site.ts';
+import { followInvite } from '../web/node/chromium/invite.ts';
+import { otherSite, type OtherSite } from '../web/node/chromium/other-site.ts';
 import { donate, seesMembers, storageForEmbedded, type Profile } from './harness/profile.ts';
 
 interface InPage {

@@ -1,7 +1,7 @@
 // Who one is and which network one is in: the submitter goes away and comes back elsewhere; two networks on one site never meet.
 import type { Page } from 'playwright';
 import { busyCode, committed, expect, mayClose, submitRange, test, type Peer } from './harness/cluster.ts';
-import { followInvite } from '../web/terminal/invite.ts';
+import { followInvite } from '../web/node/chromium/invite.ts';
 import { donate, seesMembers, type Profile } from './harness/profile.ts';
 import { contentsOf, heldPerSegment, manifestIn, sliceHashesOf } from './harness/slices.ts';
 

@@ -62,7 +62,7 @@ test('two scripts get exact values through gateways of their own, and CSV shows 
   const { stdout: job, stderr } = await run('python3', 'first.py');
   expect(stderr.match(/starting the gateway/g)).toHaveLength(2);
   expect(stderr).toMatch(/lull: item 0: first.py:\d+: UserWarning: did not converge/);
-  expect((await run('lull', 'results', job, '--csv')).stdout).toContain('2,"[""1000000000000000001"",""2024-12-25T00:00:00.000Z""]"');
+  expect((await run('lull', 'results', job, '--csv')).stdout).toContain('2,"[""1000000000000000001"",""2024-12-25""]"');
 });
 
 test('work for a private network uses only a gateway of that network', async ({ cluster }) => {

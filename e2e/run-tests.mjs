@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { ensureBrowser } from '../web/terminal/browser.mjs';
+import { ensureBrowser } from '../web/node/chromium/browser.mjs';
 import { ensureReady, orExit } from '../web/terminal/prepare.mjs';
 import { full, quick, soak, specStep } from './suites.mjs';
 

@@ -2,7 +2,7 @@
 // With --plain the program needs neither the site nor a browser.
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { ensureBrowser } from '../web/terminal/browser.mjs';
+import { ensureBrowser } from '../web/node/chromium/browser.mjs';
 import { ensureInstalled, ensureReady, orExit } from '../web/terminal/prepare.mjs';
 
 const given = process.argv.slice(2);

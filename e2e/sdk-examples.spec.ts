@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { expect, openCluster, test, type Cluster } from './harness/cluster.ts';
 import { examplesOf, printed, type Example } from './harness/examples.ts';
-import { installOnDebian } from '../web/terminal/browser.mjs';
-import { otherSite, type OtherSite } from '../web/terminal/other-site.ts';
+import { installOnDebian } from '../web/node/chromium/browser.mjs';
+import { otherSite, type OtherSite } from '../web/node/chromium/other-site.ts';
 import { donate, seesMembers, storageForEmbedded, type Profile } from './harness/profile.ts';
 
 const examples = examplesOf(new URL('../docs/sdk.md', import.meta.url));

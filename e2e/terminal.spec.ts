@@ -152,7 +152,7 @@ test('what is wrong is said before anybody is troubled, with exit code 2; a site
   expect(await torn.exitCode).toBe(2);
   expect(torn.complaints()).toContain('Line 2 is no JSON');
   expect(await nowhere.exitCode).toBe(3);
-  expect(nowhere.complaints()).toContain('is it a Lull site');
+  expect(nowhere.complaints()).toContain('No site is running at');
 });
 
 test('a reader that has had enough: the job is paused in silence, and goes on when asked', async () => {

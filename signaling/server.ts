@@ -19,6 +19,7 @@ import { leadToHttps } from './plain-http.ts';
 import { SocketGate } from './socket-gate.ts';
 import { startStun, type StunContext, type StunOptions, type StunServer } from './stun.ts';
 import { TokenBucket } from '../web/kernel/lib/token-bucket.ts';
+import { protocolVersion } from '../web/kernel/limits.ts';
 import { turnCredentials, type TurnOptions } from './turn.ts';
 import type { Rates } from '../web/kernel/protocol/rates.ts';
 
@@ -104,6 +105,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     config: {
       iceServers: options.iceServers,
       siteVersion: site.version,
+      protocol: protocolVersion,
       operator: operator?.key ?? null,
       turn: turn !== null,
       rates: options.rates,

@@ -12,6 +12,7 @@ import { loadSite } from './adapters/site-config.ts';
 import { trustOwnScripts } from './adapters/trusted-types.ts';
 import { identityOfSeed, openIdentity, seedBytes, webDigest, signerOfSeed } from './adapters/web-crypto.ts';
 import { bareMachine, noSandbox } from './embed/bare-machine.ts';
+import { watchChanges } from './embed/changes.ts';
 import { visitor, type Visitor } from './embed/door.ts';
 import { EmbedHost } from './embed/host.ts';
 import { worldOf } from './embed/world.ts';
@@ -21,9 +22,6 @@ import { networkIdOf, publicNetwork } from './kernel/lib/network-key.ts';
 import { unwrap } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
-import { groupsContract } from './kernel/protocol/contracts/groups.ts';
-import { ledgerContract } from './kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from './kernel/protocol/contracts/membership.ts';
 import { createLull } from './sdk/lull.ts';
 import { PageKernel } from './sdk/page-kernel.ts';
 
@@ -61,21 +59,7 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
     lull,
     port,
     clock,
-    watch: (listener) => {
-      const stopped = { yet: false };
-      const tell = () => {
-        if (!stopped.yet) listener();
-      };
-      const cancel = kernel.onKernel((bus) => {
-        bus.watch(ledgerContract, 'jobs', tell);
-        bus.watch(membershipContract, 'view', tell);
-        bus.watch(groupsContract, 'view', tell);
-      });
-      return () => {
-        stopped.yet = true;
-        cancel();
-      };
-    },
+    watch: (listener) => watchChanges(kernel, listener),
     exportIdentity: async () => hexOf(unwrap(await unwrap(identity).exportSeed())),
     kept: world.store !== null && identity.ok && (imported !== null || identity.value.kept),
   });

@@ -1,9 +1,10 @@
-// Wires a kernel to the adapters that the site's pages and /embed have in common. The site draws its first page while this is fetched.
-import { IceServers } from './adapters/ice-servers.ts';
+// Wires a kernel to the adapters that the site's pages, /embed and Node have in common. The site draws its first page while this is fetched.
+import { IceServers, type IceServersOptions } from './adapters/ice-servers.ts';
 import { operatorDesk } from './adapters/operator-desk.ts';
 import { directoryUrlOf, peerDirectory } from './adapters/peer-directory.ts';
 import { peerjsTransport, peerServerAt } from './adapters/peerjs-transport.ts';
 import type { RelayOnly } from './adapters/relay-only.ts';
+import { thisPagesSite, type SiteAccess } from './adapters/site-access.ts';
 import type { Site } from './adapters/site-config.ts';
 import { webDigest } from './adapters/web-crypto.ts';
 import { carryOver } from './kernel/carry-over.ts';
@@ -17,7 +18,12 @@ import { introductionProofBytes, introductionToken } from './kernel/protocol/dir
 export interface StarterOptions extends Pick<Platform, 'clock' | 'random' | 'coder' | 'signer' | 'machine'> {
   readonly site: Site;
   readonly joined: Pick<KernelOptions, 'network' | 'networkKey'>;
-  readonly relay: RelayOnly;
+  readonly relay: Pick<RelayOnly, 'isOn'>;
+  /** Default: the site of this page. */
+  readonly access?: SiteAccess;
+  /** Default: the console. */
+  readonly report?: Platform['report'];
+  readonly checkIceServer?: IceServersOptions['tryOut'];
   /** Each kernel gets one of its own. */
   readonly sandbox: () => Platform['sandbox'];
   readonly onSite?: (version: string) => void;
@@ -26,15 +32,23 @@ export interface StarterOptions extends Pick<Platform, 'clock' | 'random' | 'cod
 /** `before` is what the page has kept in memory until it got `storage`. */
 export type KernelStarter = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage) => Promise<Outcome<Kernel>>;
 
-const report: Platform['report'] = (level, message, detail) => {
+const toConsole: Platform['report'] = (level, message, detail) => {
   const write = level === 'bug' ? console.error : level === 'warning' ? console.warn : console.info;
   write(message, detail ?? '');
 };
 
-export function kernelStarter({ site, joined, relay, sandbox, onSite, ...ports }: StarterOptions): KernelStarter {
+export function kernelStarter(options: StarterOptions): KernelStarter {
+  const { site, joined, relay, sandbox, onSite, access = thisPagesSite(), report = toConsole, checkIceServer, ...ports } = options;
   const { clock, random, signer } = ports;
-  const operator = operatorDesk(site.operator);
-  const ice = new IceServers({ clock, fixed: site.iceServers, turn: site.turn, report });
+  const operator = operatorDesk(site.operator, access.fetch);
+  const ice = new IceServers({
+    clock,
+    fixed: site.iceServers,
+    turn: site.turn,
+    report,
+    ask: access.fetch,
+    ...(checkIceServer && { tryOut: checkIceServer }),
+  });
   const tokenOf = async (self: PeerId) => introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
   const carried = new WeakSet<Storage>();
   return async (storage, profileRole, before) => {
@@ -44,8 +58,8 @@ export function kernelStarter({ site, joined, relay, sandbox, onSite, ...ports }
       const outcome = await carryOver(before, storage);
       if (!outcome.ok) report('warning', 'Not all that this page kept in memory could be kept', outcome.fault);
     }
-    const directory = peerDirectory({ clock, random, url: directoryUrlOf(new URL(location.href)), ...(onSite && { onSite }) });
-    const server = peerServerAt(location);
+    const directory = peerDirectory({ clock, random, url: directoryUrlOf(access.url), ...(onSite && { onSite }) });
+    const server = peerServerAt(access.url);
     const platform: Platform = {
       ...ports,
       digest: webDigest,

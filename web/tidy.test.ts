@@ -103,7 +103,17 @@ const rooms: readonly {
   { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
   { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api'] },
   { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
-  { room: 'terminal', files: /^web\/terminal\//, uses: ['lib', 'api', 'sdk', 'dashboard', 'text', 'worker', 'rewriter'] },
+  { room: 'starter', files: /^web\/kernel-starter\.ts$/, uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'] },
+  {
+    room: 'node',
+    files: /^web\/node\//,
+    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'starter', 'sdk', 'embed', 'worker', 'rewriter', 'signaling'],
+  },
+  {
+    room: 'terminal',
+    files: /^web\/terminal\//,
+    uses: ['lib', 'api', 'sdk', 'node', 'dashboard', 'text', 'worker', 'rewriter', 'signaling'],
+  },
   { room: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
   {
     room: 'dashboard',
@@ -114,7 +124,7 @@ const rooms: readonly {
   {
     room: 'main',
     files: /^web\/[a-z-]+\.tsx?$/,
-    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed'],
+    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed', 'starter'],
   },
   { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
   { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
@@ -159,18 +169,25 @@ test('the kernel imports only packages that do nothing by themselves', () => {
   expect(wrong).toEqual([]);
 });
 
-test('what the server and the command line import is installed with them, and nothing else', () => {
-  const reached = new Set(['signaling/main.ts', 'web/terminal/main.ts']);
+function packagesImportedBy(...entries: string[]): string[] {
+  const reached = new Set(entries);
   const packages = new Set<string>();
   // A set that grows is gone through to its end.
   for (const file of reached)
     for (const { to, typeOnly } of importsOf(file)) {
-      if (typeOnly || /^(node|virtual):/.test(to)) continue;
+      if (typeOnly || /^(node|virtual):|\.json$/.test(to)) continue;
       if (/^(web|signaling|worker)\//.test(to)) reached.add(to);
       else packages.add(to.split('/', to.startsWith('@') ? 2 : 1).join('/'));
     }
-  const { dependencies } = JSON.parse(read('package.json')) as { dependencies: Record<string, string> };
-  expect([...packages].toSorted()).toEqual(Object.keys(dependencies).toSorted());
+  return [...packages];
+}
+
+test("the server's imports are installed with it, and nothing is installed that neither it nor the command line imports", () => {
+  const manifest = JSON.parse(read('package.json')) as Record<'dependencies' | 'optionalDependencies', Record<string, string>>;
+  const installed = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
+  expect(installed).toEqual(expect.arrayContaining(packagesImportedBy('signaling/main.ts')));
+  // The command line's build bundles the others.
+  expect(packagesImportedBy('signaling/main.ts', 'web/terminal/main.ts')).toEqual(expect.arrayContaining(installed));
 });
 
 test('the kernel has no ambient time, randomness, timer, crypto or page', () => {

@@ -1,2 +1,2 @@
 // The command line's browser profiles are those of the tests.
-export * from '../../web/terminal/profile.ts';
+export * from '../../web/node/chromium/profile.ts';

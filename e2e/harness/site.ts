@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:net';
-import { installOnDebian } from '../../web/terminal/browser.mjs';
+import { installOnDebian } from '../../web/node/chromium/browser.mjs';
 import { freePort } from './ports.ts';
 import { startServer, type Server } from './server.ts';
 

@@ -22,8 +22,8 @@ export interface BrowserClock extends Clock {
 
 const wakeMsMax = 2 ** 30;
 
-/** `makeWorker` may throw, or its Worker may fail to load. Page timers are used then. */
-export function browserClock(makeWorker: () => Worker = tickerWorker): BrowserClock {
+/** `makeWorker` may be null or throw, or its Worker may fail to load. Ordinary timers are used then. */
+export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): BrowserClock {
   const heap: Timer[] = [];
   let order = 0;
   let armedFor = Infinity;
@@ -49,6 +49,7 @@ export function browserClock(makeWorker: () => Worker = tickerWorker): BrowserCl
   soon.port1.onmessage = runDue;
   let waker = pageWaker(runDue);
   try {
+    if (makeWorker === null) throw new Error('no Worker');
     const { port, failed } = workerWaker(makeWorker(), runDue);
     waker = port;
     failed(() => {

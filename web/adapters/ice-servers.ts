@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { atMost } from '../kernel/lib/at-most.ts';
 import type { Clock, Platform } from '../kernel/platform.ts';
+import type { SiteAccess } from './site-access.ts';
 
 /** How long a dial waits for new credentials. Without them, every way but the relay is still open. */
 const waitMsMax = 2_000;
@@ -20,7 +21,7 @@ export interface IceServersOptions {
   readonly turn: boolean;
   readonly report: Platform['report'];
   /** The page's own fetch, or a test's. */
-  readonly ask?: typeof fetch;
+  readonly ask?: SiteAccess['fetch'];
   /** Throws if the browser does not accept the server. */
   readonly tryOut?: (server: RTCIceServer) => void;
 }
@@ -54,7 +55,7 @@ export class IceServers {
   }
 
   async #renew(): Promise<void> {
-    const { clock, report, ask = (...request) => fetch(...request) } = this.options;
+    const { clock, report, ask = (path, init) => fetch(path, init) } = this.options;
     const askedAt = clock.now();
     this.#askAt = askedAt + askAgainMs;
     try {

@@ -3,13 +3,17 @@ import type { IdentityId } from '../kernel/lib/ids.ts';
 import { failure, success } from '../kernel/lib/outcome.ts';
 import type { OperatorDesk } from '../kernel/platform.ts';
 import { parseSignedText, signedText } from '../kernel/protocol/deny-list.ts';
+import type { SiteAccess } from './site-access.ts';
 
 const answerMsMax = 15_000;
 
 const away = () => failure('unreachable', 'The server cannot be reached.');
 
 /** Undefined if the site has no operator. `ask` is the page's own fetch, or a test's. */
-export function operatorDesk(key: IdentityId | null, ask: typeof fetch = (...request) => fetch(...request)): OperatorDesk | undefined {
+export function operatorDesk(
+  key: IdentityId | null,
+  ask: SiteAccess['fetch'] = (path, init) => fetch(path, init),
+): OperatorDesk | undefined {
   if (key === null) return undefined;
   return {
     key,

@@ -104,7 +104,7 @@ class PeerjsTransport implements Transport {
     this.#run = run;
     this.#self = self;
     this.#onLink = onLink;
-    addEventListener('pagehide', this.#leave);
+    globalThis.addEventListener?.('pagehide', this.#leave);
     const [library, token] = await Promise.all([peerjs, this.options.tokenOf(self), this.#turn()]);
     if (library === undefined) return failure('unreachable', 'A part of this page could not be loaded: reload it.');
     this.#makePeer = library.Peer;
@@ -194,7 +194,7 @@ class PeerjsTransport implements Transport {
   }
 
   stop(): void {
-    removeEventListener('pagehide', this.#leave);
+    globalThis.removeEventListener?.('pagehide', this.#leave);
     this.#retry?.();
     this.#retry = undefined;
     this.#onLink = undefined;

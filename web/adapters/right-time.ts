@@ -1,5 +1,6 @@
 // How wrong this machine's clock is. Jobs contain times, and everybody else refuses a job from a clock that is days off.
 import * as v from 'valibot';
+import { thisPagesSite, type SiteAccess } from './site-access.ts';
 
 const toldSchema = v.object({ server: v.number(), others: v.nullable(v.number()) });
 
@@ -18,7 +19,7 @@ export function aheadOf(here: number, { server, others }: v.InferOutput<typeof t
 }
 
 /** Asks the site's server. Never rejects. */
-export async function clockAheadMs(): Promise<number> {
+export async function clockAheadMs({ fetch }: SiteAccess = thisPagesSite()): Promise<number> {
   try {
     const here = Date.now();
     const answer = await fetch(`/clock.json?here=${here}`, { cache: 'no-store', signal: AbortSignal.timeout(answerMsMax) });

@@ -2,11 +2,13 @@
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { IdentityId } from '../kernel/lib/ids.ts';
 import { identityIdSchema } from '../kernel/protocol/schemas.ts';
+import { thisPagesSite, type SiteAccess } from './site-access.ts';
 import * as v from 'valibot';
 import { ratesSchema, type Rates } from '../kernel/protocol/rates.ts';
 
 const configSchema = v.object({
   siteVersion: v.string(),
+  protocol: v.optional(v.string(), ''),
   operator: v.optional(v.nullable(identityIdSchema), null),
   iceServers: v.array(
     v.object({
@@ -24,6 +26,8 @@ const configSchema = v.object({
 
 export interface Site {
   readonly siteVersion: string;
+  /** '' for a site that is too old to say. */
+  readonly protocol: string;
   /** The public key of the site's operator; null if nobody denies anything or takes reports. */
   readonly operator: IdentityId | null;
   readonly iceServers: RTCIceServer[];
@@ -35,7 +39,7 @@ export interface Site {
 }
 
 /** Fault 'unreachable' with a sentence for a person. */
-export async function loadSite(): Promise<Outcome<Site>> {
+export async function loadSite({ url, fetch }: SiteAccess = thisPagesSite()): Promise<Outcome<Site>> {
   try {
     // Requested exactly as the page's HTML preloads them (worker/preload-plugin.ts). The server says itself that its settings must not be
     // cached.
@@ -49,10 +53,19 @@ export async function loadSite(): Promise<Outcome<Site>> {
       ...(username !== undefined && { username }),
       ...(credential !== undefined && { credential }),
     }));
-    const { siteVersion, operator, stunPort, turn, rates } = parsed.output;
-    const own = stunPort === null ? [] : [{ urls: `stun:${location.hostname}:${stunPort}` }];
+    const { siteVersion, protocol, operator, stunPort, turn, rates } = parsed.output;
+    const own = stunPort === null ? [] : [{ urls: `stun:${url.hostname}:${stunPort}` }];
     const hasRelay = turn || iceServers.flatMap(({ urls }) => urls).some((url) => url.startsWith('turn'));
-    return success({ siteVersion, operator, iceServers: [...own, ...iceServers], turn, hasRelay, rates, bootDocument: await boot.text() });
+    return success({
+      siteVersion,
+      protocol,
+      operator,
+      iceServers: [...own, ...iceServers],
+      turn,
+      hasRelay,
+      rates,
+      bootDocument: await boot.text(),
+    });
   } catch {
     return failure('unreachable', 'The server cannot be reached: see whether you are online, then reload the page.');
   }

@@ -1,14 +1,19 @@
 // Computes the erasure code in the codec Worker. The page keeps its own bytes: one copy of the k slices is transferred to the Worker and
 // comes back with the new slices, so that its memory can be used for the next call.
-import { transfer, type Remote } from 'comlink';
-import type { Codec } from '../../worker/codec.ts';
+import { transfer } from 'comlink';
+import type { CodingAnswer, CodingTask } from '../../worker/erasure.ts';
 import { dataSlices, sliceBytes } from '../kernel/lib/erasure/slices.ts';
 import { FaultError } from '../kernel/lib/outcome.ts';
 import { checkCode } from '../kernel/lib/erasure/matrix.ts';
 import { recoveryOf } from '../kernel/lib/erasure/scalar.ts';
 import type { Coder } from '../kernel/platform.ts';
 
-type Call = <T>(run: (codec: Remote<Codec>) => Promise<T>, msMax: number, tooLate: string) => Promise<T>;
+/** The Worker's codec, or one in the same thread. */
+interface SliceCoder {
+  codeSlices(task: CodingTask): CodingAnswer | Promise<CodingAnswer>;
+}
+
+type Call = <T>(run: (codec: SliceCoder) => Promise<T>, msMax: number, tooLate: string) => Promise<T>;
 
 /** A segment of 1 MiB takes a millisecond. If it takes this long, the Worker hangs. */
 const codingMsMax = 20_000;

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { memoryMiBMax } from '../kernel/limits.ts';
 import { appMembersMax, callMsMax } from '../kernel/protocol/app.ts';
 import { filesByName, type SharedData } from './data.ts';
-import { anything, date, integer, oneOf, parseNumber, parseSeconds, type OptionsOf } from './option.ts';
+import { anything, date, integer, oneOf, parseNumber, secondsFlag, type OptionsOf } from './option.ts';
 
 /** What the owner can change while the app runs. */
 export interface AppSettings {
@@ -44,7 +44,7 @@ export const appSettings = {
   callMs: {
     ...integer(1, callMsMax),
     description: 'The time limit of one call, in milliseconds.',
-    flag: { usage: '--call-seconds <n>', parse: parseSeconds, help: 'The time limit of one call. Default: 10.' },
+    flag: secondsFlag('call-seconds', callMsMax, 'The time limit of one call. Default: 10.'),
   },
   memoryMiB: {
     ...integer(1, memoryMiBMax),

@@ -16,7 +16,7 @@ import {
   oneOf,
   optionsProblem,
   parseNumber,
-  parseSeconds,
+  secondsFlag,
   text,
   type OptionsOf,
 } from './option.ts';
@@ -126,12 +126,12 @@ export const jobOptions = {
       itemMs: {
         ...integer(1, limits.itemMsMax),
         description: 'The time limit of one item, in milliseconds.',
-        flag: { usage: '--item-seconds <n>', parse: parseSeconds, help: 'The time limit of one item. Default: 60.' },
+        flag: secondsFlag('item-seconds', limits.itemMsMax, 'The time limit of one item. Default: 60.'),
       },
       totalMs: {
         ...integer(1, limits.jobTotalMsMax),
         description: 'The processor time of all items together, in milliseconds.',
-        flag: { usage: '--total-seconds <n>', parse: parseSeconds, help: 'The processor time of all items together.' },
+        flag: secondsFlag('total-seconds', limits.jobTotalMsMax, 'The processor time of all items together.'),
       },
       memoryMiB: {
         ...integer(1, limits.memoryMiBMax),
@@ -194,7 +194,11 @@ export const jobOptions = {
   expiresAt: {
     ...date,
     description: 'When the job and its results are deleted. Default: in 14 days.',
-    flag: { usage: '--expires <date>', parse: (given) => (Number.isNaN(Date.parse(given)) ? given : new Date(given)) },
+    flag: {
+      usage: '--expires <date>',
+      parse: (given) => (/^\d{4}-/.test(given) && Date.parse(given) ? new Date(given) : given),
+      expected: 'a date such as 2030-01-31',
+    },
   },
 } as const satisfies OptionsOf<Omit<JobSpec, 'signal'>>;
 

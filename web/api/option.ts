@@ -6,8 +6,9 @@ export interface Flag {
   readonly usage: string;
   /** Turns the flag's text into the option's value. Default: the text as written. */
   readonly parse?: (text: string) => unknown;
-  /** Replaces the option's description, where the flag's unit differs. */
+  /** Replace the option's description and domain, where the flag's unit differs. */
   readonly help?: string;
+  readonly expected?: string;
 }
 
 /** The values that an option takes. */
@@ -60,13 +61,16 @@ export const date: Domain = {
   expected: 'a Date',
 };
 
-/** Text that is no number is left as it is, so that the error can quote it. */
+/** Text that is no number is left as it is, for options that also take words. */
 export const parseNumber = (given: string): number | string => (given.trim() === '' || Number.isNaN(Number(given)) ? given : Number(given));
 
-export function parseSeconds(given: string): number | string {
-  const seconds = parseNumber(given);
-  return typeof seconds === 'number' ? Math.round(1_000 * seconds) : seconds;
-}
+/** A flag in seconds for an option in milliseconds. */
+export const secondsFlag = (name: string, msMax: number, help: string): Flag => ({
+  usage: `--${name} <n>`,
+  parse: (given) => Math.round(1_000 * Number(given)),
+  expected: `a number of seconds above 0 and up to ${formatted(msMax / 1_000)}`,
+  help,
+});
 
 export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> => typeof given === 'object' && given !== null;
 

@@ -7,7 +7,7 @@ import { TokenBucket } from '../kernel/lib/token-bucket.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import type { App, AppSource, HostOptions } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
-import type { ToPage, WireFault } from '../sdk/remote/port-protocol.ts';
+import { netMethods, type ToPage, type WireFault } from '../sdk/remote/port-protocol.ts';
 import { Turns } from '../sdk/turns.ts';
 import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.ts';
 import { allowances, type Allowances } from './allowance.ts';
@@ -40,7 +40,7 @@ export interface EmbedHostOptions {
 
 /** Changes are told together, so often at most. */
 const tellEveryMs = 50;
-const costly = new Set<string>(['start', 'find', 'usage', 'put', 'get', 'host', 'findApps']);
+const costly = new Set<string>(['start', 'find', 'usage', 'put', 'get', 'host', 'findApps', 'findJobs']);
 const appHandlesMax = 256;
 
 type Call = Extract<Frame, { t: 'call' }>;
@@ -128,7 +128,8 @@ export class EmbedHost {
       }),
     ];
     this.#unwatch = () => watches.forEach((cancel) => cancel());
-    this.#send({ t: 'up', kept: this.options.kept, state: this.#mirror.changes(this.#jobs.all()) ?? {} });
+    const methods = [...Object.keys(jobMethods), ...netMethods];
+    this.#send({ t: 'up', kept: this.options.kept, methods, state: this.#mirror.changes(this.#jobs.all()) ?? {} });
   }
 
   #hear(data: unknown): void {
@@ -194,6 +195,9 @@ export class EmbedHost {
     switch (method) {
       case 'findApps':
         return this.#lull.findApps();
+      case 'findJobs':
+        // The jobs themselves travel as state, ahead of the answer.
+        return void (await this.#lull.findJobs());
       case 'host': {
         const [code, options] = argsOf(method, args);
         return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus })).id;

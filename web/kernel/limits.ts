@@ -3,6 +3,8 @@
 /** Wire versions spoken: N and N-1. */
 export const wireVersion = 1;
 export const wireVersionMin = 1;
+/** The wire version and the latest manifest version. A kernel in Node joins only a site that has the same. */
+export const protocolVersion = `${wireVersion}.3`;
 
 // Group and membership (rule 15 of docs/architecture.md, as every "rule N" in the code)
 export const groupPeersMax = 24;

@@ -383,6 +383,16 @@ export function createLull(host: KernelHost): Lull {
       return handle;
     },
     jobs: () => ownJobs().map(handleOf),
+    async findJobs() {
+      await heard();
+      const request = { submitter: bus().self.identity };
+      await Promise.all([catchUpAll(bus()), bus().ask(ledgerContract, 'finds', 'query', request, { timeoutMs: appendTimeoutMs })]);
+      // The ledger publishes them only a moment later.
+      const { jobs } = valueOf(await bus().ask(ledgerContract, 'jobs', 'query', {}), 'The jobs could not be listed').body;
+      summaries = new Map(jobs.map((summary) => [summary.id, summary]));
+      updateHandles();
+      return lull.jobs();
+    },
     job: (id) => {
       if (!isHex64(id)) return undefined;
       // A job that has just been handed over may not be published by the ledger yet.

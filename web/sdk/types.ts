@@ -317,11 +317,15 @@ export interface Lull extends Apps {
   wrap<Args extends readonly unknown[], Value>(fn: (...args: Args) => Value, options?: WrapOptions): Wrapped<Called<Args>, Awaited<Value>>;
   /** Resolves when this tab may be closed. */
   submit(spec: JobSpec): Promise<Job>;
+  /** Your jobs that this tab knows of so far. */
   jobs(): Job[];
+  /** Like `jobs`, after searching the whole network for them. */
+  findJobs(): Promise<Job[]>;
   job(id: string): Job | undefined;
   /** Finds a job by its id. If this tab does not know it, the network is asked. */
   find(id: string): Promise<Job>;
-  put(data: Uint8Array | Blob | string, options?: PutOptions): Promise<ObjectRef>;
+  /** `copies`: how many other stores had the data when the call returned. */
+  put(data: Uint8Array | Blob | string, options?: PutOptions): Promise<ObjectRef & { readonly copies?: number }>;
   get(ref: ObjectRef | string, options?: GetOptions): Promise<Blob>;
   peers(): PeerInfo[];
   /** This page's own group first, then its neighbours. */

@@ -3,13 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, test } from 'vitest';
-import type { Apps } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
-import type { AppCommand, CallCommand } from './app-arguments.ts';
 import { runAppCommand } from './app-commands.ts';
 import { commandOf } from './arguments.ts';
-import { callLines } from './page-apps.ts';
-import type { Surroundings } from './run.ts';
+import type { AppCommand } from './commands/apps.ts';
+import type { Surroundings } from './surroundings.ts';
 
 const id = 'a'.repeat(64);
 const folder = await mkdtemp(join(tmpdir(), 'lull-apps-'));
@@ -21,18 +19,17 @@ async function lull(words: string[], input = '') {
     if (value === 'refused' || value === 'unreachable') throw new LullError(value, 'No.');
     return value;
   };
-  const net = { app: () => ({ info: { runtime: 'js' }, call }) } as unknown as Apps;
+  const net = { app: () => ({ info: { runtime: 'js' }, call }), close: () => undefined };
   const said = { out: '', err: '' };
-  const page = { call: (_: string, command: CallCommand, lines: string[]) => callLines(net, command, lines), close: () => undefined };
   const code = await runAppCommand(
-    commandOf(words, {}) as AppCommand,
+    commandOf(words, { XDG_CONFIG_HOME: folder }) as AppCommand,
     {
       stdin: Readable.from([Buffer.from(input)]),
       stdout: { isTerminal: true, write: (text: string) => (said.out += text) },
       stderr: { write: (text: string) => (said.err += text) },
-      env: { XDG_CONFIG_HOME: folder },
+      env: {},
       signal: new AbortController().signal,
-      connect: () => page,
+      connect: () => net,
     } as unknown as Surroundings,
   );
   return { code, ...said };

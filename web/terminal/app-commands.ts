@@ -1,43 +1,44 @@
-// Does `lull host`, `lull call` and `lull apps`.
+// Carries out `lull host`, `lull call` and `lull apps`.
 import { basename } from 'node:path';
-import type { AppCommand, CallCommand, HostCommand } from './app-arguments.ts';
-import { UsageError } from './arguments.ts';
+import { runtimeOfFile } from '../api/runtimes.ts';
+import type { App, Apps } from '../sdk/app-types.ts';
+import { LullError } from '../sdk/errors.ts';
+import { typedCall } from '../text/typed-call.ts';
+import { allApps } from './all-apps.ts';
+import type { AppCommand, AppsCommand, CallCommand, HostCommand } from './commands/apps.ts';
+import { UsageError } from './commands/definition.ts';
 import { asUsage, GivenFiles, isThere } from './given-files.ts';
-import { identityOf, usualPlace } from './identity-file.ts';
 import { GatheredLines } from './input.ts';
 import { programOf } from './program.ts';
-import { calledOff, exitCodes, type Surroundings } from './run.ts';
-import { SiteError } from './site-error.ts';
-
-type Page = Awaited<ReturnType<Surroundings['connect']>>;
+import { lineOf } from './reading.ts';
+import { exitCodes, sayTo, withNet, type Surroundings } from './surroundings.ts';
 
 const linesAtOnce = 256;
 
-/** Answers with the exit code. @throws UsageError, SiteError, OutputError */
+/** Returns the exit code. @throws UsageError, LullError, OutputError */
 export function runAppCommand(command: AppCommand, around: Surroundings): Promise<number> {
   if (command.kind === 'host') return host(command, around);
-  return withPage(command, around, async (page) => {
-    if (command.kind === 'call') return call(page, command, around);
-    await around.stdout.write(await (command.change === undefined ? page.call('apps') : page.call('changeApp', command.change)));
+  return withNet(command, around, async (net) => {
+    if (command.kind === 'call') return call(net.app(command.id, { credential: command.credential }), command, around);
+    await around.stdout.write(await listOrChange(net, command));
     return exitCodes.fine;
   });
 }
 
-async function withPage({ url, identityFile }: AppCommand, around: Surroundings, use: (page: Page) => Promise<number>): Promise<number> {
-  const page = await around.connect(url, await identityOf(identityFile ?? usualPlace(around.env)));
-  try {
-    return await (around.signal.aborted ? calledOff(around.signal) : Promise.race([use(page), calledOff(around.signal)]));
-  } finally {
-    await page.close();
-  }
+/** Returns what there is to print. */
+async function listOrChange(net: Apps, { change }: AppsCommand): Promise<string> {
+  if (change === undefined) return (await Promise.all((await allApps(net)).map((info) => lineOf(info)))).join('');
+  const credential = await net.app(change.id)[change.action](change.name);
+  return typeof credential === 'string' ? `${credential}\n` : '';
 }
 
 async function host(command: HostCommand, around: Surroundings): Promise<number> {
   const { upgrades } = command;
-  if (/^\S+\.py$/i.test(command.code)) throw new UsageError('An app is JavaScript or a compiled program; Python cannot be hosted.');
   // "qjs app.js" is a command line, unless a file has that very name.
-  const isModule = /\.[cm]?[jt]s$/i.test(command.code) && (!command.code.includes(' ') || (await isThere(command.code)));
-  const say = (sentence: string) => command.quiet || around.stderr.write(`lull: ${sentence}\n`);
+  const runtime = !command.code.includes(' ') || (await isThere(command.code)) ? runtimeOfFile(command.code) : undefined;
+  if (runtime === 'python') throw new UsageError('An app is JavaScript or a compiled program; Python cannot be hosted.');
+  const isModule = runtime !== undefined;
+  const say = command.quiet ? () => undefined : sayTo(around);
   const files = new GivenFiles();
   try {
     const { code, shared, programs } = await programOf(
@@ -45,14 +46,18 @@ async function host(command: HostCommand, around: Surroundings): Promise<number>
       files,
       around.env,
     );
-    const settings = { ...(isModule && upgrades === undefined && { name: basename(command.code) }), ...command.settings };
-    const given = { ...(command.shared.length > 0 && { shared }), ...(!isModule && { programs }) };
-    return await withPage(command, around, async (page) => {
-      await page.give(files.take());
+    const options = {
+      ...(isModule && upgrades === undefined && { name: basename(command.code) }),
+      ...command.settings,
+      ...(command.shared.length > 0 && { shared }),
+      ...(!isModule && { programs }),
+    };
+    return await withNet(command, around, async (net) => {
       if (!isModule) say('preparing the program; a large one takes a minute or more.');
-      const { id, version } = await page.call('host', code, settings, given, upgrades);
+      const id = upgrades ?? (await net.host(code, options)).id;
+      const { version } = upgrades === undefined ? { version: 1 } : await net.app(id).upgrade(code, options);
       await around.stdout.write(`${id}\n`);
-      say(`version ${version} is running at ${new URL(command.url).origin}/apps/${id}`);
+      say(`version ${version} is running at ${net.site}/apps/${id}`);
       return exitCodes.fine;
     });
   } finally {
@@ -61,22 +66,32 @@ async function host(command: HostCommand, around: Surroundings): Promise<number>
 }
 
 /** Goes on after a call that the app refuses, and stops when the app cannot be reached. */
-async function call(page: Page, command: CallCommand, { stdin, stdout, stderr }: Surroundings): Promise<number> {
-  const { line } = command;
+async function call(app: App, { line, sendsText, printsJson }: CallCommand, { stdin, stdout, stderr }: Surroundings): Promise<number> {
   const isStream = line === undefined;
   if (isStream && stdin.isTTY === true) stderr.write('lull: each line is a call; Ctrl-D ends.\n');
+  const answerTo = async (text: string): Promise<{ text: string; fault?: LullError }> => {
+    try {
+      const answer = await app.call(sendsText ? text : typedCall(text, app.info!.runtime));
+      return { text: typeof answer !== 'string' || printsJson ? await lineOf(answer) : answer && `${answer}\n` };
+    } catch (error) {
+      if (!(error instanceof LullError)) throw error;
+      return { text: printsJson ? 'null\n' : '', fault: error };
+    }
+  };
   let exitCode: number = exitCodes.fine;
   let number = 0;
-  for await (const lines of isStream ? runsOf(stdin) : [[line]])
-    for (const { text, fault } of await page.call('callLines', command, lines)) {
+  for await (const lines of isStream ? runsOf(stdin) : [[line]]) {
+    if (app.info === undefined) await app.find();
+    for (const { text, fault } of await Promise.all(lines.map(answerTo))) {
       number++;
       await stdout.write(stdout.isTerminal ? harmless(text) : text);
       if (fault === undefined) continue;
       const message = `${isStream ? `line ${number}: ` : ''}${harmless(fault.message)}`;
-      if (fault.code === 'unreachable') throw new SiteError(fault.code, message);
+      if (fault.code === 'unreachable') throw new LullError(fault.code, message);
       stderr.write(`lull: ${message}\n`);
       exitCode = exitCodes.failed;
     }
+  }
   return exitCode;
 }
 

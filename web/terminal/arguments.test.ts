@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { commandOf, UsageError } from './arguments.ts';
+import { commandOf } from './arguments.ts';
+import { UsageError } from './commands/definition.ts';
 
 test.each([
   [[]],
@@ -29,4 +30,59 @@ test('a range may begin below zero, and of an address only the site counts', () 
     input: { range: [-3, 4] },
     url: 'https://lull.example',
   });
+});
+
+function warningsOf(line: string): string[] {
+  const warnings: string[] = [];
+  commandOf(line.split(' '), {}, (warning) => warnings.push(warning));
+  return warnings;
+}
+
+test.each([
+  ['map job.mjs --replicas 3', '--replicas has no effect on "lull map".'],
+  ['map job.mjs --invited', '--invited has no effect on "lull map".'],
+  ['--port 9000 map job.mjs', '--port has no effect on "lull map".'],
+  ['host app.mjs --redundancy 5', '--redundancy has no effect on "lull host".'],
+  ['map job.mjs --sheet Data', '--sheet has no effect without --table.'],
+  ['map job.mjs --range 0..1 --lines', '--lines has no effect with --range or --table.'],
+])('lull %s goes on with a warning', (line, warning) => {
+  expect(warningsOf(line)).toEqual([warning]);
+});
+
+test('flags may precede the command, and the last value counts', () => {
+  const argv = '--url https://a.example --quiet --name=map map job.mjs --name b --shared x --shared y --no-formula-guard'.split(' ');
+  expect(commandOf(argv, {})).toMatchObject({
+    url: 'https://a.example',
+    quiet: true,
+    options: { name: 'b' },
+    shared: ['x', 'y'],
+    formulaGuard: false,
+  });
+  expect(warningsOf(argv.join(' '))).toEqual([]);
+});
+
+test('lull donors takes the limits of a donor', () => {
+  const argv = ['donors', '2', '--memory', '256', '--no-on-battery', '--jobs', 'followed', '--follow', 'a'.repeat(64)];
+  expect(commandOf(argv, {})).toMatchObject({
+    count: 2,
+    limits: { memoryMiB: 256, onBattery: false, jobs: 'followed', follow: ['a'.repeat(64)] },
+  });
+  expect(() => commandOf(['donors', '--share-of-time', '5'], {})).toThrow('--share-of-time must be an integer from 10 to 100, not "5".');
+});
+
+test('each command has its own help, whose examples are valid', () => {
+  const textOf = (...argv: string[]) => (commandOf(argv, {}) as { text: string }).text;
+  const names = [...textOf('help').matchAll(/^ {2}([a-z]+) {2,}[A-Z]/gm)]
+    .map(([, name]) => name!)
+    .filter((name) => !['help', 'operator'].includes(name));
+  expect(names).toEqual(expect.arrayContaining(['map', 'jobs', 'retry', 'start']));
+  for (const name of names) {
+    const examples = textOf(name, '--help').split('Examples:\n')[1]!.trim().split('\n');
+    for (const example of examples) {
+      const line = example.replace(/ [<>|] .*/, '').replaceAll(/\$(JOB|APP)/g, 'f'.repeat(64));
+      const argv = [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word).slice(1);
+      const warnings: string[] = [];
+      expect([commandOf(argv, {}, (warning) => warnings.push(warning)).kind, warnings]).toEqual([name, []]);
+    }
+  }
 });

@@ -5,7 +5,7 @@ import { basename, dirname, extname, join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { OutputChunk } from 'rolldown';
 import { kept } from '../../worker/scrub.ts';
-import { UsageError } from './arguments.ts';
+import { UsageError } from './commands/definition.ts';
 import { thrownByLoading } from './first-load.ts';
 import { Imports } from './imports.ts';
 

@@ -12,45 +12,32 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { downloadResults } from '../dashboard/job/download.ts';
 import { envelope } from '../kernel/lib/soap.ts';
 import { TestGroup } from '../kernel/testing/test-group.ts';
+import type { NodeNet } from '../node/connect.ts';
 import { withoutGaps } from '../sdk/remote/legacy-terminal.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
 import type { Job } from '../sdk/types.ts';
 import { commandOf } from './arguments.ts';
-import { Bodies } from './gateway/bodies.ts';
 import { gatewayServer } from './gateway/server.ts';
 import { answerSoap } from './gateway/soap.ts';
 import { serviceNamespace } from './gateway/wsdl.ts';
-import { exitCodes, run, type Surroundings } from './run.ts';
+import { run } from './run.ts';
+import { exitCodes, type Surroundings } from './surroundings.ts';
 
-type Page = Record<string, (...args: unknown[]) => Promise<unknown>>;
-// The page scripts run in this process, on the SDK of the test's submitter.
-const browser = vi.hoisted(() => ({ lull: {}, pageClasses: [] as (new () => Page)[], download: new Blob() }));
-vi.mock('./page-calls.ts', async (original) => ({
-  ...(await original<object>()),
-  sdkOf: async () => ({ connect: async () => browser.lull }),
-  offer: (page: object) => browser.pageClasses.push(page.constructor as new () => Page),
-}));
+const browser = vi.hoisted(() => ({ lull: {}, download: new Blob() }));
 vi.mock('../dashboard/view/save.ts', () => ({ save: (blob: Blob) => (browser.download = blob) }));
 
-async function connect(kind: 'terminal' | 'gateway') {
-  const page = new browser.pageClasses[kind === 'terminal' ? 0 : 1]!();
-  await page['connect']!();
-  return { call: (name: string, ...args: unknown[]) => page[name]!(...args), close: async () => undefined };
-}
+/** The SDK of the test's submitter. */
+const connect = async () => ({ ...browser.lull, close: async () => undefined }) as NodeNet;
 
 let folder: string;
 let gateway: Server;
 beforeAll(async () => {
-  await import('./in-page.ts');
-  await import('./gateway/in-page.ts');
   folder = await mkdtemp(join(tmpdir(), 'lull-early-end-'));
   await writeFile(join(folder, 'job.mjs'), 'export default (row) => row;');
   await writeFile(join(folder, 'rows.ndjson'), rows.map((row) => JSON.stringify(row)).join('\n'));
-  const { call } = await connect('gateway');
   gateway = gatewayServer({
     about: { network: null, attached: false },
-    call: call as never,
-    bodies: new Bodies(),
+    net: connect,
     token: 'secret',
     url: () => '',
   }).listen(0, '127.0.0.1');
@@ -93,7 +80,7 @@ async function terminal(argv: readonly string[], signal = new AbortController().
     stderr: { write: (text: string) => (output.stderr += text) },
     env: {},
     signal,
-    connect: () => connect('terminal'),
+    connect,
   } as unknown as Surroundings;
   const exitCode = await run(commandOf([...argv, '--identity', join(folder, 'identity')], {}) as Parameters<typeof run>[0], around);
   return { ...output, exitCode };
@@ -135,7 +122,7 @@ test.each(cases)('$ending during lull map --$form', { timeout: 60_000 }, async (
   await group.joined(peers, 3);
   const lull = lullOf(group, peers[0]!);
   const submitted = new Promise<{ job: Job }>((resolve) => {
-    const map: typeof lull.map = (code, inputs, options) => {
+    const map = (...[code, inputs, options]: Parameters<typeof lull.map>) => {
       const job = lull.map(code, inputs, { ...options, ...(ending === 'time limit' && { limits: { totalMs: endsAfter * 550 } }) });
       resolve({ job });
       return job;

@@ -1,49 +1,46 @@
-// The files of a job, on their way to the page that hands them over. The browser reads them where they are, so they may be of any size.
-import { createReadStream } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+// The files of a job. They are read from disk as they are uploaded, so they may be larger than memory.
+import { createReadStream, openAsBlob } from 'node:fs';
+import { access, constants, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { lookup as mediaTypeOf } from 'mrmime';
 import { NotTextError, textIn } from '../text/lines.ts';
-import { UsageError } from './arguments.ts';
-
-/** Number so and so of all that were given. */
-export interface FileRef {
-  readonly file: number;
-}
+import { UsageError } from './commands/definition.ts';
 
 export class GivenFiles {
-  #count = 0;
-  #waiting: string[] = [];
-  /** The folder of what is no file already. */
-  #copies: string | undefined;
+  #spooled = 0;
+  #spoolFolder: Promise<string> | undefined;
 
   /** @throws UsageError where it cannot be read */
-  async add(path: string): Promise<FileRef> {
+  async add(path: string): Promise<File> {
     const found = await stat(path).catch((error: unknown) => asUsage(error, path));
     if (found.isDirectory()) throw new UsageError(`${path} cannot be read: it is a folder.`);
-    if (!found.isFile()) return this.addContent(basename(path), createReadStream(path));
-    this.#waiting.push(path);
-    return { file: this.#count++ };
+    const content = await (found.isFile() ? blobOf(path) : this.spool(createReadStream(path))).catch((error: unknown) =>
+      asUsage(error, path),
+    );
+    return new File([content], basename(path), { type: mediaTypeOf(path) ?? '', lastModified: Math.floor(found.mtimeMs) });
   }
 
-  /** What can be read only once, as a pipe: <(...) in a shell is one. */
-  async addContent(name: string, content: Uint8Array | AsyncIterable<Uint8Array>): Promise<FileRef> {
-    this.#copies ??= await mkdtemp(join(tmpdir(), 'lull-files-'));
-    const folder = join(this.#copies, String(this.#count));
-    await mkdir(folder);
-    await writeFile(join(folder, name), content);
-    this.#waiting.push(join(folder, name));
-    return { file: this.#count++ };
-  }
-
-  /** Those that the page does not have yet, in order. */
-  take(): string[] {
-    return this.#waiting.splice(0);
+  /** Copies what can be read only once, such as a pipe or a request, to a file that lasts until `close`. */
+  async spool(content: AsyncIterable<Uint8Array>): Promise<Blob> {
+    const name = String(this.#spooled++);
+    const path = join(await (this.#spoolFolder ??= mkdtemp(join(tmpdir(), 'lull-files-'))), name);
+    await writeFile(path, content);
+    return blobOf(path);
   }
 
   async close(): Promise<void> {
-    if (this.#copies !== undefined) await rm(this.#copies, { recursive: true, force: true });
+    if (this.#spoolFolder !== undefined) await rm(await this.#spoolFolder, { recursive: true, force: true });
   }
+}
+
+async function blobOf(path: string): Promise<Blob> {
+  // openAsBlob does not say why a file cannot be read.
+  await access(path, constants.R_OK);
+  const [blob, { size }] = await Promise.all([openAsBlob(path), stat(path)]);
+  // Some versions of Node count a file's size in 32 bits.
+  if (blob.size !== size) throw new UsageError(`${path} is too large: this version of Node reads only files below 4 GiB.`);
+  return blob;
 }
 
 /** All files below a folder, or the one. @throws UsageError */

@@ -1,6 +1,6 @@
 // Lines from a file or a pipe, gathered while something else goes on, and handed out in runs.
 import { LineReader } from '../text/lines.ts';
-import { UsageError } from './arguments.ts';
+import { UsageError } from './commands/definition.ts';
 
 /** Of one run. What waits beyond that is left in the pipe, so that its writer waits. */
 const linesMax = 50_000;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ItemReport } from './item-report.ts';
-import type { Output } from './page-results.ts';
+import type { Output } from './reading.ts';
 
 function reported(output: Partial<Output>, items = 0): string[] {
   const lines: string[] = [];

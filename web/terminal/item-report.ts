@@ -1,6 +1,6 @@
 // What standard error says about individual items: failures, logs, renamed folders and missing results. Each kind is bounded.
 import { RangeSet } from '../kernel/lib/ranges.ts';
-import type { Failure, ItemLogs, Output } from './page-results.ts';
+import type { Failure, ItemLogs, Output } from './reading.ts';
 import type { Program } from './program.ts';
 
 const failuresMax = 20;
@@ -62,10 +62,11 @@ export class ItemReport {
   }
 
   /** Reports what was omitted. Returns whether every item had a result. */
-  finish(job: string, items: number): boolean {
+  finish(job: string | undefined, items: number): boolean {
     const { say } = this.options;
     if (this.#backups > backupsMax) say(`In all, ${this.#backups} existing files were replaced and kept as numbered backups.`);
-    if (this.#hasOmittedLogs) say(`The items wrote more than is shown here: "lull logs ${job}" prints it all.`);
+    if (this.#hasOmittedLogs)
+      say(`The items wrote more than is shown here: ${job === undefined ? '--full' : `"lull logs ${job}"`} prints it all.`);
     const gaps = [...this.#received.gaps(0, items)];
     if (gaps.length === 0) return true;
     const listed = gaps.slice(0, gapsMax).map(([first, end]) => (end - first === 1 ? first : `${first}-${end - 1}`));

@@ -1,12 +1,10 @@
 // Jobs and donors from the command line, as a program of a pipe. Built to dist/terminal/main.js, and started by lull.mjs.
 import { closeSync } from 'node:fs';
-import { runAppCommand } from './app-commands.ts';
-import { commandOf, UsageError } from './arguments.ts';
-import { Connection } from './connection.ts';
+import { LullError } from '../sdk/errors.ts';
+import { commandOf, type Command } from './arguments.ts';
+import { UsageError } from './commands/definition.ts';
 import { Output, OutputError } from './output.ts';
-import { exitCodes, run } from './run.ts';
-import { SiteError } from './site-error.ts';
-import { printUsage } from './usage-command.ts';
+import { exitCodes, sayTo, type Surroundings } from './surroundings.ts';
 
 /** One ^C may reach us by several ways: from the terminal, and from npm or whoever started us. */
 const sameInterruptMs = 500;
@@ -39,41 +37,63 @@ async function main(): Promise<number> {
   );
   // What cannot be complained about is not worth a crash.
   process.stderr.on('error', () => undefined);
+  const { stdin, stdout, stderr, env } = process;
+  const say = sayTo(process);
+  const connect: Surroundings['connect'] = async (...given) => (await import('../node/connect.ts')).connect(...given);
   try {
-    const command = commandOf(process.argv.slice(2), process.env);
-    if (command.kind === 'donors') {
-      // Only now: the browser's driver takes longer to load than all the rest.
-      await (await import('./donors.ts')).keepDonors(command, over.signal);
-      return exitCodes.fine;
-    }
-    if (command.kind === 'gateway') {
-      await (await import('./gateway/gateway.ts')).keepGateway(command, process, over.signal);
-      return exitCodes.fine;
-    }
-    if (command.kind === 'prepare') {
-      await (await import('./prepare-program.ts')).prepareProgram(command, process.env, console.error);
-      return exitCodes.fine;
-    }
-    const { stdin, stdout, stderr, env } = process;
+    const command = commandOf(process.argv.slice(2), env, (message) => say(`warning: ${message}`));
     if (env['npm_lifecycle_event'] === 'lull' && env['npm_config_loglevel'] !== 'silent' && !stdout.isTTY)
-      console.error('lull: npm has written two lines of its own into the pipe: use "npx lull", or "npm run -s lull --".');
-    const around = { stdin, stdout: new Output(stdout), stderr, env, signal: over.signal, connect: Connection.open };
-    if (command.kind === 'host' || command.kind === 'call' || command.kind === 'apps') return await runAppCommand(command, around);
-    return await (command.kind === 'usage' ? printUsage(command, around) : run(command, around));
+      say('npm has written two lines of its own into the pipe: use "npx lull", or "npm run -s lull --".');
+    return (await carryOut(command, { stdin, stdout: new Output(stdout), stderr, env, signal: over.signal, connect })) ?? exitCodes.fine;
   } catch (error) {
-    if (error instanceof UsageError) {
-      console.error(`lull: ${error.message}`);
-      return exitCodes.usage;
-    }
-    if (error instanceof SiteError) {
-      console.error(`lull: ${error.message}`);
-      return error.code === 'unreachable' ? exitCodes.unreachable : error.code === 'bad-input' ? exitCodes.usage : exitCodes.failed;
-    }
-    if (error instanceof OutputError) {
-      if (error.isReaderGone) return exitCodes.nobodyReads;
-      console.error(`lull: ${error.message}`);
-      return exitCodes.unwritten;
-    }
-    throw error;
+    if (error instanceof OutputError && error.isReaderGone) return exitCodes.nobodyReads;
+    if (error instanceof LullError && over.signal.aborted) return over.signal.reason as number;
+    const code = exitCodeOf(error);
+    if (code === undefined) throw error;
+    say((error as Error).message);
+    return code;
+  }
+}
+
+/** Undefined for a bug. */
+function exitCodeOf(error: unknown): number | undefined {
+  if (error instanceof UsageError) return exitCodes.usage;
+  if (error instanceof OutputError) return exitCodes.unwritten;
+  if (error instanceof AggregateError) return exitCodes.failed;
+  if (!(error instanceof LullError)) return undefined;
+  return error.code === 'unreachable' ? exitCodes.unreachable : error.code === 'bad-input' ? exitCodes.usage : exitCodes.failed;
+}
+
+/** Each command loads only its own code, which keeps the start short. */
+async function carryOut(command: Command, around: Surroundings): Promise<number | void> {
+  switch (command.kind) {
+    case 'print':
+      return around.stdout.write(command.text);
+    case 'start':
+      return (await import('./keep-site.ts')).keepSite(command, around);
+    case 'donors':
+      return (await import('./keep-donors.ts')).keepDonors(command, around);
+    case 'gateway':
+      return (await import('./gateway/gateway.ts')).keepGateway(command, around, process.stdin);
+    case 'prepare':
+      return (await import('./prepare-program.ts')).prepareProgram(command, around.env, console.error);
+    case 'host':
+    case 'call':
+    case 'apps':
+      return (await import('./app-commands.ts')).runAppCommand(command, around);
+    case 'usage':
+      return (await import('./usage-command.ts')).printUsage(command, around);
+    case 'jobs':
+      return (await import('./list-jobs.ts')).listJobs(command, around);
+    case 'map':
+    case 'run':
+    case 'status':
+    case 'results':
+    case 'logs':
+    case 'pause':
+    case 'resume':
+    case 'cancel':
+    case 'retry':
+      return (await import('./run.ts')).run(command, around);
   }
 }

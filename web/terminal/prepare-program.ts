@@ -6,7 +6,8 @@ import { delimiter, dirname } from 'node:path';
 import { isStoppable, programProblem } from '../kernel/lib/wasm-program.ts';
 import { NotStoppable } from '../rewriter/instructions.ts';
 import { rewriteWith, type Passes } from '../rewriter/stages.ts';
-import { UsageError, type PrepareCommand } from './arguments.ts';
+import { UsageError } from './commands/definition.ts';
+import type { PrepareCommand } from './commands/prepare.ts';
 import { asUsage } from './given-files.ts';
 
 const features = [

@@ -1,9 +1,10 @@
 // Which files go with a job, and under which names.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { commandOf, type StartCommand } from './arguments.ts';
+import { commandOf } from './arguments.ts';
+import type { StartCommand } from './commands/submit.ts';
 import { GivenFiles } from './given-files.ts';
 import { programOf } from './program.ts';
 import { emptyProgram } from './testing/empty-program.ts';
@@ -24,8 +25,7 @@ afterAll(() => rm(folder, { recursive: true }));
 async function program(...argv: string[]) {
   const files = new GivenFiles();
   const { shared, programs, code, runtime } = await programOf(commandOf(argv, {}) as StartCommand, files, { PATH: `/nowhere:${folder}` });
-  const paths = files.take();
-  const named = (refs: typeof shared) => Object.fromEntries(Object.entries(refs).map(([name, { file }]) => [name, basename(paths[file]!)]));
+  const named = (refs: typeof shared) => Object.fromEntries(Object.entries(refs).map(([name, file]) => [name, file.name]));
   return { code, runtime, shared: named(shared), programs: named(programs) };
 }
 

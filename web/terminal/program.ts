@@ -1,21 +1,22 @@
 // What a job runs: a module with its imports, a Python program, or a command line with its programs; and the files that every item reads.
 import { readFile } from 'node:fs/promises';
-import { basename, delimiter, extname, join, relative, resolve, sep } from 'node:path';
+import { basename, delimiter, join, relative, resolve, sep } from 'node:path';
+import { runtimeOfFile } from '../api/runtimes.ts';
 import { commandProblem } from '../kernel/lib/command-check.ts';
 import { CommandLineError, parseCommandLine, withProgramNames } from '../kernel/lib/command-line.ts';
 import type { Runtime } from '../kernel/lib/runtimes.ts';
-import { UsageError, type StartCommand } from './arguments.ts';
 import { moduleOf, type Module } from './bundle.ts';
-import { asUsage, filesBelow, isThere, textOf, type FileRef, type GivenFiles } from './given-files.ts';
-import type { JobSpec } from '../sdk/types.ts';
+import { UsageError } from './commands/definition.ts';
+import type { StartCommand } from './commands/submit.ts';
+import { asUsage, filesBelow, isThere, textOf, type GivenFiles } from './given-files.ts';
 
 export interface Program {
   readonly runtime: Runtime;
   readonly code: string;
   readonly reduce: string | undefined;
-  readonly shared: Readonly<Record<string, FileRef>>;
-  readonly packages: readonly FileRef[];
-  readonly programs: Readonly<Record<string, FileRef>>;
+  readonly shared: Readonly<Record<string, File>>;
+  readonly packages: readonly File[];
+  readonly programs: Readonly<Record<string, File>>;
   readonly places: Places;
 }
 
@@ -47,22 +48,12 @@ export async function programOf(
     if (command.reduce !== undefined && !isPythonFile(command.reduce))
       throw new UsageError('The last step of a Python job is Python too: --reduce sum.py');
     const [code, reduce] = await Promise.all([textOf(command.code), command.reduce === undefined ? undefined : textOf(command.reduce)]);
-    const packages: FileRef[] = [];
+    const packages: File[] = [];
     for (const wheel of command.packages) packages.push(await files.add(wheel));
     return { runtime: 'python', code, reduce, shared, packages, programs: {}, places: inPython(command.code) };
   }
   const [module, reduce] = await Promise.all([moduleIn(command.code), command.reduce === undefined ? undefined : moduleIn(command.reduce)]);
   return { runtime: 'js', code: module.code, reduce: reduce?.code, shared, packages: [], programs: {}, places: inModule(module) };
-}
-
-/** @throws UsageError */
-export async function comparisonOf({ close, compare, sameEngine, redundancy = 1 }: StartCommand): Promise<JobSpec['compare']> {
-  const given = [close !== undefined, compare !== undefined, sameEngine].filter(Boolean).length;
-  if (given === 0) return undefined;
-  if (given > 1) throw new UsageError('Give only one of --close, --compare and --same-engine.');
-  if (redundancy === 1) throw new UsageError('Results are compared only if several donors compute them: add --redundancy adaptive.');
-  if (compare !== undefined) return { module: (await moduleIn(compare)).code };
-  return close === undefined ? { sameEngine: true } : { close };
 }
 
 const nowhere: Places = { located: (stack) => stack, innermost: () => undefined };
@@ -84,12 +75,12 @@ const inPython = (file: string): Places => ({
   },
 });
 
-const isPythonFile = (file: string) => extname(file).toLowerCase() === '.py';
-const moduleIn = async (file: string) => moduleOf(file, await textOf(file));
+const isPythonFile = (file: string) => runtimeOfFile(file) === 'python';
+export const moduleIn = async (file: string): Promise<Module> => moduleOf(file, await textOf(file));
 
 /** Files keep the paths that they have from here, so that a program finds them as it does at home. */
-async function sharedOf(given: readonly string[], files: GivenFiles): Promise<Record<string, FileRef>> {
-  const shared: Record<string, FileRef> = {};
+async function sharedOf(given: readonly string[], files: GivenFiles): Promise<Record<string, File>> {
+  const shared: Record<string, File> = {};
   for (const text of given) {
     const [, path = text, as] = (await isThere(text)) ? [] : (/^(.*)=([^=]+)$/.exec(text) ?? []);
     const own = relative('', path);
@@ -135,7 +126,7 @@ async function withPrograms(given: string, said: readonly string[], path: string
   );
   const problem = commandProblem(line, Object.fromEntries(bytes));
   if (problem !== undefined) throw new UsageError(problem);
-  const programs: Record<string, FileRef> = {};
+  const programs: Record<string, File> = {};
   for (const [name, file] of Object.entries(places)) programs[name] = await files.add(file);
   return { line, programs };
 }

@@ -1,5 +1,5 @@
 // One line on a terminal that is written anew.
-import type { Status } from './page-calls.ts';
+import type { Status } from './status.ts';
 
 const barWidth = 24;
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });

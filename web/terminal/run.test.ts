@@ -1,16 +1,18 @@
-// What becomes of a job when nobody can have its results, with a stand-in for the page that has it.
-import { Readable, Writable } from 'node:stream';
+// What the terminal submits, and what becomes of a job when nobody can have its results.
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { Result } from '../sdk/types.ts';
 import { commandOf } from './arguments.ts';
-import type { PageCalls } from './in-page.ts';
 import { OutputError } from './output.ts';
-import { exitCodes, run, type Surroundings } from './run.ts';
+import { run } from './run.ts';
+import { exitCodes, type Surroundings } from './surroundings.ts';
 import { emptyProgram } from './testing/empty-program.ts';
+import { fakeNet, jobId as id, valueAt, type FakeNet } from './testing/fake-net.ts';
 
-const id = 'f'.repeat(64);
 let folder: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lull-run-'));
@@ -18,59 +20,96 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-/** Runs a command with what the page answers, and what happens to each text that is written. */
+/** Runs a command on a connection; `write` gets each piece of its output. */
 async function ran(
   argv: readonly string[],
-  answers: Partial<Record<keyof PageCalls, unknown>>,
-  write: (text: string | Uint8Array) => void,
+  { net, calls }: FakeNet,
+  write: (text: string | Uint8Array) => void = () => undefined,
+  signal = new AbortController().signal,
 ) {
-  const calls: string[] = [];
   let complaints = '';
-  const all: typeof answers = { begin: id, status: { state: 'running', progress: { items: 10 } }, ...answers };
   const around = {
     stdin: Readable.from([]),
     stdout: { isTerminal: false, write: async (text: string) => write(text) },
-    stderr: new Writable({
-      write(chunk, _encoding, done) {
-        complaints += String(chunk);
-        done();
-      },
-    }) as NodeJS.WriteStream,
+    stderr: { write: (text: string) => (complaints += text) },
     env: { PATH: folder },
-    signal: new AbortController().signal,
-    connect: async () => ({
-      call: async (name: keyof PageCalls) => {
-        calls.push(name);
-        return all[name];
-      },
-      give: async () => undefined,
-      close: async () => undefined,
-    }),
+    signal,
+    connect: async () => net,
   } as unknown as Surroundings;
-  const exitCode = await run(
-    commandOf(['--identity', join(folder, 'identity'), '--quiet', ...argv], {}) as Parameters<typeof run>[0],
-    around,
-  );
-  return { exitCode, calls, complaints };
+  const command = commandOf(['--identity', join(folder, 'identity'), '--quiet', ...argv], {});
+  return { exitCode: await run(command as Parameters<typeof run>[0], around), calls: calls.map(([method]) => method), complaints };
+}
+
+async function* trickle(): AsyncGenerator<Result> {
+  for (let index = 0; index < 3; index++, await nextTurn()) yield valueAt(index, 1);
 }
 
 /** Runs `lull map`, whose output takes so many texts and then fails. */
-async function mapped(takes: number, failure: OutputError, more: readonly string[] = []) {
+async function mapped(takes: number, failure: OutputError, more: readonly string[] = [], fake = fakeNet(trickle, { state: 'running' })) {
   let written = 0;
-  const next = { pieces: ['1\n'], failures: [], files: [], logs: [], ranges: [], over: false };
-  return ran(['map', join(folder, 'job.mjs'), '--range', '0..10', ...more], { next }, () => {
+  return ran(['map', join(folder, 'job.mjs'), '--range', '0..10', ...more], fake, () => {
     if (written++ >= takes) throw failure;
   });
 }
+
+test.each([
+  ['--name x --priority=-3 --failures-max 2 --seed 007', { name: 'x', priority: -3, failuresMax: 2, seed: '007' }],
+  ['--item-seconds 5 --memory 64 --total-seconds 0.5', { limits: { itemMs: 5_000, memoryMiB: 64, totalMs: 500 } }],
+  ['--redundancy 3 --close 1e-9', { redundancy: 3, compare: { close: 1e-9 } }],
+  ['--redundancy adaptive --same-engine', { redundancy: 'adaptive', compare: { sameEngine: true } }],
+  ['--args {"by":2} --no-checkpoints', { args: { by: 2 }, checkpoints: false }],
+  ['--purpose Trees --purpose-link https://example.org', { purpose: { text: 'Trees', link: 'https://example.org' } }],
+  ['--expires 2030-01-31 --checkpoints', { expiresAt: new Date('2030-01-31'), checkpoints: true }],
+])('lull map %s submits these options', async (flags, options) => {
+  const fake = fakeNet(trickle);
+  await ran(['map', join(folder, 'job.mjs'), '--range', '0..3', ...flags.split(' ')], fake);
+  expect(fake.submitted).toEqual([
+    { name: 'job.mjs', runtime: 'js', code: 'export default (n) => n;\n', inputs: { range: [0, 3] }, ...options },
+  ]);
+});
+
+test('options that do not go together are refused before the site is contacted', async () => {
+  const fake = fakeNet(trickle);
+  await expect(ran(['map', join(folder, 'job.mjs'), '--range', '0..3', '--close', '1e-9'], fake)).rejects.toThrow('only if several donors');
+  expect(fake.submitted).toEqual([]);
+});
+
+test('lull retry passes its items on', async () => {
+  const fake = fakeNet(trickle);
+  await ran(['retry', id, '0', '17'], fake);
+  await ran(['retry', id], fake);
+  expect(fake.calls).toEqual([
+    ['retry', [0, 17]],
+    ['retry', undefined],
+  ]);
+});
+
+test('Ctrl-C says so if the cancellation has reached nobody', async () => {
+  const interrupt = new AbortController();
+  const fake = fakeNet(trickle, { state: 'running' });
+  const argv = ['map', join(folder, 'job.mjs'), '--range', '0..3'];
+  const { exitCode, calls, complaints } = await ran(argv, fake, () => interrupt.abort(exitCodes.calledOff), interrupt.signal);
+  expect([exitCode, calls]).toEqual([exitCodes.calledOff, ['pause', 'cancel']]);
+  expect(complaints).toContain(`Repeat it later with "lull cancel ${id}".`);
+});
 
 const full = new OutputError('Standard output cannot be written: no space left on device.', false);
 const gone = new OutputError('Standard output cannot be written: broken pipe.', true);
 
 test('a full disk: the job is kept until others have it, and its id is said with the command that gives the results', async () => {
-  const { exitCode, calls, complaints } = await mapped(1, full);
+  let isStored = false;
+  const subscribe = (listener: () => void) => {
+    void nextTurn()
+      .then(() => (isStored = true))
+      .then(listener);
+    return () => undefined;
+  };
+  const fake = fakeNet(trickle, { state: 'running', subscribe });
+  Object.defineProperty(fake.net.job(id), 'closable', { get: () => isStored });
+  const { exitCode, calls, complaints } = await mapped(1, full, [], fake);
   expect(exitCode).toBe(exitCodes.unwritten);
   expect(complaints).toBe(`lull: ${full.message} The job is kept: "lull results ${id}" gives its results.\n`);
-  expect(calls.at(-1)).toBe('untilClosable');
+  expect(isStored).toBe(true);
   expect(calls).not.toContain('cancel');
 });
 
@@ -95,30 +134,35 @@ test('a Python reduce step is refused before any result is awaited, unless the j
   const code = join(folder, 'job.py');
   await writeFile(code, 'def run(item): return item');
   const argv = ['map', code, '--range', '0..3', '--reduce', code];
-  await expect(ran(argv, {}, () => undefined)).rejects.toThrow('add --detach');
-  await expect(ran(['results', id, '--reduced'], { reducesInPython: true }, () => undefined)).rejects.toThrow('Leave out --reduced');
-  expect((await ran([...argv, '--detach'], {}, () => undefined)).exitCode).toBe(exitCodes.fine);
+  await expect(ran(argv, fakeNet(trickle))).rejects.toThrow('add --detach');
+  await expect(
+    ran(
+      ['results', id, '--reduced'],
+      fakeNet(trickle, { hasReduce: true, source: async () => ({ runtime: 'python', code: '', reduce: '' }) }),
+    ),
+  ).rejects.toThrow('Leave out --reduced');
+  expect((await ran([...argv, '--detach'], fakeNet(trickle))).exitCode).toBe(exitCodes.fine);
 });
 
 describe('what programs print and write', () => {
-  const wrote = (...paths: string[]) => ({
-    pieces: ['(a,b);\n', { base64: Buffer.from([0xff, 0]).toString('base64') }],
-    failures: [{ index: 2, message: 'Error: no\u001B[2J tree', stack: '' }],
-    files: paths.map((path, index) => ({ index, path, base64: Buffer.from(path).toString('base64') })),
-    logs: [],
-    ranges: [[0, 3]],
-    over: true,
-  });
+  const printed = (index: number, stdout: string | Uint8Array, files: Record<string, string>) =>
+    valueAt(index, {
+      stdout,
+      exitCode: 0,
+      files: Object.fromEntries(Object.entries(files).map(([path, text]) => [path, new File([text], path)])),
+    });
+  const wrote = (first: string, second = 'other') =>
+    fakeNet(() => [
+      printed(0, '(a,b);\n', { [first]: first }),
+      printed(1, new Uint8Array([0xff, 0]), { [second]: second }),
+      { index: 2, error: { name: 'Error', message: 'no\u001B[2J tree', stack: '', input: 2 }, by: [], tookMs: 1 },
+    ]);
   const argv = () => ['run', 'tree {}', '--out', join(folder, 'trees'), ':::', 'data/a.fa', 'other/a.fa', 'c.fa'];
   beforeAll(() => writeFile(join(folder, 'tree.wasm'), emptyProgram));
 
   test('goes to standard output byte for byte, and into a folder for each item', async () => {
     const out: Buffer[] = [];
-    const { exitCode, complaints } = await ran(
-      argv(),
-      { next: wrote('tree.nwk', 'more/tree.nwk'), status: { state: 'done', progress: { items: 3 } } },
-      (text) => out.push(Buffer.from(text)),
-    );
+    const { exitCode, complaints } = await ran(argv(), wrote('tree.nwk', 'more/tree.nwk'), (text) => out.push(Buffer.from(text)));
     expect(Buffer.concat(out)).toEqual(Buffer.from('(a,b);\n\xff\0', 'latin1'));
     expect(exitCode).toBe(exitCodes.failed);
     expect(complaints).toContain(`Item 1, other/a.fa: its files are in ${join(folder, 'trees', '1')}`);
@@ -136,9 +180,8 @@ describe('what programs print and write', () => {
   test('files of earlier runs are kept and reported, unless they are identical', async () => {
     const out = join(folder, 'again');
     const runWith = async (content: string) => {
-      const next = { ...wrote(), failures: [], files: [{ index: 0, path: 'tree', base64: btoa(content) }] };
-      const status = { state: 'done', progress: { items: 3 } };
-      return (await ran(['run', 'tree {}', '--out', out, ':::', `${content}/x`], { next, status }, () => undefined)).complaints;
+      const fake = fakeNet(() => [printed(0, '', { tree: content }), printed(1, '', {}), printed(2, '', {})]);
+      return (await ran(['run', 'tree {}', '--out', out, ':::', `${content}/x`], fake)).complaints;
     };
     expect([await runWith('A'), await runWith('A')]).toEqual(['', '']);
     expect(await runWith('B')).toContain(`kept as ${join(out, 'x', 'tree.~1~')}`);
@@ -148,7 +191,7 @@ describe('what programs print and write', () => {
   });
 
   test('a path that leads out of the folder is none', async () => {
-    const { exitCode, complaints } = await ran(argv(), { next: wrote('../../profile') }, () => undefined);
+    const { exitCode, complaints } = await ran(argv(), wrote('../../profile'));
     expect(exitCode).toBe(exitCodes.unwritten);
     expect(complaints).toContain('"../../profile"');
   });

@@ -4,7 +4,8 @@ import { Readable } from 'node:stream';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { commandOf, type StartCommand } from './arguments.ts';
+import { commandOf } from './arguments.ts';
+import type { StartCommand } from './commands/submit.ts';
 import { GivenFiles } from './given-files.ts';
 import { sourceOf } from './source.ts';
 
@@ -16,23 +17,26 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
+const fileNamed = (name: string) => expect.objectContaining({ name, size: 8 });
 const never = new Promise<void>(() => undefined);
 
-/** What the page is given, with the files by their paths. */
 async function given(argv: readonly string[], stdin = '') {
   const { input } = commandOf(['run', 'cat {}', ...argv], {}) as StartCommand;
   const files = new GivenFiles();
   const said: string[] = [];
   const source = await sourceOf(input, Readable.from([Buffer.from(stdin)]), files, (sentence) => said.push(sentence));
   const batch = await source.take(never);
-  return { batch, paths: files.take(), source, said };
+  return { batch, source, said };
 }
 
 test('a word that names a file is that file, and any other a text, whatever it looks like', async () => {
   const [a, tree] = [join(folder, 'ä 漢字.fa'), join(folder, 'tree')];
-  const { batch, paths, source } = await given([':::', a, '-nt', '--full', '0.5', tree, a]);
-  expect(batch).toEqual({ given: { items: [{ file: 0 }, '-nt', '--full', '0.5', tree, { file: 0 }] }, isEmpty: false, last: true });
-  expect(paths).toEqual([a]);
+  const { batch, source } = await given([':::', a, '-nt', '--full', '0.5', tree, a]);
+  expect(batch).toEqual({
+    given: { items: [fileNamed('ä 漢字.fa'), '-nt', '--full', '0.5', tree, fileNamed('ä 漢字.fa')] },
+    isEmpty: false,
+    last: true,
+  });
   expect(source.nameOf(3)).toBe('0.5');
 });
 
@@ -52,7 +56,6 @@ test('several lists are combined, the last one changing fastest, and :::: reads 
 
 test('without them the lines of standard input are the words', async () => {
   const b = join(folder, 'b.fa');
-  const { batch, paths } = await given([], `${b}\nno file\n`);
-  expect(batch).toEqual({ given: { items: [{ file: 0 }, 'no file'] }, isEmpty: false, last: true });
-  expect(paths).toEqual([b]);
+  const { batch } = await given([], `${b}\nno file\n`);
+  expect(batch).toEqual({ given: { items: [fileNamed('b.fa'), 'no file'] }, isEmpty: false, last: true });
 });

@@ -4,19 +4,19 @@ import { stat } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { LineReader } from '../text/lines.ts';
 import type { TableOptions } from '../text/table-options.ts';
-import type { Arguments, Input } from './arguments.ts';
-import { asUsage, type FileRef, type GivenFiles } from './given-files.ts';
+import type { Arguments, Input } from './commands/input-flags.ts';
+import { asUsage, type GivenFiles } from './given-files.ts';
 import { GatheredLines } from './input.ts';
 import { takenFor, tableIn } from './table-input.ts';
 
 /** A text, or a file. */
-type Argument = string | FileRef;
+type Argument = string | File;
 
-/** Items on their way to the page. */
+/** Items as they were read. Lines of JSON are parsed later, when it is known how the site takes them. */
 export type Given =
   | { readonly range: readonly [first: number, end: number] }
-  | { readonly lines: string; readonly are: 'json' | 'texts' }
-  | { readonly table: FileRef; readonly options: TableOptions; readonly columns: readonly string[] }
+  | { readonly lines: readonly string[]; readonly are: 'json' | 'texts' }
+  | { readonly table: Blob; readonly options: TableOptions; readonly columns: readonly string[] }
   | { readonly items: readonly (Argument | Readonly<Record<string, Argument>>)[] };
 
 export interface Batch {
@@ -50,13 +50,13 @@ export async function sourceOf(
     say(takenFor(name, table));
     for (const note of table.notes) warn(note);
     return whole({
-      table: await files.addContent('table.csv', bytes),
+      table: new Blob([bytes]),
       options: table.taken,
       columns: table.columns.map((column) => column.name),
     });
   }
   if ('files' in input) {
-    const items: FileRef[] = [];
+    const items: File[] = [];
     for (const file of input.files) items.push(await files.add(file));
     return whole({ items }, input.files);
   }
@@ -76,7 +76,7 @@ export async function sourceOf(
     async take(settled) {
       const { lines: taken, last } = await gathered.take(settled).catch((error: unknown) => asUsage(error));
       const isEmpty = taken.length === 0;
-      if (are !== 'arguments') return { given: { lines: taken.join('\n'), are }, isEmpty, last };
+      if (are !== 'arguments') return { given: { lines: taken, are }, isEmpty, last };
       names.push(...taken);
       const items = await argumentsIn(
         taken.map((line) => [line]),

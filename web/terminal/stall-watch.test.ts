@@ -10,8 +10,8 @@ function messages(...checks: [committed: number, reason: string][]): string[] {
   });
 }
 
-test('each reason for a stall is reported once', () => {
-  expect(messages([1, 'No data.'], [1, 'No data.'], [1, 'No donor.'], [1, 'No data.'])).toEqual(['No data.', 'No donor.']);
+test('the reason for a stall is reported whenever it changes', () => {
+  expect(messages([1, 'No data.'], [1, 'No data.'], [1, 'No donor.'], [1, 'No data.'])).toEqual(['No data.', 'No donor.', 'No data.']);
 });
 
 test('progress, a long item, and waiting for more input are not stalls', () => {

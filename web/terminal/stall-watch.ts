@@ -1,21 +1,21 @@
 // Says why a job makes no progress. There is no progress bar to show that when standard error is a file.
-import type { Status } from './page-calls.ts';
+import type { Status } from './status.ts';
 
 const stallMs = 10_000;
 
 export class StallWatch {
   #decided = -1;
   #since = 0;
-  readonly #reported = new Set<string>();
+  #reported = '';
 
-  /** The job's reason, once, if it has lasted. */
+  /** The job's reason, if it has lasted and is not the one that was reported last. */
   check({ state, reason, progress }: Pick<Status, 'state' | 'reason' | 'progress'>, nowMs: number): string | undefined {
     const decided = progress.committed + progress.failed;
     // A finished job has a reason while its results cannot be fetched.
     const isWaiting = state === 'done' || ((state === 'queued' || state === 'running') && decided < progress.items);
     if (!isWaiting || decided !== this.#decided) [this.#decided, this.#since] = [decided, nowMs];
-    if (nowMs - this.#since < stallMs || reason === '' || this.#reported.has(reason)) return undefined;
-    this.#reported.add(reason);
+    if (nowMs - this.#since < stallMs || reason === '' || reason === this.#reported) return undefined;
+    this.#reported = reason;
     return reason;
   }
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { rowsIn } from '../text/testing/read-text.ts';
-import { commandOf, type StartCommand } from './arguments.ts';
+import { commandOf } from './arguments.ts';
+import type { StartCommand } from './commands/submit.ts';
 import { tableIn, takenFor } from './table-input.ts';
 
 const read = (text: string, ...argv: string[]) => {

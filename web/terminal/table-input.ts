@@ -3,7 +3,7 @@ import { separatorNames, type Separator } from '../text/separators.ts';
 import type { ColumnType, TableOptions } from '../text/table-options.ts';
 import { TableError } from '../text/table-rows.ts';
 import { readCertainTable, type Question, type Table } from '../text/table.ts';
-import { UsageError } from './arguments.ts';
+import { UsageError } from './commands/definition.ts';
 
 /** @throws UsageError */
 export async function tableIn(name: string, bytes: Uint8Array, options: TableOptions): Promise<Table> {

@@ -2,22 +2,19 @@
 import { cellOf, columnsOf, notesOf, rowTitles, usageCsv, usageJson } from '../dashboard/usage/columns.ts';
 import { bytes, count } from '../dashboard/view/format.ts';
 import type { Usage } from '../sdk/usage-types.ts';
-import type { UsageCommand } from './arguments.ts';
-import { identityOf, usualPlace } from './identity-file.ts';
-import { exitCodes, type Surroundings } from './run.ts';
+import type { UsageCommand } from './commands/usage.ts';
+import { exitCodes, withNet, type Surroundings } from './surroundings.ts';
+import { aligned } from './text-table.ts';
 
 const writers = { table: usageText, csv: usageCsv, json: usageJson } as const;
 
-export async function printUsage({ url, identityFile, options, form }: UsageCommand, around: Surroundings): Promise<number> {
-  const connection = await around.connect(url, await identityOf(identityFile ?? usualPlace(around.env)));
-  try {
-    const usage = await connection.call('usage', options);
-    await around.stdout.write(writers[form](usage));
-    if (!usage.complete && form === 'csv') around.stderr.write('lull: Some readings could not be fetched.\n');
+export function printUsage(command: UsageCommand, around: Surroundings): Promise<number> {
+  return withNet(command, around, async (net) => {
+    const usage = await net.usage(command.options);
+    await around.stdout.write(writers[command.form](usage));
+    if (!usage.complete && command.form === 'csv') around.stderr.write('lull: Some readings could not be fetched.\n');
     return exitCodes.fine;
-  } finally {
-    await connection.close();
-  }
+  });
 }
 
 export function usageText(usage: Usage): string {
@@ -32,11 +29,4 @@ export function usageText(usage: Usage): string {
     notesOf(usage).join('\n'),
   ];
   return `${blocks.filter((block) => block !== '').join('\n\n')}\n`;
-}
-
-function aligned(rows: readonly (readonly string[])[]): string {
-  const widths = rows[0]!.map((_, i) => Math.max(...rows.map((row) => row[i]!.length)));
-  const lines = rows.map((row) => row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]!) : cell.padStart(widths[i]!))).join('  '));
-  // Names come from other people, and a terminal obeys control characters.
-  return lines.map((line) => line.replaceAll(/\p{Cc}/gu, '?')).join('\n');
 }

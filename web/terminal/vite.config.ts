@@ -1,33 +1,48 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vite';
+import manifest from '../../package.json' with { type: 'json' };
 import { bundledModule } from '../sdk/remote/bundled-module.ts';
 
-/** Scripts of hidden pages, as texts for Node to serve. */
-const scripts: Readonly<Record<string, string>> = {
-  'virtual:page-script': 'in-page.ts',
-  'virtual:gateway-page-script': 'gateway/in-page.ts',
-};
+const inNode = (path: string) => fileURLToPath(new URL(`../node/${path}`, import.meta.url));
 
-const pageScripts = (): Plugin => ({
-  name: 'lull:page-scripts',
-  resolveId: (id) => (id in scripts ? `\0${id}` : undefined),
+/** The script of the fallback's hidden page, as a text for Node to serve. */
+const bridgeScript = (): Plugin => ({
+  name: 'lull:bridge-script',
+  resolveId: (id) => (id === 'virtual:bridge-script' ? `\0${id}` : undefined),
   async load(id) {
-    const file = scripts[id.slice(1)];
-    return file && `export const pageScript = ${JSON.stringify(await bundledModule(new URL(file, import.meta.url)))};`;
+    if (id !== '\0virtual:bridge-script') return undefined;
+    return `export const bridgeScript = ${JSON.stringify(await bundledModule(new URL('../node/chromium/bridge-page.ts', import.meta.url)))};`;
   },
 });
 
-// The command line, for plain Node; its packages stay outside.
+// The command line and the package's entry for Node. Dependencies stay outside; development dependencies are bundled.
 export default defineConfig({
   root: fileURLToPath(new URL('../..', import.meta.url)),
   publicDir: false,
-  plugins: [pageScripts()],
+  plugins: [bridgeScript()],
+  ssr: { noExternal: true, external: Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }) },
   build: {
-    ssr: 'web/terminal/main.ts',
+    ssr: true,
     outDir: 'dist/terminal',
     emptyOutDir: true,
     target: 'node20',
     minify: false,
-    rollupOptions: { output: { entryFileNames: 'main.js', chunkFileNames: '[name].js' } },
+    rollupOptions: {
+      input: {
+        main: 'web/terminal/main.ts',
+        index: inNode('index.ts'),
+        thread: inNode('peer/thread.ts'),
+        'reduce-thread': inNode('reduce-thread.ts'),
+      },
+      transform: {
+        inject: {
+          RTCPeerConnection: [inNode('shims/webrtc.ts'), 'RTCPeerConnection'],
+          RTCSessionDescription: [inNode('shims/webrtc.ts'), 'RTCSessionDescription'],
+          WebSocket: [inNode('shims/web-socket.ts'), 'WebSocket'],
+          ImageData: [inNode('shims/image-data.ts'), 'ImageData'],
+        },
+      },
+      output: { entryFileNames: '[name].js', chunkFileNames: '[name]-[hash].js' },
+    },
   },
 });

@@ -9,7 +9,7 @@ const root = await mkdtemp(join(tmpdir(), 'lull-out-'));
 afterAll(() => rm(root, { recursive: true }));
 
 const newFolder = () => mkdtemp(join(root, 'out-'));
-const note = (index: number, path = 'note') => ({ index, path, base64: btoa(String(index)) });
+const note = (index: number, path = 'note') => ({ index, path, bytes: Buffer.from(String(index)) });
 const writerOf = (out: string, names: readonly string[]) =>
   new WrittenFiles(out, { nameOf: (index) => names[index], renamed: () => undefined, backedUp: () => undefined });
 

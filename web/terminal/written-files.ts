@@ -4,7 +4,7 @@ import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isSharedPath } from '../kernel/lib/shared-path.ts';
 import { OutputError } from './output.ts';
-import type { Written } from './page-results.ts';
+import type { Written } from './reading.ts';
 
 const nameBytesMax = 255;
 
@@ -33,12 +33,11 @@ export class WrittenFiles {
   ) {}
 
   /** @throws OutputError */
-  async write({ index, path, base64 }: Written): Promise<void> {
+  async write({ index, path, bytes }: Written): Promise<void> {
     // The path comes from an untrusted donor.
     if (!isSharedPath(path))
       throw new OutputError(`Item ${index} has a file that would not be in ${this.folder}: ${JSON.stringify(path)}.`, false);
     const file = join(await this.#folderOf(index), path);
-    const bytes = Buffer.from(base64, 'base64');
     if (!(await this.#claim(file)))
       throw new OutputError(
         `${file} would overwrite another file of item ${index}: this file system does not distinguish their names.`,
@@ -115,7 +114,7 @@ const isSameFile = (a: string, b: string): Promise<boolean> =>
     () => false,
   );
 
-const hasOtherContent = (file: string, bytes: Buffer): Promise<boolean> =>
+const hasOtherContent = (file: string, bytes: Uint8Array): Promise<boolean> =>
   readFile(file).then(
     (existing) => !existing.equals(bytes),
     () => false,

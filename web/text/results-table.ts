@@ -24,9 +24,15 @@ interface InputSource {
 
 /** Like `job.inputs`, but table rows keep their cells, so that `resultsTable` can reproduce them as written. */
 export async function inputsWithCells(job: InputSource, from: number, max: number): Promise<unknown[]> {
-  const cells = await job.cells?.(from, max);
+  const cells = await job.cells?.(from, max).catch(unlessUnsupported);
   if (cells?.every((row) => row !== null)) return cells.map(rowOf);
   return (await job.inputs(from, max)).map((item, i) => (cells?.[i] ? rowOf(cells[i]) : item));
+}
+
+/** An older site cannot tell the cells. */
+function unlessUnsupported(error: unknown): undefined {
+  if ((error as { code?: string }).code !== 'not-built') throw error;
+  return undefined;
 }
 
 /**

@@ -24,10 +24,17 @@ export const envelope = (header: string, body: string): string =>
 export const soapFault = (isOurs: boolean, namespace: string, code: string, message: string): string =>
   `<env:Fault><env:Code><env:Value>env:${isOurs ? 'Receiver' : 'Sender'}</env:Value><env:Subcode><env:Value xmlns:l="${namespace}">l:${code}</env:Value></env:Subcode></env:Code><env:Reason><env:Text xml:lang="en">${escaped(message)}</env:Text></env:Reason></env:Fault>`;
 
+/** `namespace` is that of the document's root. */
+export class VersionMismatchError extends Error {
+  constructor(readonly namespace: string) {
+    super('This is no SOAP 1.2 envelope.');
+  }
+}
+
 /** The blocks of the header and of the body. @throws Error with a sentence for what is no SOAP 1.2 */
 export function readEnvelope(text: string): { readonly header: readonly XmlElement[]; readonly body: readonly XmlElement[] } {
   const root = readXml(text);
-  if (root.name !== 'Envelope' || root.namespace !== soapNamespace) throw new Error('This is no SOAP 1.2 envelope.');
+  if (root.name !== 'Envelope' || root.namespace !== soapNamespace) throw new VersionMismatchError(root.namespace);
   const [header, body] = ['Header', 'Body'].map((name) => child(root, name)?.children);
   if (body === undefined) throw new Error('The envelope has no body.');
   return { header: header ?? [], body };

@@ -4,6 +4,7 @@
 import { decodeTimestampExtension, Decoder, encodeTimestampExtension, Encoder, EXT_TIMESTAMP, ExtensionCodec } from '@msgpack/msgpack';
 import { bytesIn } from './bytes-in.ts';
 import { fileBytes, isFile, isPicture, makeFile, readFiles, type FileLike, type Picture } from './files.ts';
+import { fromFloat16 } from './float16.ts';
 import { encodedPythonValue, pythonBytesOf, pythonExtension } from './python/encoded-value.ts';
 import { toJavaScript } from './python/to-javascript.ts';
 import { refusalOf, unsendable } from './unsendable.ts';
@@ -103,7 +104,7 @@ codec.register({
   },
   decode: (bytes) => {
     const [kind, data, ...more] = list(outer(bytes));
-    if (kind === 'float16') return new Float16((data as Uint8Array).slice().buffer as ArrayBuffer);
+    if (kind === 'float16') return float16ArrayOf((data as Uint8Array).slice().buffer as ArrayBuffer);
     if (kind === 'file') {
       const [type, name, lastModified] = more as [string, string | null, number | null];
       return makeFile((data as Uint8Array).slice(), name ?? undefined, { type, ...(lastModified !== null && { lastModified }) });
@@ -119,9 +120,11 @@ codec.register({
   decode: (data) => toJavaScript(outer(data), data.length, outer),
 });
 
-// Older browsers lack Float16Array.
+// Node and older browsers lack Float16Array. They get the same numbers in a Float32Array.
 const Float16 = (typeof Float16Array === 'undefined' ? class None {} : Float16Array) as new (buffer: ArrayBuffer) => object;
 declare const Float16Array: unknown;
+const float16ArrayOf = (buffer: ArrayBuffer): object =>
+  typeof Float16Array === 'undefined' ? Float32Array.from(new Uint16Array(buffer), fromFloat16) : new Float16(buffer);
 
 declare const ImageData: new (data: Uint8ClampedArray, width: number, height: number, settings: object) => Picture;
 

@@ -19,6 +19,7 @@ from lull._gateway_process import advertised_gateway, start_gateway
 
 _JSON = "application/json"
 _PROBE_TIMEOUT_SECONDS = 60
+_EMBEDDED_NOTICE = "lull: No site is named or running, so this machine computes alone."
 
 
 class DefaultSite(str):
@@ -66,6 +67,8 @@ class Gateway:
         with self._lock:
             if self._address is None or self._address == instead_of:
                 self._address, self._info = self._find()
+                if self._info.get("embedded"):
+                    print(_EMBEDDED_NOTICE, file=sys.stderr)
             return self._address
 
     def _find(self) -> tuple[str, dict[str, Any]]:
@@ -88,7 +91,7 @@ class Gateway:
             raise LullError(
                 f"The gateway for {self._info['site']} has stopped. Start it again.", "unreachable"
             )
-        address = start_gateway(self._site)
+        address = start_gateway(self._site, is_named=not isinstance(self._site, DefaultSite))
         return address, {**_probe(address), "network": _network_digest(self._site)}
 
     def _is_served_by(self, info: dict[str, Any]) -> bool:

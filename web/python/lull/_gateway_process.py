@@ -29,8 +29,11 @@ def advertised_gateway(folder: pathlib.Path | None = None) -> str | None:
     return line.strip().partition("=")[2] if line.endswith("\n") else None
 
 
-def start_gateway(site: str) -> str:
-    """Returns its address. It exits when this process closes its standard input."""
+def start_gateway(site: str, is_named: bool) -> str:
+    """Returns its address. It exits when this process closes its standard input.
+
+    Unless the user has named the site, the gateway computes on this machine if none is running.
+    """
     installed, npx = shutil.which("lull"), shutil.which("npx")
     if not installed and not npx:
         raise _start_failure("the lull command was not found", site)
@@ -44,7 +47,7 @@ def start_gateway(site: str) -> str:
         child = subprocess.Popen(
             [*command, "gateway", "--attached", "--identity", identity],
             # An invite link is a secret, and other users can read command lines.
-            env={**os.environ, "XDG_CONFIG_HOME": str(folder), "LULL_URL": site},
+            env={**os.environ, "XDG_CONFIG_HOME": str(folder), "LULL_URL": site if is_named else ""},
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             stderr=log,

@@ -22,7 +22,7 @@ const open = new Map<string, Promise<Net>>();
  * Lull needs
  */
 export async function connect(url?: string | URL, options?: ConnectOptions): Promise<Net> {
-  if (typeof document === 'undefined') throw new LullError('refused', 'connect() needs a page: it is not for Workers or Node.');
+  if (typeof document === 'undefined') throw new LullError('refused', 'This module needs a page. In Node, import the package "lull".');
   const { site, network } = addressOf(url);
   checkOptions(options);
   const { identity = null, signal, timeoutMs = timeoutMsDefault } = options ?? {};

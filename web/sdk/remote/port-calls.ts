@@ -4,6 +4,7 @@ import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../types.ts';
 import {
   callsAtOnceMax,
+  laterMethods,
   pingEveryMs,
   pingsMissedMax,
   resultsPerPullMax,
@@ -55,6 +56,7 @@ export class PortCalls {
   readonly #calls = new Turns(callsAtOnceMax);
   readonly #streams = new Turns(streamsAtOnceMax);
   #next = 1;
+  #methods: readonly string[] | undefined;
   #over: LullError | undefined;
   #pinged = 0;
   #ponged = 0;
@@ -71,10 +73,16 @@ export class PortCalls {
     this.#ping = setInterval(() => this.#look(), pingEveryMs);
   }
 
+  /** An installed package may be newer than the site. */
+  supports(method: JobMethod | NetMethod): boolean {
+    return this.#methods?.includes(method) ?? !laterMethods.includes(method);
+  }
+
   /** @throws LullError as the far side answered, or 'unreachable' where it is gone; 'bad-input' where an argument cannot be cloned */
   async call(method: JobMethod | NetMethod, args: readonly unknown[], options: CallOptions = {}): Promise<unknown> {
     const { job = null, signal } = options;
     throwIfAborted(signal);
+    if (!this.supports(method)) throw new LullError('not-built', `The site runs an older version of Lull, which has no ${method}().`);
     const leave = await this.#calls.enter();
     const id = this.#next++;
     const abort = () => this.#send({ t: 'abort', id });
@@ -151,6 +159,7 @@ export class PortCalls {
     this.#ponged = this.#pinged;
     switch (message.t) {
       case 'up':
+        this.#methods = message.methods;
         this.listener.state(message.state);
         return this.listener.up(message.kept);
       case 'refused':

@@ -42,8 +42,23 @@ export interface SentList {
 }
 
 /** Those of a job and an app are in web/api. An app's is sent as 'app', with the app, the method and its arguments. */
-export const netMethods = ['start', 'values', 'find', 'put', 'get', 'usage', 'host', 'app', 'findApps', 'exportIdentity'] as const;
+export const netMethods = [
+  'start',
+  'values',
+  'find',
+  'put',
+  'get',
+  'usage',
+  'host',
+  'app',
+  'findApps',
+  'findJobs',
+  'exportIdentity',
+] as const;
 export type NetMethod = (typeof netMethods)[number];
+
+/** A frame that does not list its methods may lack these, and ends the connection when it is asked for one. */
+export const laterMethods: readonly string[] = ['encodedInputs', 'cells', 'findApps', 'findJobs'];
 
 /** 'encoded' is input order, as `Job.encodedResults` gives it. */
 export type ResultOrder = 'input' | 'completed' | 'encoded';
@@ -103,8 +118,8 @@ export interface State {
 }
 
 export type ToPage =
-  /** `kept`: the identity outlives this visit. */
-  | { readonly t: 'up'; readonly kept: boolean; readonly state: State }
+  /** `kept`: the identity outlives this visit. `methods`: those that it serves; older frames do not say. */
+  | { readonly t: 'up'; readonly kept: boolean; readonly state: State; readonly methods?: readonly string[] }
   | { readonly t: 'refused'; readonly fault: WireFault }
   | { readonly t: 'answer'; readonly id: number; readonly value: unknown }
   | { readonly t: 'fault'; readonly id: number; readonly fault: WireFault }

@@ -50,7 +50,7 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
       host: async (code, given) => app((await calls.call('host', sendable(code, given), { onStatus: given?.onStatus })) as string),
       app,
       apps: alive,
-      findApps: () => calls.call('findApps', []) as Promise<AppInfo[]>,
+      findApps: async () => (calls.supports('findApps') ? (calls.call('findApps', []) as Promise<AppInfo[]>) : alive()),
       onApps(listener) {
         listener(alive());
         listeners.add(listener);

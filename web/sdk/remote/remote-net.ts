@@ -156,7 +156,9 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
   const net: Net = {
     ...apps,
     site,
-    encodedValues: true,
+    get encodedValues() {
+      return calls.supports('encodedInputs');
+    },
     ready: up,
     get kept() {
       return kept;
@@ -178,6 +180,12 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       return job;
     },
     jobs: () => ids.flatMap((id): Job | [] => byId.get(id) ?? []),
+    async findJobs() {
+      await up;
+      // An older frame catches up with its group before it makes a statement of usage.
+      await (calls.supports('findJobs') ? calls.call('findJobs', []) : calls.call('usage', [{}]));
+      return net.jobs();
+    },
     job: (id) => byId.get(id),
     async find(id) {
       await up;

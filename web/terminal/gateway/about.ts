@@ -9,7 +9,7 @@ export interface About {
   readonly attached: boolean;
 }
 
-export function aboutGateway({ url, attached }: { readonly url: string; readonly attached: boolean }): About {
-  const invite = parseInvite(new URL(url).hash);
+export function aboutGateway({ url, attached }: { readonly url: string | undefined; readonly attached: boolean }): About {
+  const invite = url === undefined ? undefined : parseInvite(new URL(url).hash);
   return { network: typeof invite === 'object' ? createHash('sha256').update(`gateway ${invite.key}`).digest('hex') : null, attached };
 }

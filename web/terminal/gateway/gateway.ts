@@ -1,42 +1,39 @@
-// lull gateway: HTTP on this machine, for programs in any language, until it is called off.
+// lull gateway: HTTP on this machine, for programs in any language, until a signal comes.
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
-import { pageScript } from 'virtual:gateway-page-script';
-import { UsageError, type GatewayCommand } from '../arguments.ts';
-import { Connection } from '../connection.ts';
-import { identityOf, usualPlace } from '../identity-file.ts';
+import type { Readable } from 'node:stream';
+import type { NodeNet } from '../../node/connect.ts';
+import { configFolder } from '../../node/folders.ts';
+import { UsageError } from '../commands/definition.ts';
+import type { GatewayCommand } from '../commands/gateway.ts';
+import { connectFor, type Surroundings } from '../surroundings.ts';
 import { aboutGateway } from './about.ts';
-import { Bodies } from './bodies.ts';
-import type { GatewayCalls } from './in-page.ts';
 import { gatewayServer } from './server.ts';
 
-/** @throws SiteError where the site cannot be reached; UsageError where the port cannot be had */
-export async function keepGateway(
-  command: GatewayCommand,
-  { env, stdin }: Pick<NodeJS.Process, 'env' | 'stdin'>,
-  signal: AbortSignal,
-): Promise<void> {
-  const { host, port } = command;
+/** @throws LullError if the site cannot be reached; UsageError if the port is not available */
+export async function keepGateway(command: GatewayCommand, around: Surroundings, stdin: Readable): Promise<void> {
+  const { host, port, local } = command;
+  const { signal } = around;
   const token = randomBytes(24).toString('base64url');
-  const bodies = new Bodies();
-  const identity = await identityOf(command.identityFile ?? usualPlace(env));
-  const page = new LastingPage(() =>
-    Connection.through<GatewayCalls>({ script: pageScript, answering: bodies.answering }, command.url, identity),
-  );
+  // Only at the start: work must not move from a site to this machine unnoticed.
+  const first = await connectFor(command, around, { embed: true, local });
+  const connection = new Reconnecting(first, () => connectFor(command, around, { embed: first.embedded, local }));
   const over = new Promise<void>((resolve) => {
     signal.addEventListener('abort', () => resolve(), { once: true });
+    if (signal.aborted) resolve();
     if (command.attached) stdin.on('end', resolve).on('error', resolve).resume();
   });
-  const file = join(dirname(usualPlace(env)), 'gateway');
+  const file = join(configFolder(around.env), 'gateway');
   let line = '';
   let url = '';
-  const server = createServer(gatewayServer({ call: page.call, bodies, about: aboutGateway(command), token, url: () => url }));
+  const app = gatewayServer({ net: connection.current, about: aboutGateway(command), token, url: () => url });
+  // A large upload may take longer than Node's default of five minutes.
+  const server = createServer({ requestTimeout: 0 }, app);
   try {
-    await Promise.race([page.call('network'), over]);
     server.listen(port, host);
     await once(server, 'listening').catch((error: NodeJS.ErrnoException) => {
       throw new UsageError(
@@ -57,35 +54,30 @@ export async function keepGateway(
     // Older copies of lull.py share an attached gateway, so other scripts may still be reading their results.
     await Promise.race([new Promise((drained) => server.close(drained)), signal.aborted || once(signal, 'abort')]);
     server.closeAllConnections();
-    await page.close();
+    await connection.close();
   }
 }
 
-/** A page that is opened again where its browser has died. */
-class LastingPage {
-  #opening: Promise<Connection<GatewayCalls>> | undefined;
+/** A connection that is opened again by the next request after it has ended, as when the fallback's browser dies. */
+class Reconnecting {
+  #opening: Promise<NodeNet> | undefined;
 
-  constructor(private readonly open: () => Promise<Connection<GatewayCalls>>) {}
+  constructor(
+    first: NodeNet,
+    private readonly open: () => Promise<NodeNet>,
+  ) {
+    void this.#use(Promise.resolve(first));
+  }
 
-  readonly call: Connection<GatewayCalls>['call'] = (name, ...args) => this.#opened().then((connection) => connection.call(name, ...args));
+  readonly current = (): Promise<NodeNet> => this.#opening ?? this.#use(this.open());
 
   async close(): Promise<void> {
     await (await this.#opening?.catch(() => undefined))?.close();
   }
 
-  async #opened(): Promise<Connection<GatewayCalls>> {
-    this.#opening ??= this.open();
-    const opening = this.#opening;
-    const connection = await opening.catch((error: unknown) => {
-      // The site may be back for the next request.
-      if (this.#opening === opening) this.#opening = undefined;
-      throw error;
-    });
-    if (!connection.isGone) return connection;
-    if (this.#opening === opening) {
-      this.#opening = undefined;
-      await connection.close();
-    }
-    return this.#opened();
+  #use(opening: Promise<NodeNet>): Promise<NodeNet> {
+    const forget = () => (this.#opening = undefined);
+    opening.then((net) => net.closed).then(forget, forget);
+    return (this.#opening = opening);
   }
 }

@@ -1,29 +1,30 @@
 // The job that a request asks for: JSON with what the SDK's `submit` takes, or the fields and files of a form, as `curl -F` sends them.
+import { descriptorOf, runtimeOfFile, runtimeRegistry, type Runtime } from '../../api/runtimes.ts';
+import { jobNameCharsMax } from '../../kernel/limits.ts';
+import { badInput } from '../../sdk/errors.ts';
 import type { Inputs, JobSpec } from '../../sdk/types.ts';
 import { jsonField, jsonMembers } from '../../text/json-members.ts';
 import { linesIn, textIn } from '../../text/lines.ts';
 import { parseJsonForPython } from '../../text/python-json.ts';
 import { parseTyped } from '../../text/typed-json.ts';
 
-const nameCharsMax = 200;
-
-export const badInput = (sentence: string) => Object.assign(new Error(sentence), { code: 'bad-input' });
-
-/** `encodedValues`: the site takes exact Python values. @throws Error with code 'bad-input' for what is no job; what else can be wrong with it, the SDK says */
+/** `encodedValues`: the site takes exact Python values. @throws LullError 'bad-input' for what is no job; what else can be wrong with it, the SDK says */
 export async function jobIn(request: Response, encodedValues = true): Promise<JobSpec> {
   const isForm = request.headers.get('content-type')?.startsWith('multipart/form-data') === true;
-  const body = isForm ? await request.formData() : await request.text();
-  const given = typeof body === 'string' ? valueOf(body, 'A job is asked for in JSON') : await specOf(body);
+  const body = isForm ? await request.formData().catch(unreadableForm) : await request.text();
+  const given = typeof body === 'string' ? parseBody(body) : await specOf(body);
   if (typeof given !== 'object' || given === null || Array.isArray(given))
     throw badInput('A job is one object: { "code": ..., "inputs": [...] }.');
   const { inputs, expiresAt, ...spec } = given as Partial<Record<keyof JobSpec, unknown>>;
   if (inputs === undefined) throw badInput('A job has inputs: a list, or { "range": [0, 10] }, { "table": ... } and the like.');
   const { code, runtime } = spec;
+  // The SDK refuses a runtime that does not exist.
+  const { extensions, values } = descriptorOf(Object.hasOwn(runtimeRegistry, String(runtime)) ? (runtime as Runtime) : undefined);
   return {
-    name: typeof code === 'string' && runtime === 'wasi' ? code.slice(0, nameCharsMax) : 'map',
+    name: typeof code === 'string' && extensions.length === 0 ? code.slice(0, jobNameCharsMax) : 'map',
     ...spec,
     inputs: inputsOf(inputs),
-    ...(runtime === 'python' && encodedValues && (await pythonValuesIn(body))),
+    ...(values === 'python' && encodedValues && (await pythonValuesIn(body))),
     ...(expiresAt !== undefined && { expiresAt: typeof expiresAt === 'string' ? new Date(expiresAt) : expiresAt }),
   } as JobSpec;
 }
@@ -49,11 +50,10 @@ async function pythonValuesIn(body: string | FormData): Promise<Partial<JobSpec>
 
 export const inputsOf = (given: unknown): Inputs => (Array.isArray(given) ? { items: given as readonly unknown[] } : (given as Inputs));
 
-/** `what` it is, for the message. @throws Error with code 'bad-input' */
-export async function valueIn(request: Response, what: string): Promise<unknown> {
-  const text = await request.text();
-  return valueOf(text, `${what} is asked for in JSON`);
-}
+/** @throws LullError 'bad-input' */
+export const parseBody = (text: string): unknown => valueOf(text, 'The request body is not valid JSON');
+
+const unreadableForm = () => Promise.reject(badInput('The request body is not a valid multipart form.'));
 
 function valueOf(text: string, otherwise: string): unknown {
   try {
@@ -78,7 +78,7 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
         spec['code'] = await asText();
         if (typeof value !== 'string') {
           spec['name'] ??= value.name;
-          if (/\.py$/i.test(value.name)) spec['runtime'] ??= 'python';
+          spec['runtime'] ??= runtimeOfFile(value.name);
         }
         break;
       case 'reduce':

@@ -1,11 +1,12 @@
 // /openapi.json, made of the routes that there are.
-import { routes, type Route } from './routes.ts';
+import type { Route } from './route.ts';
+import { routes } from './routes.ts';
 import { schemaOf, schemas, type Schema } from './schemas.ts';
 
 const contentOf = (types: Readonly<Record<string, Schema>>) =>
   Object.fromEntries(Object.entries(types).map(([type, schema]) => [type, { schema }]));
 
-const operationOf = ({ method, path, summary, query = {}, body, bodyMayMiss, status = 200, answers }: Route) => ({
+const operationOf = ({ method, path, summary, query = {}, body, bodyIsOptional, status = 200, answers }: Route) => ({
   operationId: `${method}${path.replaceAll(/[^a-z]+(\w?)/gi, (_, letter: string) => letter.toUpperCase())}`,
   summary,
   parameters: [
@@ -17,7 +18,7 @@ const operationOf = ({ method, path, summary, query = {}, body, bodyMayMiss, sta
       schema,
     })),
   ],
-  ...(body && { requestBody: { required: bodyMayMiss !== true, content: contentOf(body) } }),
+  ...(body && { requestBody: { required: bodyIsOptional !== true, content: contentOf(body) } }),
   responses: {
     [status]: { description: 'As asked.', content: contentOf(answers) },
     default: { description: 'What is wrong.', content: contentOf({ 'application/json': schemaOf('Fault') }) },
@@ -29,7 +30,7 @@ export const openApi = (url: string) => ({
   info: {
     title: 'Lull gateway',
     version: '1',
-    description: 'Gives jobs to a Lull network, and brings their results. Hosts and calls apps.',
+    description: 'Submits jobs to a Lull network, and returns their results. Hosts and calls apps.',
   },
   servers: [{ url }],
   security: [{ basic: [] }, { bearer: [] }],

@@ -1,11 +1,25 @@
-// What goes in and out of the gateway, as JSON Schema for /openapi.json. The types of the SDK say which properties there are, so none can be missing.
-import type { AppInfo, AppSettings, UpgradeOptions } from '../../sdk/app-types.ts';
-import type { JobSpec, MemberStanding, ObjectRef, Progress, Result, Standing } from '../../sdk/types.ts';
-import { separators } from '../../text/separators.ts';
-import type { TableOptions } from '../../text/table-options.ts';
-import type { Status } from '../page-calls.ts';
+// What goes in and out of the gateway, as JSON Schema for /openapi.json. Requests follow from the tables of web/api; for responses, the
+// SDK's types say which properties there are, so none can be missing.
+import { toJsonSchema } from '@valibot/to-json-schema';
+import * as v from 'valibot';
+import { appSettings, hostOptions, upgradeOptions } from '../../api/app-spec.ts';
+import * as api from '../../api/data.ts';
+import { jobOptions } from '../../api/job-spec.ts';
+import { date, type Options } from '../../api/option.ts';
+import type { AppInfo } from '../../sdk/app-types.ts';
+import type { MemberStanding, ObjectRef, Progress, Result, Standing } from '../../sdk/types.ts';
+import { tableOptionsEntries } from '../../text/table-options-schema.ts';
+import type { Status } from '../status.ts';
 import type { About } from './about.ts';
-import type { Network } from './in-page.ts';
+
+export interface Network extends About {
+  readonly site: string;
+  readonly identity: string;
+  readonly name: string;
+  readonly others: number;
+  readonly encodedValues: boolean;
+  readonly embedded: boolean;
+}
 
 export interface Schema {
   readonly [keyword: string]: unknown;
@@ -21,7 +35,8 @@ export const object = (properties: Readonly<Record<string, Schema>>, required: r
   required,
   additionalProperties: false,
 });
-export const schemaOf = (name: keyof typeof schemas): Schema => ({ $ref: `#/components/schemas/${name}` });
+export type SchemaName = keyof typeof schemas;
+export const schemaOf = (name: SchemaName): Schema => ({ $ref: `#/components/schemas/${name}` });
 export const text = (description?: string): Schema => ({ type: 'string', ...(description !== undefined && { description }) });
 export const whole = (description?: string): Schema => ({ type: 'integer', ...(description !== undefined && { description }) });
 const flag = (description: string): Schema => ({ type: 'boolean', description });
@@ -71,15 +86,30 @@ const data: Schema = {
   ],
 };
 
-const tableOptions: PropertiesOf<TableOptions> = {
-  sheet: text('The name of a sheet of an .xlsx workbook.'),
-  separator: { enum: separators },
-  decimal: { enum: ['.', ','], description: 'The decimal sign.' },
-  header: whole('The row with the names of the columns, from 1; 0 where there is none.'),
-  skip: { anyOf: [list(whole(), 'Rows below it that are no items.'), { const: 'none', description: 'Keeps even the empty rows.' }] },
-  types: { type: 'object', additionalProperties: { enum: ['number', 'text', 'boolean'] }, description: 'Of columns by name.' },
-  encoding: text('Such as windows-1252.'),
-};
+/** How JSON writes what it has no type for. */
+const inJson = new Map<unknown, Schema>([
+  [api.dataSchema, data],
+  [api.objectRefSchema, { $ref: '#/components/schemas/ObjectRef' }],
+  [date.schema, { type: 'string', format: 'date-time' }],
+]);
+
+function converted(schema: v.GenericSchema): Schema {
+  const overrideSchema = ({ valibotSchema }: { valibotSchema: unknown }) => inJson.get(valibotSchema) as never;
+  const { $schema: _, ...plain } = toJsonSchema(schema, { target: 'draft-2020-12', errorMode: 'ignore', overrideSchema });
+  return plain;
+}
+
+function propertiesOf(options: Options): Record<string, Schema> {
+  const entries = Object.entries(options).map(([name, option]): [string, Schema] => {
+    const { description } = option;
+    if (!('fields' in option)) return [name, { ...converted(option.schema), description }];
+    const required = Object.keys(option.fields).filter((field) => option.fields[field]!.required);
+    return [name, object(propertiesOf(option.fields), required, description)];
+  });
+  return Object.fromEntries(entries);
+}
+
+const tableOptions = converted(v.object(tableOptionsEntries))['properties'] as Record<string, Schema>;
 
 const inputs: Schema = {
   description: 'The items: the code runs once for each.',
@@ -96,42 +126,6 @@ const inputs: Schema = {
     object({ table: data, ...tableOptions }, ['table'], 'Each row of a CSV, TSV or .xlsx, as an object by column.'),
     object({ files: list(data) }, ['files'], 'Each file.'),
   ],
-};
-
-const spec: PropertiesOf<Omit<JobSpec, 'signal'>> = {
-  name: text('What people see.'),
-  code: { anyOf: [text(), { $ref: '#/components/schemas/ObjectRef' }], description: 'A module, or a command line for "wasi".' },
-  runtime: { enum: ['js', 'python', 'wasi'], default: 'js' },
-  inputs,
-  args: anything('task.args for every item.'),
-  reduce: text('A module that makes one value of all results.'),
-  shared: { type: 'object', additionalProperties: data, description: 'Files that every item may read, by path.' },
-  packages: list(data, 'Wheels for Python.'),
-  programs: { type: 'object', additionalProperties: data, description: 'The WebAssembly programs that a command line calls, by name.' },
-  open: flag('More input comes later.'),
-  priority: { type: 'integer', minimum: -100, maximum: 100 },
-  purpose: object({ text: text(), link: text() }, ['text'], 'What the job is for. Donors see it.'),
-  checkpoints: flag('Whether items save their state.'),
-  layers: list(anything('A layer.'), 'What stands between programs and their files: { kind, path }.'),
-  seed: {
-    anyOf: [{ type: 'integer' }, { type: 'string' }],
-    description: 'With the same seed, each item draws the same random numbers in every run.',
-  },
-  failuresMax: whole('The job fails when more items than this have failed.'),
-  limits: object({ itemMs: whole(), totalMs: whole(), memoryMiB: whole() }, []),
-  expiresAt: { type: 'string', format: 'date-time', description: 'When the job and its results are deleted.' },
-  redundancy: {
-    anyOf: [{ type: 'integer', minimum: 1, maximum: 5 }, { const: 'adaptive' }, { const: 'intervals' }],
-    description: 'How many different people must agree on each result.',
-  },
-  compare: object(
-    {
-      close: { type: 'number', description: 'Numbers that differ by less than this part of their size agree.' },
-      module: text('An ES module: export default (a, b) => boolean.'),
-      sameEngine: { const: true, description: 'Only browsers whose Math equals that of the gateway compute the job.' },
-    },
-    [],
-  ),
 };
 
 const error = object({ message: text(), name: text(), stack: text(), input: anything('The item.') }, ['message', 'name', 'stack', 'input']);
@@ -185,7 +179,8 @@ const standing: PropertiesOf<Standing> = {
   journeys: list({ type: 'object' }),
 };
 
-const network: PropertiesOf<Network & About> = {
+const network: PropertiesOf<Network> = {
+  embedded: { type: 'boolean', description: 'No site was named or running, so the gateway computes on this machine alone.' },
   network: { type: ['string', 'null'], description: 'SHA-256 of "gateway " and the key of its private network; null for the public one.' },
   attached: { type: 'boolean', description: 'It exits with the program that started it.' },
   encodedValues: { type: 'boolean', description: 'The site supports the form `encoded`.' },
@@ -195,23 +190,11 @@ const network: PropertiesOf<Network & About> = {
   others: whole('Members of the network besides the gateway.'),
 };
 
-const appSettings: PropertiesOf<AppSettings> = {
-  name: spec.name,
-  replicas: whole('How many people are to keep it.'),
-  callMs: whole('How long one call may take.'),
-  memoryMiB: whole(),
-  args: anything('task.args for every call.'),
-  access: { enum: ['anybody', 'invited'], description: 'Who may call it.' },
-};
-const appVersion: PropertiesOf<Omit<UpgradeOptions, 'onStatus'> & { code: string }> = {
-  code: { ...spec.code, description: 'A module that exports onCall; with programs, a command line.' },
-  args: appSettings.args,
-  programs: spec.programs,
-  shared: { ...spec.shared, description: 'Files that it may read, by path.' },
-};
+const settings = propertiesOf(appSettings) as PropertiesOf<typeof appSettings>;
+const appCode = { ...converted(api.code.schema), description: 'A module that exports onCall; with programs, a command line.' };
 const app: PropertiesOf<AppInfo> = {
   id: id('The app.'),
-  ...appSettings,
+  ...settings,
   owner: id('Who hosts it.'),
   ended: flag('Its owner has ended it.'),
   asleep: flag('The next call wakes it.'),
@@ -232,10 +215,10 @@ export const schemas = {
     app,
     Object.keys(app).filter((name) => name !== 'args' && name !== 'memoryMiB'),
   ),
-  NewApp: object({ ...appVersion, ...appSettings, expiresAt: { type: 'string', format: 'date-time' } }, ['code']),
-  AppVersion: object(appVersion, ['code']),
-  AppSettings: object(appSettings, []),
-  Job: object(spec, ['code', 'inputs']),
+  NewApp: object({ code: appCode, ...propertiesOf(hostOptions) }, ['code']),
+  AppVersion: object({ code: appCode, ...propertiesOf(upgradeOptions) }, ['code']),
+  AppSettings: object(settings, []),
+  Job: object({ ...propertiesOf(jobOptions), inputs }, ['code', 'inputs']),
   Form: form,
   Inputs: inputs,
   Status: object(

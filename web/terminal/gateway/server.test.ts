@@ -1,42 +1,26 @@
-// The gateway over real HTTP, with a stand-in for its page: who may ask, and whether all is as /openapi.json says.
+// The gateway over real HTTP, with a stand-in for its connection: who may ask, and whether all is as /openapi.json says.
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import Ajv from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { AppInfo } from '../../sdk/app-types.ts';
-import { otherSite, type OtherSite } from '../other-site.ts';
-import type { Status } from '../page-calls.ts';
-import { Bodies } from './bodies.ts';
-import type { GatewayCalls, Read } from './in-page.ts';
+import { envelope, readEnvelope } from '../../kernel/lib/soap.ts';
+import type { App, AppInfo } from '../../sdk/app-types.ts';
+import type { Result } from '../../sdk/types.ts';
+import { fakeNet, jobId as id } from '../testing/fake-net.ts';
 import type { openApi } from './openapi.ts';
 import { gatewayServer } from './server.ts';
+import { serviceNamespace } from './wsdl.ts';
 
 const token = 'secret';
-const id = 'a'.repeat(64);
-const status: Status = {
-  id,
-  name: 'Squares',
-  state: 'running',
-  reason: '',
-  closable: true,
-  progress: { items: 2, committed: 1, running: 1, failed: 0, ratePerSecond: 0.5, etaSeconds: null },
-  others: 1,
-};
-const line = (result: object) => `${JSON.stringify(result)}\n`;
-const complete: readonly Read[] = [
-  { pieces: [line({ index: 0, value: 1, by: [id], tookMs: 1.5 })], over: false },
-  {
-    pieces: [line({ index: 1, error: { name: 'E', message: 'no', stack: '', input: 2 }, by: [], tookMs: 0, logs: ['a'] })],
-    over: true,
-  },
+const complete: readonly Result[] = [
+  { index: 0, value: 1, by: [id], tookMs: 1.5 },
+  { index: 1, error: { name: 'E', message: 'no', stack: '', input: 2 }, by: [], tookMs: 0, logs: ['a'] },
 ];
 
-let reads: Read[] = [];
-let page: OtherSite;
+let results = complete;
 let server: Server;
 let url: string;
-/** What the page was asked last, and what it was sent. */
-let asked: { readonly name: string; readonly args: readonly unknown[]; readonly sent?: string };
+let stored: unknown[] = [];
 
 const app: AppInfo = {
   id,
@@ -60,68 +44,72 @@ const app: AppInfo = {
   here: false,
   problem: '',
 };
-/** Where a request for apps is not answered with the app. */
-const appAnswers = new Map<unknown, unknown>([
-  ['list', [app]],
-  ['upgrade', { version: 2, from: 'state' }],
-  ['grant', 'secret'],
-]);
+const nothing = async () => undefined;
+const hosted = {
+  find: async () => app,
+  call: async () => 'tea',
+  upgrade: async () => ({ version: 2, from: 'state' }),
+  grant: async () => 'secret',
+  copies: async () => [],
+  ...Object.fromEntries(['configure', 'revoke', 'restart', 'end'].map((method) => [method, nothing])),
+} as unknown as App;
 
-/** As the page answers. */
-const answers: { [Name in Exclude<keyof GatewayCalls, 'app'>]: Awaited<ReturnType<GatewayCalls[Name]>> } = {
-  connect: undefined,
-  network: { site: 'http://localhost:8787', identity: id, name: 'calm-otter', others: 3, encodedValues: true },
-  submit: status,
-  soap: { status: 200, text: '<a/>' },
-  jobs: [status],
-  status,
-  standing: {
-    members: [
-      { peer: 'p' as never, identity: id as never, name: 'n', self: true, answered: true, allocated: null, claimed: 0, runs: [], why: '' },
-    ],
-    constraints: [{ members: 1, words: 'in use by their owner' }],
-    sentence: '1 member: in use by their owner.',
-    waiting: 1,
-    claimed: 0,
-    lentItems: 0,
+const { net, calls } = fakeNet(
+  () => results,
+  {
+    standing: async () => ({
+      members: [
+        {
+          peer: 'p' as never,
+          identity: id as never,
+          name: 'n',
+          self: true,
+          answered: true,
+          allocated: null,
+          claimed: 0,
+          runs: [],
+          why: '',
+        },
+      ],
+      constraints: [{ members: 1, words: 'in use by their owner' }],
+      sentence: '1 member: in use by their owner.',
+      waiting: 1,
+      claimed: 0,
+      lentItems: 0,
+    }),
+    source: async () => ({ runtime: 'js', code: '', reduce: null }),
+    inputs: async () => [1, new Uint8Array(0)],
+    peek: async () => [...complete],
+    overview: async () => ({ spans: [{ range: [0, 2], state: 'committed', by: '' }], contributors: [] }),
+    findings: async () => [],
+    reduced: async () => ({ sum: 3 }),
+    values: async () => [1],
+    append: async () => 2,
+    move: async () => true,
   },
-  reduced: '{"sum":3}\n',
-  read: 1,
-  readLogs: 2,
-  next: { pieces: [], over: true },
-  endReading: undefined,
-  inputs: { pieces: ['1\n{"$bytes":""}\n'], count: 2, over: true },
-  append: 2,
-  change: status,
-  retry: status,
-  prioritise: status,
-  put: { object: 'o' as never, size: 3, name: '', type: 'text/plain' },
-  get: undefined,
-};
+  {
+    app: () => hosted,
+    host: async () => hosted,
+    findApps: async () => [app],
+    get: async () => new Blob(['data']),
+    async put(data, options) {
+      stored = [await (data as Blob).text(), options];
+      return { object: 'o' as never, size: 3, name: '', type: 'text/plain' };
+    },
+  },
+);
 
 beforeAll(async () => {
-  const bodies = new Bodies();
-  page = await otherSite({}, bodies.answering);
-  const call = async (name: keyof GatewayCalls, ...args: readonly unknown[]) => {
-    if (name === 'endReading') return undefined;
-    if (name === 'next' && args[0] === answers.readLogs) return { pieces: [line({ index: 1, logs: ['a'] })], over: true };
-    if (name === 'next') return reads.shift();
-    const at = args.find((arg) => typeof arg === 'string' && arg.startsWith('/')) as string | undefined;
-    if (name === 'get') await fetch(page.origin + at, { method: 'POST', body: 'data' });
-    const sent = at === undefined || name === 'get' ? undefined : await (await fetch(page.origin + at)).text();
-    if (name !== 'read') asked = { name, args, ...(sent !== undefined && { sent }) };
-    return name === 'app' ? JSON.stringify(appAnswers.get(args[0]) ?? app) : answers[name];
-  };
-  server = createServer(gatewayServer({ about: { network: null, attached: false }, call: call as never, bodies, token, url: () => url }));
+  server = createServer(gatewayServer({ about: { network: null, attached: false }, net: async () => net, token, url: () => url }));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 });
-afterAll(async () => {
+afterAll(() => {
   server.closeAllConnections();
   server.close();
-  await page.close();
 });
 
+const soapCall = (header = '') => envelope(header, `<map xmlns="${serviceNamespace}"><code>c</code><item>1</item></map>`);
 const ask = (path: string, options: Omit<RequestInit, 'headers'> & { readonly headers?: Record<string, string> } = {}) =>
   fetch(url + path, { ...options, headers: { Authorization: `Bearer ${token}`, ...options.headers } });
 const post = (path: string, body?: string, headers: Record<string, string> = {}) =>
@@ -134,6 +122,8 @@ describe('/openapi.json', () => {
     '/jobs/{id}/inputs': [1, { $bytes: '' }],
     '/jobs/{id}/retry': [0],
     '/jobs/{id}/priority': 5,
+    '/jobs/{id}/layers': [{ kind: 'meter' }],
+    '/jobs/{id}/move': 0,
     '/apps': { code: 'export const onCall = () => 1', replicas: 3 },
     '/apps/{id}/call': { vote: 'tea' },
     '/apps/{id}/upgrade': { code: 'notes', programs: { notes: { $bytes: '' } } },
@@ -156,10 +146,9 @@ describe('/openapi.json', () => {
         const given = bodies[path];
         const inJson = (requestBody?.content as Record<string, { schema: object }> | undefined)?.['application/json'];
         if (inJson !== undefined) fits(inJson.schema, given);
-        reads = [...complete];
         const answer = await ask(path.replace('{id}', id), {
           method: method.toUpperCase(),
-          ...(requestBody !== undefined && { body: JSON.stringify(given ?? 'any') }),
+          ...(requestBody !== undefined && { body: path === '/soap' ? soapCall() : JSON.stringify(given ?? 'any') }),
         });
         const content = (responses as unknown as Record<string, { content: Record<string, { schema: object }> } | undefined>)[answer.status]
           ?.content;
@@ -180,6 +169,7 @@ describe('who may ask', () => {
     expect((await fetch(`${url}/jobs`, { headers: { Authorization: `Basic ${btoa(`lull:${token}`)}` } })).status).toBe(200);
     const without = await fetch(`${url}/jobs`);
     expect([without.status, await without.json()]).toEqual([401, { code: 'unauthorised', message: expect.stringContaining('token') }]);
+    expect(without.headers.get('www-authenticate')).toBe('Basic realm="lull", Bearer realm="lull"');
     expect((await ask('/jobs', { headers: { Authorization: 'Bearer secrets' } })).status).toBe(401);
   });
 
@@ -198,11 +188,12 @@ describe('who may ask', () => {
 });
 
 describe('requests', () => {
-  test('what is sent reaches the page whole, with its type', async () => {
+  test('what is sent arrives whole, with its type', async () => {
     await post('/objects?name=a.txt', 'abc', { 'Content-Type': 'text/plain' });
-    expect(asked).toEqual({ name: 'put', args: [expect.stringMatching(/^\//), { name: 'a.txt', type: 'text/plain' }], sent: 'abc' });
+    expect(stored).toEqual(['abc', { name: 'a.txt', type: 'text/plain' }]);
     await post(`/jobs/${id}/retry`);
-    expect(asked).toEqual({ name: 'retry', args: [id, undefined] });
+    await post(`/jobs/${id}/priority`, '5');
+    expect(calls.slice(-2)).toEqual([['retry'], ['setPriority', 5]]);
   });
 
   test.each([
@@ -210,31 +201,54 @@ describe('requests', () => {
     ['/jobs?from=1', 400, 'bad-input', 'There is no "from" here: after "?" come form, formulaGuard and order.'],
     ['/job', 404, 'not-found', 'There is no POST /job: /openapi.json lists what there is.'],
     [`/jobs/${id}`, 404, 'not-found', `There is no POST /jobs/${id}: there is GET.`],
-    [`/jobs/${id}/priority`, 400, 'bad-input', 'What was sent is no JSON.'],
+    [`/jobs/${id}/priority`, 400, 'bad-input', expect.stringContaining('The request body is not valid JSON')],
   ])('%s is refused with a sentence and a code', async (path, wanted, code, message) => {
     const answer = await post(path, 'high');
     expect([answer.status, await answer.json()]).toEqual([wanted, { code, message }]);
   });
 });
 
+describe('SOAP', () => {
+  const faultOf = async (response: Response) => [
+    response.status,
+    readEnvelope(await response.text()).body[0]!.children[0]!.children[0]?.text,
+  ];
+
+  test('a mandatory header block is refused, unless it is meant for somebody else', async () => {
+    const block = (more: string) => soapCall(`<t:Transaction xmlns:t="urn:t" env:mustUnderstand="true" ${more}/>`);
+    expect(await faultOf(await post('/soap', block('')))).toEqual([500, 'env:MustUnderstand']);
+    expect((await post('/soap', block('env:role="urn:proxy"'))).status).toBe(200);
+  });
+
+  test('another version of the envelope is a version mismatch, in SOAP 1.1 for its clients', async () => {
+    expect(await faultOf(await post('/soap', '<Envelope xmlns="urn:other"><Body/></Envelope>'))).toEqual([500, 'env:VersionMismatch']);
+    const old = await post('/soap', '<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/"><Body/></Envelope>');
+    expect([old.headers.get('content-type'), await old.text()]).toEqual([
+      'text/xml; charset=utf-8',
+      expect.stringContaining('<faultcode>s:VersionMismatch</faultcode>'),
+    ]);
+  });
+});
+
 describe('results', () => {
   const fault = { code: 'job-ended', message: 'The code cannot be loaded.' };
+  beforeAll(() => void Object.assign(net.job(id)!, { state: 'failed', reason: fault.message }));
 
   test('a job that gives none is an error', async () => {
-    reads = [{ pieces: [], over: true, fault }];
+    results = [];
     const answer = await ask(`/jobs/${id}/results`);
     expect([answer.status, await answer.json()]).toEqual([409, fault]);
   });
 
   test('where there are some, the last line says why there are no more, and the answer is cut off', async () => {
-    reads = [complete[0]!, { pieces: [], over: true, fault }];
-    const answer = await post('/jobs?form=full', '{}');
+    results = complete.slice(0, 1);
+    const answer = await post('/jobs?form=full', '{ "inputs": [1] }');
     expect([answer.status, answer.headers.get('lull-job')]).toEqual([200, id]);
     let text = '';
     const reading = (async () => {
       for await (const chunk of answer.body!) text += Buffer.from(chunk).toString();
     })();
     await expect(reading).rejects.toThrow('terminated');
-    expect(text).toBe(`${complete[0]!.pieces.join('')}${JSON.stringify(fault)}\n`);
+    expect(text).toBe(`${JSON.stringify(complete[0])}\n${JSON.stringify(fault)}\n`);
   });
 });

@@ -1,15 +1,21 @@
-// The gateway's HTTP: who may ask, what is wrong with a request, and results as they come. What can be asked is in routes.ts.
+// The gateway's HTTP: who may ask, what is wrong with a request, and results as they come. The routes are in routes.ts.
 import { timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import express, { type Express, type Request, type Response } from 'express';
-import { json } from 'node:stream/consumers';
-import type { Connection } from '../connection.ts';
-import { SiteError } from '../site-error.ts';
+import { Readable } from 'node:stream';
+import type { NodeNet } from '../../node/connect.ts';
+import { badInput, LullError } from '../../sdk/errors.ts';
+import { GivenFiles } from '../given-files.ts';
+import type { Piece } from '../reading.ts';
 import type { About } from './about.ts';
-import type { Bodies } from './bodies.ts';
-import type { GatewayCalls, Read } from './in-page.ts';
 import { openApi } from './openapi.ts';
-import { forms, routes, type Route } from './routes.ts';
+import type { Route } from './route.ts';
+import { routes } from './routes.ts';
+
+interface Fault {
+  readonly code: string;
+  readonly message: string;
+}
 
 /** HTTP's word for each code; for all others it is 500. */
 const statuses: Readonly<Record<string, number>> = {
@@ -31,8 +37,7 @@ const statuses: Readonly<Record<string, number>> = {
 const headersMsMax = 10_000;
 
 interface Around {
-  readonly call: Connection<GatewayCalls>['call'];
-  readonly bodies: Bodies;
+  readonly net: () => Promise<NodeNet>;
   readonly about: About;
   readonly token: string;
   readonly url: () => string;
@@ -56,7 +61,7 @@ export function gatewayServer({ token, url, ...context }: Around): Express {
     const there = others.map(({ method }) => method.toUpperCase()).join(' and ');
     tell(
       response,
-      new SiteError(
+      new LullError(
         'not-found',
         `There is no ${request.method} ${request.path}: ${there === '' ? '/openapi.json lists what there is' : `there is ${there}`}.`,
       ),
@@ -66,10 +71,10 @@ export function gatewayServer({ token, url, ...context }: Around): Express {
 }
 
 /** Pages have the SDK, and the person's consent for it; here a page of any site would act as a program of this machine. */
-function refusal({ headers }: Request, token: string): SiteError | undefined {
+function refusal({ headers }: Request, token: string): Fault | undefined {
   const from = headers['sec-fetch-site'];
   if (headers.origin !== undefined || (from !== undefined && from !== 'none'))
-    return new SiteError('refused', "Pages cannot use the gateway: they import the site's /sdk.js.");
+    return new LullError('refused', "Pages cannot use the gateway: they import the site's /sdk.js.");
   const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? [];
   const said =
     scheme.toLowerCase() === 'basic'
@@ -79,95 +84,72 @@ function refusal({ headers }: Request, token: string): SiteError | undefined {
       : given;
   const [wanted, got] = [Buffer.from(token), Buffer.from(said)];
   if (wanted.length === got.length && timingSafeEqual(wanted, got)) return undefined;
-  return new SiteError(
-    'unauthorised',
-    'The token is missing or wrong: the gateway wrote it, with its address, into the file that it named when it started.',
-  );
+  return {
+    code: 'unauthorised',
+    message: 'The token is missing or wrong: the gateway wrote it, with its address, into the file that it named when it started.',
+  };
 }
 
 async function answer(
   route: Route,
   request: Request,
   response: Response,
-  { call, bodies, about }: Omit<Around, 'token' | 'url'>,
+  around: Omit<Around, 'token' | 'url'>,
   address: string,
 ): Promise<void> {
   const query = checkedQuery(route, request.query);
-  const value = await route.answer({
-    call,
-    about,
-    id: request.params['id'] ?? '',
-    query,
-    body: () => bodies.offer(request),
-    json: async () => {
-      if (
-        request.headers['content-length'] === '0' ||
-        (request.headers['content-length'] ?? request.headers['transfer-encoding']) === undefined
-      )
-        return undefined;
-      return json(request).catch(() => {
-        throw new SiteError('bad-input', 'What was sent is no JSON.');
-      });
-    },
-    type: request.headers['content-type'],
-    address,
-    header: (name, content) => void response.setHeader(name, asciiJson(content)),
-    nameJob: (job) => nameJob(response, job),
-    write: (as, text, status = 200) => void response.status(status).type(as).send(text),
-    pass: (ask) => ask(bodies.take(response)),
-    stream: (job) => stream(job, query, response, call),
-    lines: (next) => send(forms.typed, response, next),
-  });
-  if (value !== undefined) response.status(route.status ?? 200).json(value);
+  const gone = new AbortController();
+  response.on('close', () => gone.abort());
+  const net = await around.net();
+  const id = request.params['id'] ?? '';
+  const type = request.headers['content-type'];
+  const files = new GivenFiles();
+  try {
+    const value = await route.answer({
+      net,
+      about: around.about,
+      id,
+      job: async () => net.job(id) ?? net.find(id),
+      query,
+      body: () =>
+        new globalThis.Response(Readable.toWeb(request) as ReadableStream, { headers: type === undefined ? {} : { 'Content-Type': type } }),
+      upload: () => files.spool(request),
+      type,
+      address,
+      signal: gone.signal,
+      header: (name, content) => void response.setHeader(name, content),
+      write: (as, text, status = 200) => void response.status(status).type(as).send(text),
+      stream: (as, pieces) => send(as, pieces, response, gone.signal),
+    });
+    if (value !== undefined) response.status(route.status ?? 200).json(value);
+  } finally {
+    await files.close();
+  }
 }
-
-/** Header values must be ASCII. */
-const asciiJson = (value: unknown) =>
-  JSON.stringify(value).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 function checkedQuery({ query: known = {} }: Route, given: Request['query']): Readonly<Record<string, string>> {
   for (const [name, value] of Object.entries(given)) {
     const schema = Object.hasOwn(known, name) ? known[name] : undefined;
     const names = Object.keys(known);
     if (schema === undefined)
-      throw new SiteError(
-        'bad-input',
+      throw badInput(
         `There is no "${name.slice(0, 40)}" here: after "?" ${names.length === 0 ? 'comes nothing' : `come ${new Intl.ListFormat('en-GB').format(names)}`}.`,
       );
     const values = schema['enum'] as readonly string[] | undefined;
     if (typeof value !== 'string' || values?.includes(value) === false)
-      throw new SiteError('bad-input', `${name} is ${values === undefined ? 'one text' : `one of ${values.join(', ')}`}.`);
+      throw badInput(`${name} is ${values === undefined ? 'one text' : `one of ${values.join(', ')}`}.`);
   }
   return given as Readonly<Record<string, string>>;
 }
 
-async function stream(job: string, query: Readonly<Record<string, string>>, response: Response, call: Around['call']): Promise<void> {
-  const form = (query['form'] ?? 'full') as keyof typeof forms;
-  const reading = await call('read', job, form, query['order'] === 'completed', query['formulaGuard'] !== 'off');
-  response.on('close', () => void call('endReading', reading).catch(() => undefined));
-  nameJob(response, job);
-  await send(forms[form], response, () => call('next', reading));
-}
-
-function nameJob(response: Response, job: string): void {
-  response.set({ 'Lull-Job': job, 'Lull-Logs': `/jobs/${job}/logs` });
-}
-
-/** Writes as fast as it is taken, until it is over or nobody listens any more. */
-async function send(type: string, response: Response, next: () => Promise<Read>): Promise<void> {
-  const gone = new AbortController();
-  response.on('close', () => gone.abort());
+/** Writes as fast as the client reads, until the end or until the client has gone. */
+async function send(type: string, pieces: AsyncIterable<Piece>, response: Response, gone: AbortSignal): Promise<void> {
   response.setHeader('Content-Type', type);
   const waited = setTimeout(() => response.flushHeaders(), headersMsMax);
   try {
-    for (let isOver = false; !isOver && !gone.signal.aborted;) {
-      const { pieces, over, fault } = await next();
-      isOver = over;
-      for (const piece of pieces) {
-        const taken = response.write(typeof piece === 'string' ? piece : Buffer.from(piece.base64, 'base64'));
-        if (!taken) await once(response, 'drain', { signal: gone.signal }).catch(() => undefined);
-      }
-      if (fault !== undefined) throw new SiteError(fault.code, fault.message);
+    for await (const piece of pieces) {
+      if (gone.aborted) return;
+      if (!response.write(piece)) await once(response, 'drain', { signal: gone }).catch(() => undefined);
     }
     response.end();
   } finally {
@@ -176,7 +158,7 @@ async function send(type: string, response: Response, next: () => Promise<Read>)
 }
 
 function fail(response: Response, error: unknown): void {
-  const fault = error instanceof SiteError ? error : new SiteError('internal', error instanceof Error ? error.message : String(error));
+  const fault = error instanceof LullError ? error : { code: 'internal', message: error instanceof Error ? error.message : String(error) };
   if (!response.headersSent) return tell(response, fault);
   // Part of the results is on its way. What follows says why there are no more, and that the answer is cut off says it to any HTTP client.
   const lastLine = response.getHeader('content-type') === 'application/x-ndjson' ? `${JSON.stringify(wordsOf(fault))}\n` : '';
@@ -184,7 +166,8 @@ function fail(response: Response, error: unknown): void {
   response.write(lastLine, () => response.destroy());
 }
 
-function tell(response: Response, fault: SiteError): void {
+function tell(response: Response, fault: Fault): void {
+  if (fault.code === 'unauthorised') response.setHeader('WWW-Authenticate', ['Basic realm="lull"', 'Bearer realm="lull"']);
   response.removeHeader('Content-Length');
   response
     .status(statuses[fault.code] ?? 500)
@@ -192,4 +175,4 @@ function tell(response: Response, fault: SiteError): void {
     .send(`${JSON.stringify(wordsOf(fault))}\n`);
 }
 
-const wordsOf = ({ code, message }: SiteError) => ({ code, message });
+const wordsOf = ({ code, message }: Fault) => ({ code, message });

@@ -1,8 +1,17 @@
 // The gateway for SOAP 1.2 clients: one operation, `map`, as wsdl.ts describes it. Data goes by reference.
-import { child, envelope, escaped, readEnvelope, soapFault } from '../../kernel/lib/soap.ts';
+import {
+  child,
+  envelope,
+  escaped,
+  readEnvelope,
+  soapFault,
+  soapNamespace,
+  VersionMismatchError,
+  type XmlElement,
+} from '../../kernel/lib/soap.ts';
 import type { Job, JobSpec } from '../../sdk/types.ts';
 import { parseTyped } from '../../text/typed-json.ts';
-import { lineOf } from '../page-results.ts';
+import { lineOf } from '../reading.ts';
 import { serviceNamespace } from './wsdl.ts';
 
 export interface SoapAnswer {
@@ -10,7 +19,14 @@ export interface SoapAnswer {
   readonly status: number;
   readonly text: string;
   readonly job?: string;
+  /** The media type, if it is not SOAP 1.2's. */
+  readonly type?: string;
 }
+
+export const soapType = 'application/soap+xml';
+const soap11Namespace = 'http://schemas.xmlsoap.org/soap/envelope/';
+/** The roles that the gateway plays. A header block without one is for the ultimate receiver. */
+const roles = ['', `${soapNamespace}/role/next`, `${soapNamespace}/role/ultimateReceiver`];
 
 /** Faults that are the network's, not the caller's. */
 const ours = new Set(['unreachable', 'too-late', 'overloaded', 'storage', 'internal']);
@@ -18,11 +34,15 @@ const ours = new Set(['unreachable', 'too-late', 'overloaded', 'storage', 'inter
 /** Answers an envelope with an envelope. */
 export async function answerSoap(text: string, submit: (spec: JobSpec) => Promise<Job>): Promise<SoapAnswer> {
   try {
-    const job = await submit(jobOf(text));
+    const { header, body } = readEnvelope(text);
+    const mandatory = header.filter(isMandatory);
+    if (mandatory.length > 0) return notUnderstood(mandatory);
+    const job = await submit(jobOf(body));
     const values = await Promise.all((await job.values()).map((value) => lineOf(value)));
     const elements = values.map((value) => `<value>${escaped(value.trimEnd())}</value>`).join('');
     return { status: 200, job: job.id, text: envelope('', `<mapResponse xmlns="${serviceNamespace}">${elements}</mapResponse>`) };
   } catch (error) {
+    if (error instanceof VersionMismatchError) return versionMismatch(error);
     const { code = 'bad-input', message, errors: [first] = [] } = error as { code?: string; message: string; errors?: readonly Error[] };
     const isOurs = ours.has(code);
     const fault = soapFault(isOurs, serviceNamespace, first === undefined ? code : 'item-failed', first?.message ?? message);
@@ -30,8 +50,32 @@ export async function answerSoap(text: string, submit: (spec: JobSpec) => Promis
   }
 }
 
-function jobOf(text: string): JobSpec {
-  const [call] = readEnvelope(text).body;
+const isMandatory = ({ attributes: { mustUnderstand = '', role = '' } }: XmlElement) =>
+  ['true', '1'].includes(mustUnderstand.trim()) && roles.includes(role);
+
+const processingFault = (code: string, message: string) =>
+  `<env:Fault><env:Code><env:Value>env:${code}</env:Value></env:Code><env:Reason><env:Text xml:lang="en">${escaped(message)}</env:Text></env:Reason></env:Fault>`;
+
+/** The gateway understands no header block (SOAP 1.2 part 1, section 5.4.8). */
+function notUnderstood(blocks: readonly XmlElement[]): SoapAnswer {
+  const header = blocks.map(({ name, namespace }) =>
+    namespace === ''
+      ? `<env:NotUnderstood qname="${escaped(name)}"/>`
+      : `<env:NotUnderstood qname="h:${escaped(name)}" xmlns:h="${escaped(namespace)}"/>`,
+  );
+  return { status: 500, text: envelope(header.join(''), processingFault('MustUnderstand', 'A mandatory header block is not understood.')) };
+}
+
+/** A SOAP 1.1 client gets the fault in its own version (appendix A). */
+function versionMismatch({ namespace, message }: VersionMismatchError): SoapAnswer {
+  const upgrade = `<env:Upgrade xmlns:env="${soapNamespace}"><env:SupportedEnvelope qname="env:Envelope"/></env:Upgrade>`;
+  if (namespace !== soap11Namespace) return { status: 500, text: envelope(upgrade, processingFault('VersionMismatch', message)) };
+  const fault = `<s:Fault><faultcode>s:VersionMismatch</faultcode><faultstring>${escaped(message)}</faultstring></s:Fault>`;
+  const text = `<?xml version="1.0"?><s:Envelope xmlns:s="${soap11Namespace}"><s:Header>${upgrade}</s:Header><s:Body>${fault}</s:Body></s:Envelope>`;
+  return { status: 500, type: 'text/xml', text };
+}
+
+function jobOf([call]: readonly XmlElement[]): JobSpec {
   if (call?.name !== 'map' || call.namespace !== serviceNamespace)
     throw new Error(`There is one operation, map in ${serviceNamespace}, not "${call?.name ?? ''}".`);
   const textOf = (name: string) => child(call, name)?.text;

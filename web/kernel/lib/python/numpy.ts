@@ -1,5 +1,6 @@
 // NumPy values in JavaScript: numeric arrays are typed arrays, nested in lists if they have several dimensions.
 import { bytesIn } from '../bytes-in.ts';
+import { fromFloat16 } from '../float16.ts';
 import { entriesOf, first, scalar, utcDay, type Allocate, type Converters } from './converter.ts';
 import { dateOnly, withNanoseconds } from './exact-date.ts';
 
@@ -90,10 +91,4 @@ function timeOf(type: string, count: bigint): unknown {
   if (unit === 'D' || unit === 'W') return dateOnly(date);
   // Before 1970 the Date is rounded up, so the remainder is not a continuation of its digits.
   return nanoseconds < 0n ? date : withNanoseconds(date, Number(nanoseconds % 1_000_000n));
-}
-
-function fromFloat16(bits: number): number {
-  const [sign, exponent, fraction] = [bits >> 15 ? -1 : 1, (bits >> 10) & 31, (bits & 1_023) / 1_024];
-  if (exponent === 31) return fraction === 0 ? sign * Infinity : Number.NaN;
-  return sign * (exponent === 0 ? fraction * 2 ** -14 : (1 + fraction) * 2 ** (exponent - 15));
 }

@@ -1,0 +1,39 @@
+// Starts the server with the settings of its environment, and says where it is.
+import { X509Certificate } from 'node:crypto';
+import { networkInterfaces } from 'node:os';
+import { join, resolve } from 'node:path';
+import type { ServerCommand } from './arguments.ts';
+import { optionsFromEnvironment } from './environment.ts';
+import { lanAddresses } from './lan-address.ts';
+import { usualCertificateFile } from './lan-certificate.ts';
+import { localNetwork, wordsOfLan } from './lan.ts';
+import { startServer, type RunningServer } from './server.ts';
+
+/**
+ * `built` is the folder with site/ and previous/. `onListening` is called before the address is printed.
+ * @throws Error whose message is one line for a person
+ */
+export async function serve(
+  { environment, lan: isForLan }: Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'>,
+  built: string,
+  onListening: (server: RunningServer) => void = () => undefined,
+): Promise<RunningServer> {
+  const siteDirectory = resolve(environment.SITE_DIRECTORY || join(built, 'site'));
+  const previousSitesDirectory = resolve(environment.PREVIOUS_SITES || join(built, 'previous'));
+  const report = (message: string) => console.error(message);
+  const options = optionsFromEnvironment(environment);
+  const chosen = { host: environment.HOST ?? '', tls: options.tls };
+  const lan = isForLan
+    ? await localNetwork(lanAddresses(networkInterfaces()), chosen, usualCertificateFile(environment), Date.now())
+    : undefined;
+  const server = await startServer({ ...options, ...lan?.options, siteDirectory, previousSitesDirectory, report });
+  onListening(server);
+  const url = lan === undefined ? server.url : `https://${lan.address}:${server.port}`;
+  console.log(`Lull is at ${url}`);
+  if (lan === undefined) return server;
+  if (lan.problem !== '') report(lan.problem);
+  console.log(await wordsOfLan(lan, url, process.stdout.isTTY));
+  const fingerprint = new X509Certificate(lan.options.tls!.cert).fingerprint256.replaceAll(':', '').toLowerCase();
+  console.log(`For terminals and scripts on other machines, set LULL_URL=${url} LULL_CERTIFICATE=${fingerprint}`);
+  return server;
+}

@@ -1,0 +1,42 @@
+// Decides whether to trust a site whose certificate no authority has signed, such as that of `lull start --lan`.
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { connect } from 'node:tls';
+import { usualCertificateFile } from '../../signaling/lan-certificate.ts';
+import { LullError } from '../sdk/errors.ts';
+import type { Environment } from './folders.ts';
+
+const handshakeMsMax = 10_000;
+
+const fingerprintOf = ({ fingerprint256 }: X509Certificate) => normalised(fingerprint256);
+const normalised = (fingerprint: string) => fingerprint.replaceAll(':', '').toLowerCase();
+
+/**
+ * The site's certificate in PEM, if `pinned` is its SHA-256 fingerprint, or if this user's own `lull start --lan` made it.
+ * @throws LullError 'unreachable' otherwise
+ */
+export async function trustedCertificate(origin: string, pinned: string | undefined, env: Environment): Promise<string> {
+  const presented = await presentedBy(new URL(origin));
+  const own = await readFile(usualCertificateFile(env))
+    .then((pem) => fingerprintOf(new X509Certificate(pem)))
+    .catch(() => undefined);
+  if (fingerprintOf(presented) === (pinned === undefined ? own : normalised(pinned))) return presented.toString();
+  throw new LullError(
+    'unreachable',
+    pinned === undefined
+      ? `${origin} has a self-signed certificate. To trust it, set LULL_CERTIFICATE to the fingerprint that "lull start --lan" printed.`
+      : `The certificate of ${origin} does not have the fingerprint in LULL_CERTIFICATE.`,
+  );
+}
+
+/** Nothing is sent over this connection. */
+async function presentedBy({ hostname, port }: URL): Promise<X509Certificate> {
+  const socket = connect({ host: hostname.replaceAll(/[[\]]/g, ''), port: Number(port || 443), rejectUnauthorized: false });
+  try {
+    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(handshakeMsMax) });
+    return socket.getPeerX509Certificate()!;
+  } finally {
+    socket.destroy();
+  }
+}

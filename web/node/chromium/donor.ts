@@ -1,0 +1,46 @@
+// A donor in a headless Chromium of its own.
+import type { Page } from 'playwright-core';
+import { LullError } from '../../sdk/errors.ts';
+import type { Limits } from '../../sdk/types.ts';
+import { linkOf, type SiteAddress } from '../site.ts';
+import { followInvite } from './invite.ts';
+import { donate, Profile } from './profile.ts';
+import { argsFor } from './site-args.ts';
+
+export class Donor {
+  private constructor(
+    private readonly profile: Profile,
+    private readonly page: Page,
+    readonly name: string,
+  ) {}
+
+  /** @throws LullError 'unreachable' */
+  static async start(address: SiteAddress, limits: Partial<Limits>): Promise<Donor> {
+    let profile: Profile | undefined;
+    try {
+      profile = await Profile.open({ extraArgs: argsFor(address), leavesSignals: true });
+      const page = address.networkKey === null ? await profile.tab(address.origin) : await followInvite(profile, linkOf(address));
+      await donate(page, limits);
+      return new Donor(profile, page, await page.evaluate(() => globalThis.lull.self.name));
+    } catch (error) {
+      await profile?.close();
+      const [why] = (error instanceof Error ? error.message : String(error)).split('\n');
+      throw new LullError('unreachable', `No donor could be started at ${address.origin}: ${why}`);
+    }
+  }
+
+  /** Stops donating, and waits until others have what long items have reached here. `onWait` is called if that takes a while. */
+  async handOver(onWait: () => void): Promise<void> {
+    const { page } = this;
+    await page.evaluate(() => globalThis.lull.donate(false));
+    await page.waitForFunction(() => globalThis.lull.metrics().running.length === 0, undefined, { polling: 50 });
+    const isOver = () => globalThis.lull.metrics().handOver?.state !== 'sending';
+    if (await page.evaluate(isOver)) return;
+    onWait();
+    await page.waitForFunction(isOver, undefined, { polling: 50, timeout: 0 });
+  }
+
+  close(): Promise<void> {
+    return this.profile.close();
+  }
+}

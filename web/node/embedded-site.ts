@@ -1,0 +1,22 @@
+// A site inside this process, for a user who has none. It listens on loopback, and its network's key keeps other local users out.
+import { randomBytes } from 'node:crypto';
+import { optionsFromEnvironment } from '../../signaling/environment.ts';
+import { startServer } from '../../signaling/server.ts';
+import { networkKeyBytes } from '../kernel/lib/invite.ts';
+import { builtFile } from './built-files.ts';
+import type { Environment } from './folders.ts';
+import type { SiteAddress } from './site.ts';
+
+export interface EmbeddedSite {
+  readonly address: SiteAddress;
+  close(): Promise<void>;
+}
+
+export async function startEmbeddedSite({ PYTHON_PACKAGES }: Environment): Promise<EmbeddedSite> {
+  const options = optionsFromEnvironment({ PORT: '0', PYTHON_PACKAGES });
+  const server = await startServer({ ...options, siteDirectory: builtFile('site'), report: () => undefined });
+  return {
+    address: { origin: `http://127.0.0.1:${server.port}`, networkKey: randomBytes(networkKeyBytes).toString('hex') },
+    close: () => server.close(),
+  };
+}

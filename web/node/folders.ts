@@ -1,0 +1,11 @@
+// Where Lull keeps files on the user's machine.
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export const configFolder = (env: Environment): string =>
+  join(env['XDG_CONFIG_HOME'] || env['APPDATA'] || join(homedir(), '.config'), 'lull');
+
+export const cacheFolder = (env: Environment): string =>
+  join(env['XDG_CACHE_HOME'] || env['LOCALAPPDATA'] || join(homedir(), '.cache'), 'lull');

@@ -1,0 +1,3 @@
+// What `import ... from 'lull'` gives in Node.
+export { connect, type NodeConnectOptions, type NodeNet } from './connect.ts';
+export { ItemError, LullError } from '../sdk/errors.ts';

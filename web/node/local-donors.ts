@@ -1,0 +1,55 @@
+// The user's own cores, as donors that run only this user's jobs.
+import { availableParallelism, totalmem } from 'node:os';
+import type { IdentityId } from '../kernel/lib/ids.ts';
+import { redundancyMax } from '../kernel/limits.ts';
+import type { JobSpec, Limits } from '../sdk/types.ts';
+import { Donor } from './chromium/donor.ts';
+import type { SiteAddress } from './site.ts';
+
+const unlimitedMiB = 2 ** 30;
+
+/** How many different donors a job needs. */
+export const quorumOf = ({ redundancy = 1 }: Pick<JobSpec, 'redundancy'>): number =>
+  typeof redundancy === 'number' ? Math.min(redundancy, redundancyMax) : 2;
+
+export class LocalDonors {
+  readonly #donors: Promise<Donor>[] = [];
+
+  constructor(
+    private readonly address: SiteAddress,
+    private readonly submitter: IdentityId,
+  ) {}
+
+  /** The first donor takes all cores. Those that a checked job needs in addition share them with it. @throws LullError 'unreachable' */
+  async ensure(count: number): Promise<void> {
+    while (this.#donors.length < count)
+      this.#donors.push(
+        Donor.start(this.address, this.#limits(Math.ceil(availableParallelism() / (this.#donors.length === 0 ? 1 : count)))),
+      );
+    await Promise.all(this.#donors);
+  }
+
+  /** With `handsOver`, unfinished items first go to other donors. */
+  async close(handsOver: boolean): Promise<void> {
+    const close = async (donor: Donor) => {
+      if (handsOver) await donor.handOver(() => undefined).catch(() => undefined);
+      await donor.close();
+    };
+    await Promise.allSettled(this.#donors.splice(0).map((starting) => starting.then(close)));
+  }
+
+  /** The user has asked for this work, so the limits that spare a volunteer do not apply. */
+  #limits(cores: number): Partial<Limits> {
+    return {
+      cores,
+      jobs: 'followed',
+      follow: [this.submitter],
+      memoryMiB: Math.floor(totalmem() / 2 ** 20),
+      storageMiB: unlimitedMiB,
+      uploadMiBPerDay: unlimitedMiB,
+      downloadMiBPerDay: unlimitedMiB,
+      onBattery: true,
+      onMetered: true,
+    };
+  }
+}

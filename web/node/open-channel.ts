@@ -1,0 +1,34 @@
+// Starts a kernel for a site: in this process if possible, otherwise the site's own in a headless browser.
+import type { Site } from '../adapters/site-config.ts';
+import { protocolVersion } from '../kernel/limits.ts';
+import type { Channel } from './channel.ts';
+import type { Environment } from './folders.ts';
+import type { OpenedSite } from './open-site.ts';
+import { answersOverUdp } from './peer/udp-probe.ts';
+import { siteFetch } from './site.ts';
+
+/** @throws LullError 'unreachable' */
+export async function openChannel(opened: OpenedSite, identity: string, env: Environment): Promise<Channel> {
+  let obstacle = await obstacleTo(opened, env);
+  if (obstacle === undefined) {
+    const peer = await import('./peer/peer-channel.ts').catch(() => undefined);
+    if (peer !== undefined) return peer.openPeerChannel({ ...opened, identity });
+    obstacle = 'node-datachannel does not load on this machine';
+  }
+  if (env['LULL_DEBUG']) console.error(`lull: ${obstacle}, so a browser is used.`);
+  return (await import('./chromium/browser-channel.ts')).openBrowserChannel(opened.address, identity, obstacle);
+}
+
+async function obstacleTo(opened: OpenedSite, env: Environment): Promise<string | undefined> {
+  if (env['LULL_PEER'] === 'browser') return 'LULL_PEER is set';
+  if (opened.site.protocol !== protocolVersion) return 'The site runs another version of Lull';
+  // All that a browser adds is TURN over TCP, so without a relay there is nothing to fall back on.
+  if (opened.site.hasRelay && !(await answersOverUdp(await iceUrlsOf(opened)))) return 'UDP is blocked';
+  return undefined;
+}
+
+async function iceUrlsOf({ address, site }: OpenedSite): Promise<string[]> {
+  const fetchTurn = async () => (await (await siteFetch(address)('/turn.json')).json()) as Site['iceServers'][number] | null;
+  const turn = site.turn ? await fetchTurn().catch(() => null) : null;
+  return [...site.iceServers, ...(turn ? [turn] : [])].flatMap(({ urls }) => urls);
+}

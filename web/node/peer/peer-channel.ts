@@ -1,0 +1,42 @@
+// Serves the API from a peer in this process. Messages pass by reference, because Node cannot clone a file that is on disk.
+import { watchChanges } from '../../embed/changes.ts';
+import { EmbedHost } from '../../embed/host.ts';
+import type { Port } from '../../sdk/remote/port-calls.ts';
+import { PortEvents, type Channel } from '../channel.ts';
+import { startPeer, type PeerOptions } from './peer.ts';
+
+/** The limits of a frame protect a person's browser from a stranger's page. Here both ends belong to the user. */
+const unlimited = { perSecond: 1e9, burst: 1e9 };
+
+function portPair(): [Port, Port] {
+  const [a, b] = [new PortEvents(), new PortEvents()];
+  const end = (here: PortEvents, there: PortEvents): Port => ({
+    postMessage: (message) => queueMicrotask(() => there.emit('message', message)),
+    addEventListener: here.addEventListener,
+    start: () => undefined,
+    close: () => queueMicrotask(() => there.emit('close')),
+  });
+  return [end(a, b), end(b, a)];
+}
+
+export async function openPeerChannel(options: PeerOptions): Promise<Channel> {
+  const peer = await startPeer(options);
+  const [port, hostPort] = portPair();
+  const host = new EmbedHost({
+    lull: peer.lull,
+    port: hostPort,
+    clock: peer.kernel.clock,
+    watch: (listener) => watchChanges(peer.kernel, listener),
+    exportIdentity: () => Promise.resolve(options.identity),
+    kept: true,
+    readsAnyJob: true,
+    allowances: { messages: unlimited, calls: unlimited, costly: unlimited },
+  });
+  return {
+    port,
+    close() {
+      host.stop();
+      return peer.stop();
+    },
+  };
+}

@@ -1,0 +1,109 @@
+// The kernel in Node, on node-datachannel. It submits, reads and stores, and has no sandbox, so it never runs a stranger's code.
+// Importing this module fails where the library's binary does not load.
+import { readFile } from 'node:fs/promises';
+import { networkInterfaces, totalmem } from 'node:os';
+import { join } from 'node:path';
+import { proxy } from 'comlink';
+import { ErasureCoder } from '../../../worker/erasure.ts';
+import { packPage } from '../../../worker/item-pages.ts';
+import { countLines } from '../../../worker/text-lines.ts';
+import { browserClock } from '../../adapters/browser-clock.ts';
+import { browserRandom } from '../../adapters/browser-random.ts';
+import { clockAheadMs } from '../../adapters/right-time.ts';
+import type { Site } from '../../adapters/site-config.ts';
+import { signerOfSeed, webDigest } from '../../adapters/web-crypto.ts';
+import { workerCoder } from '../../adapters/worker-coder.ts';
+import { bareMachine, noSandbox } from '../../embed/bare-machine.ts';
+import { kernelStarter } from '../../kernel-starter.ts';
+import { bytesOfHex } from '../../kernel/lib/bytes.ts';
+import { networkIdOf, publicNetwork } from '../../kernel/lib/network-key.ts';
+import { memoryStorage } from '../../kernel/memory-storage.ts';
+import type { Platform, Storage } from '../../kernel/platform.ts';
+import type { InputCodec } from '../../sdk/inputs.ts';
+import { createLull } from '../../sdk/lull.ts';
+import { PageKernel } from '../../sdk/page-kernel.ts';
+import type { Rewrite } from '../../sdk/stoppable-programs.ts';
+import type { Lull } from '../../sdk/types.ts';
+import { cacheFolder } from '../folders.ts';
+import { trustCertificate } from '../shims/web-socket.ts';
+import { allowIceServer, useLoopback } from '../shims/webrtc.ts';
+import { siteFetch, type SiteAddress } from '../site.ts';
+import { inThread, threadFile } from './in-thread.ts';
+import { cachedRewrite } from './rewrite-cache.ts';
+
+export interface PeerOptions {
+  readonly address: SiteAddress;
+  readonly site: Site;
+  /** The identity's secret, 64 hex digits. */
+  readonly identity: string;
+  /** Default: memory. The peer does not close it. */
+  readonly storage?: Storage;
+}
+
+export interface Peer {
+  readonly lull: Lull;
+  readonly kernel: PageKernel;
+  /** Says goodbye to the group. Nothing of the peer keeps the process alive afterwards. */
+  stop(): Promise<void>;
+}
+
+const memoryStorageBytesMax = 2 ** 30;
+
+const codec: InputCodec = {
+  countLines: async (...input) => countLines(...input),
+  packPage: async (...input) => packPage(...input),
+  packTable: (...input) => inThread(async (tasks) => tasks.packTable(...input)),
+};
+
+const rewrite: Rewrite = (program, onProgress, signal) => inThread(async (tasks) => tasks.tryRewrite(program, proxy(onProgress)), signal);
+
+/** Standard error belongs to the user's program, so only bugs are written there unless LULL_DEBUG is set. */
+const report: Platform['report'] = (level, message, detail) => {
+  if (level === 'bug' || process.env['LULL_DEBUG']) console.error(`lull: ${level}: ${message}`, detail ?? '');
+};
+
+const isOffline = () => Object.values(networkInterfaces()).every((addresses = []) => addresses.every(({ internal }) => internal));
+
+/** `lull.ready` tells when it has joined a group, or why it could not start. */
+export async function startPeer({ address, site, identity, storage }: PeerOptions): Promise<Peer> {
+  const access = { url: new URL(address.origin), fetch: siteFetch(address) };
+  if (address.certificate !== undefined) trustCertificate(access.url.host, address.certificate);
+  if (isOffline()) useLoopback();
+  const networkKey = address.networkKey === null ? undefined : bytesOfHex(address.networkKey);
+  const joined =
+    networkKey === undefined ? { network: publicNetwork } : { network: await networkIdOf(webDigest.sha256, networkKey), networkKey };
+  const [signer, aheadMs] = await Promise.all([signerOfSeed(bytesOfHex(identity)), clockAheadMs(access)]);
+
+  const [random, clock, erasure] = [browserRandom(), browserClock(null), new ErasureCoder()];
+  clock.correct(aheadMs);
+  const kernel = new PageKernel(clock, random, codec, () => undefined);
+  // The thread's file names the rewriter's chunk by its hash.
+  const cached = cachedRewrite(rewrite, join(cacheFolder(process.env), 'stoppable'), () => readFile(threadFile));
+  const lull = createLull(
+    Object.assign(kernel, { runsCode: false, rewrite: cached, signerOf: signerOfSeed, rates: site.rates, fetch: access.fetch }),
+  );
+  const start = kernelStarter({
+    clock,
+    random,
+    signer,
+    site,
+    access,
+    joined,
+    report,
+    coder: workerCoder((run) => run({ codeSlices: (task) => erasure.code(task) })),
+    machine: bareMachine,
+    sandbox: () => noSandbox,
+    relay: { isOn: () => false },
+    checkIceServer: allowIceServer,
+  });
+  const store = storage ?? memoryStorage(random, { quotaBytes: Math.min(memoryStorageBytesMax, totalmem() / 4) });
+  void kernel.run(() => start(store, 'speaker'));
+  return {
+    lull,
+    kernel,
+    async stop() {
+      await kernel.stop();
+      clock.stop();
+    },
+  };
+}

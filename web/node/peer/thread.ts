@@ -1,0 +1,11 @@
+// The entry of a worker thread, for work that would block the kernel for seconds. No foreign code runs here.
+import { parentPort } from 'node:worker_threads';
+import { expose } from 'comlink';
+import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
+import { packTable } from '../../../worker/table-pages.ts';
+import { tryRewrite } from '../../rewriter/rewritten.ts';
+
+const tasks = { packTable, tryRewrite };
+
+export type ThreadTasks = typeof tasks;
+expose(tasks, nodeEndpoint(parentPort!));

@@ -1,0 +1,24 @@
+// The entry of the thread that runs a reduce step. It gives the browser's script what a Web Worker has.
+import { parentPort } from 'node:worker_threads';
+import { reduceWorkerScript } from '../sdk/remote/reduce.ts';
+import { messageReader, messageWriter } from './message-codec.ts';
+import { ImageData } from './shims/image-data.ts';
+
+const port = parentPort!;
+const postMessage = messageWriter(
+  async (frame) => port.postMessage(frame),
+  (error) => postMessage({ ok: false, message: String(error) }),
+);
+const scope = Object.assign(globalThis, {
+  self: globalThis,
+  ImageData,
+  postMessage,
+  onmessage: null as ((event: { data: unknown }) => void) | null,
+});
+// Standard output belongs to the results.
+console.log = console.info = console.debug = console.error;
+await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(reduceWorkerScript)}`);
+port.on(
+  'message',
+  messageReader((data) => scope.onmessage!({ data })),
+);

@@ -1,0 +1,49 @@
+// WebRTC for the browser adapters and PeerJS. The build injects these in place of the globals, so the user's process keeps its own.
+import * as native from 'node-datachannel/polyfill';
+
+// The library's handler of channel errors expects this global, and would otherwise crash the process.
+globalThis.RTCError ??= native.RTCError as unknown as typeof RTCError;
+
+/** PeerJS makes a trial connection with public servers when it loads, so only servers that a site has named are ever used. */
+const allowedUrls = new Set<string>();
+let bindAddress: string | undefined;
+
+/** @throws Error for a server that the library cannot use */
+export function allowIceServer({ urls }: RTCIceServer): void {
+  for (const url of [urls].flat()) {
+    if (!/^(?:stun|turn):/.test(url) || url.includes('transport=tcp')) throw new Error('Only STUN and TURN over UDP are supported.');
+    allowedUrls.add(url);
+  }
+}
+
+/** The library leaves out the loopback address, which is the only one of a machine that is offline. */
+export function useLoopback(): void {
+  bindAddress = '127.0.0.1';
+}
+
+function usableServers(servers: readonly RTCIceServer[] = []): RTCIceServer[] {
+  return servers.flatMap(({ urls, username, credential }) =>
+    [urls]
+      .flat()
+      .filter((url) => allowedUrls.has(url))
+      // The library pastes the credentials into a URL, and Lull's user names contain a colon.
+      .map((url) => ({
+        urls: [url],
+        ...(username && credential && { username: encodeURIComponent(username), credential: encodeURIComponent(credential) }),
+      })),
+  );
+}
+
+export class RTCPeerConnection extends native.RTCPeerConnection {
+  constructor(config: RTCConfiguration = {}) {
+    super({ ...config, iceServers: usableServers(config.iceServers), ...(bindAddress && { bindAddress }) });
+  }
+
+  /** The library calls a candidate's address `ip`. */
+  override async getStats(): Promise<RTCStatsReport> {
+    const report = (await super.getStats()) as ReadonlyMap<string, { readonly ip?: string }>;
+    return new Map([...report].map(([id, entry]) => [id, { address: entry.ip, ...entry }]));
+  }
+}
+
+export const { RTCSessionDescription } = native;

@@ -1,0 +1,47 @@
+// A site as Node reaches it: its address, the private network, and requests that trust a classroom's self-signed certificate.
+import { get as httpGet, type IncomingMessage } from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { parseInvite } from '../kernel/lib/invite.ts';
+import { badInput } from '../sdk/errors.ts';
+
+export const defaultSiteUrl = 'http://localhost:8787';
+
+const requestMsMax = 60_000;
+
+export interface SiteAddress {
+  readonly origin: string;
+  /** The key of a private network, 64 hex digits. */
+  readonly networkKey: string | null;
+  /** The site's certificate in PEM, if the user trusts it although no authority has signed it. */
+  readonly certificate?: string | undefined;
+}
+
+/** @throws LullError 'bad-input' */
+export function parseSiteUrl(url: string | URL): SiteAddress {
+  const parsed = URL.canParse(url) ? new URL(url) : undefined;
+  if (parsed?.protocol !== 'http:' && parsed?.protocol !== 'https:')
+    throw badInput(`"${String(url).slice(0, 200)}" is not the address of a site. It must begin with http:// or https://.`);
+  const invite = parseInvite(parsed.hash);
+  if (invite === 'damaged') throw badInput('The invite link is damaged: it does not hold a whole key.');
+  return { origin: parsed.origin, networkKey: invite?.key ?? null };
+}
+
+/** The link by which a browser joins the same network. */
+export const linkOf = ({ origin, networkKey }: SiteAddress): string => (networkKey === null ? origin : `${origin}/#join=${networkKey}`);
+
+/** GET requests for paths of the site. Node's own `fetch` cannot be given a certificate. */
+export function siteFetch({ origin, certificate }: SiteAddress) {
+  return async (path: string, { signal }: Pick<RequestInit, 'signal'> = {}): Promise<Response> => {
+    const get = origin.startsWith('https:') ? (await import('node:https')).get : httpGet;
+    const options = {
+      ...(certificate !== undefined && { ca: certificate }),
+      signal: signal ?? AbortSignal.timeout(requestMsMax),
+      agent: false,
+    };
+    const response = await new Promise<IncomingMessage>((resolve, reject) =>
+      get(new URL(path, origin), options, resolve).on('error', reject),
+    );
+    const body = await buffer(response);
+    return new Response(body.length === 0 ? null : body, { status: response.statusCode! });
+  };
+}

@@ -1,0 +1,138 @@
+// `lull host`, `lull call` and `lull apps`.
+import { appSettings, type AppSettings } from '../../api/app-spec.ts';
+import { parseJson } from '../../kernel/lib/exact-json.ts';
+import { parseInvite } from '../../kernel/lib/invite.ts';
+import { defaultSiteUrl } from '../../node/site.ts';
+import { credentialIn } from '../../text/app-link.ts';
+import { flagHelpOf, optionsIn, UsageError, type CommandDefinition, type Invocation } from './definition.ts';
+import { siteFlags, siteOf, siteUrlOf, type OfSite } from './site-flags.ts';
+import { programFlag, sharedFlag } from './submit.ts';
+
+export interface HostCommand extends OfSite {
+  readonly kind: 'host';
+  /** The file of a module, or a command line. */
+  readonly code: string;
+  readonly shared: readonly string[];
+  readonly programs: readonly string[];
+  readonly settings: AppSettings;
+  /** The app of which this is the next version. */
+  readonly upgrades: string | undefined;
+}
+
+export interface CallCommand extends OfSite {
+  readonly kind: 'call';
+  readonly id: string;
+  readonly credential: string | undefined;
+  /** Undefined: each line of standard input. */
+  readonly line: string | undefined;
+  /** Lines are texts, even if they look like JSON. */
+  readonly sendsText: boolean;
+  /** Answers are JSON, even if they are texts. */
+  readonly printsJson: boolean;
+}
+
+/** With the number of words that follow the app. */
+const actions = { end: 0, restart: 0, grant: 1, revoke: 1 } as const;
+
+interface OwnerAction {
+  readonly action: keyof typeof actions;
+  readonly id: string;
+  /** Of a caller. */
+  readonly name: string;
+}
+
+export interface AppsCommand extends OfSite {
+  readonly kind: 'apps';
+  readonly change?: OwnerAction;
+}
+
+export type AppCommand = HostCommand | CallCommand | AppsCommand;
+
+/** A link also says which site it is, unless --url does. */
+function siteAndIdOf(app: string, invocation: Invocation): OfSite & { readonly id: string } {
+  const site = siteOf(invocation);
+  const [, origin, id] = /^(?:(https?:\/\/[^/]+)\/apps\/)?([0-9a-f]{64})(?:#.*)?$/.exec(app) ?? [];
+  if (id === undefined) throw new UsageError('An app is named by its id of 64 hex digits, or by the link to its page.');
+  const namesSite =
+    origin !== undefined &&
+    !invocation.flags.has('url') &&
+    (origin !== new URL(site.url ?? defaultSiteUrl).origin || parseInvite(new URL(app).hash) !== undefined);
+  return { ...site, id, url: namesSite ? siteUrlOf(app.replace(/#credential=.*/, '')) : site.url };
+}
+
+const host: CommandDefinition<HostCommand> = {
+  name: 'host',
+  usage: '<module or command>',
+  summary: "Keep an app alive in donors' tabs, and print its id",
+  details: 'A module exports onCall(call, state). A command runs a compiled program that answers each line of its input.',
+  examples: ['lull host poll.mjs --replicas 5', "lull host 'sqlite3 notes.db'", 'lull host poll.mjs --upgrade $APP'],
+  flags: {
+    App: {
+      ...flagHelpOf(appSettings),
+      '--args <json>': appSettings.args.description,
+      ...sharedFlag,
+      ...programFlag,
+      '--upgrade <app>': 'Replace the code of that app, which keeps its state.',
+    },
+    Site: siteFlags,
+  },
+  parse(invocation) {
+    const { words, flags } = invocation;
+    const [code, more] = words;
+    if (code === undefined || more !== undefined)
+      throw new UsageError("Name one module, or one command in quotes: lull host app.mjs, lull host 'sqlite3 notes.db'");
+    const [upgraded, args] = [flags.last('upgrade'), flags.json('args')];
+    const { id: upgrades, ...site } = upgraded === undefined ? { ...siteOf(invocation), id: undefined } : siteAndIdOf(upgraded, invocation);
+    const settings = { ...optionsIn(appSettings, flags), ...(args !== undefined && { args: parseJson(args) }) };
+    return { kind: 'host', ...site, code, shared: flags.all('shared'), programs: flags.all('program'), settings, upgrades };
+  },
+};
+
+const call: CommandDefinition<CallCommand> = {
+  name: 'call',
+  usage: '<app> [line]',
+  summary: 'Call an app and print its answer',
+  details:
+    'The app is named by its id or link. Without a line, each line of standard input is a call. LULL_CREDENTIAL holds an invitation.',
+  examples: ["lull call $APP 'select count(*) from notes'", 'lull call $APP --json < calls.ndjson'],
+  flags: {
+    Calls: { '--lines': 'Send each line as a text, even if it is JSON.', '--json': 'Print one line of JSON per call; null if it failed.' },
+    Site: siteFlags,
+  },
+  parse(invocation) {
+    const { words, flags, env } = invocation;
+    const [app, line, more] = words;
+    if (app === undefined || more !== undefined) throw new UsageError("Name the app, and one call in quotes: lull call <app> 'select 1'");
+    const credential = credentialIn(app) ?? (env['LULL_CREDENTIAL'] || undefined);
+    return {
+      kind: 'call',
+      ...siteAndIdOf(app, invocation),
+      credential,
+      line,
+      sendsText: flags.has('lines'),
+      printsJson: flags.has('json'),
+    };
+  },
+};
+
+const apps: CommandDefinition<AppsCommand> = {
+  name: 'apps',
+  usage: '[action app [name]]',
+  summary: 'List apps as lines of JSON, or manage one of yours',
+  details:
+    'The actions are end <app>, restart <app>, grant <app> <name> and revoke <app> <name>. grant prints a credential for the caller.',
+  examples: ['lull apps', 'lull apps grant $APP Ada', 'lull apps end $APP'],
+  flags: { Site: siteFlags },
+  parse(invocation) {
+    const [first, ...rest] = invocation.words;
+    if (first === undefined) return { kind: 'apps', ...siteOf(invocation) };
+    const [app = '', name = ''] = rest;
+    const action = first as OwnerAction['action'];
+    if (rest.length - 1 !== actions[action])
+      throw new UsageError('After "lull apps" comes nothing, or: end <app>, restart <app>, grant <app> <name>, revoke <app> <name>.');
+    const { id, ...site } = siteAndIdOf(app, invocation);
+    return { kind: 'apps', ...site, change: { action, id, name } };
+  },
+};
+
+export const appCommands = [host, call, apps];

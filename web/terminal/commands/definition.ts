@@ -1,0 +1,115 @@
+// What a command is: its help, its flags, and how its arguments become data.
+import { valueProblem, type Option, type Options } from '../../api/option.ts';
+import { parseJson } from '../../kernel/lib/exact-json.ts';
+import type { Environment } from '../../node/folders.ts';
+
+/** The arguments are wrong. The message is for the user. */
+export class UsageError extends Error {}
+
+/** Help by usage, such as `{ '--out <folder>': '...' }`. */
+export type FlagHelp = Readonly<Record<string, string>>;
+
+export interface Invocation {
+  /** The positional arguments. */
+  readonly words: readonly string[];
+  readonly flags: Flags;
+  /** From the first ::: or :::: on. */
+  readonly lists: readonly string[];
+  readonly env: Environment;
+  /** Reports that these flags, if any were given, have no effect. */
+  readonly ignore: (names: readonly string[], why: string) => void;
+}
+
+export interface CommandDefinition<Command> {
+  readonly name: string;
+  /** What follows the name. */
+  readonly usage: string;
+  readonly summary: string;
+  readonly details?: string;
+  readonly examples: readonly string[];
+  /** By heading. */
+  readonly flags: Readonly<Record<string, FlagHelp>>;
+  /** @throws UsageError */
+  parse(invocation: Invocation): Command;
+}
+
+export const flagName = (usage: string): string => usage.slice(2).split(' ')[0]!;
+
+/** The flags that were given, by name. Each has all its values in order; a flag without a value has ''. */
+export class Flags {
+  constructor(private readonly given: ReadonlyMap<string, readonly string[]>) {}
+
+  has(name: string): boolean {
+    return this.given.has(name);
+  }
+
+  all(name: string): readonly string[] {
+    return this.given.get(name) ?? [];
+  }
+
+  last(name: string): string | undefined {
+    return this.all(name).at(-1);
+  }
+
+  /** The text of a flag that must be JSON. @throws UsageError */
+  json(name: string): string | undefined {
+    const text = this.last(name);
+    try {
+      if (text !== undefined) parseJson(text);
+      return text;
+    } catch {
+      throw new UsageError(`--${name} must be JSON, such as '{"by":2}', not "${text}".`);
+    }
+  }
+}
+
+/** @throws UsageError */
+export function integerOf(label: string, text: string, min: number, max = Infinity): number {
+  const value = Number(text);
+  if (Number.isSafeInteger(value) && value >= min && value <= max && text.trim() !== '') return value;
+  throw new UsageError(`${label} must be an integer ${max < Infinity ? `from ${min} to ${max}` : `of at least ${min}`}, not "${text}".`);
+}
+
+/** A plain boolean can also be turned off. */
+const negationOf = ({ flag, schema }: Option) => (schema.type === 'boolean' ? `no-${flagName(flag!.usage)}` : undefined);
+
+/** The flags of a table of web/api. */
+export function flagHelpOf(options: Options): FlagHelp {
+  const entries = Object.values(options).flatMap((option): [string, string][] => {
+    if ('fields' in option) return Object.entries(flagHelpOf(option.fields));
+    if (option.flag === undefined) return [];
+    const negation = negationOf(option);
+    return [
+      [option.flag.usage, option.flag.help ?? option.description],
+      ...(negation ? [[`--${negation}`, 'The opposite.'] as [string, string]] : []),
+    ];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** The options of a table of web/api that `flags` set. @throws UsageError */
+export function optionsIn(options: Options, flags: Flags): Record<string, unknown> {
+  const entries = Object.entries(options).flatMap(([name, option]) => {
+    const value = 'fields' in option ? optionsIn(option.fields, flags) : valueIn(option, flags);
+    const isAbsent = value === undefined || ('fields' in option && Object.keys(value as object).length === 0);
+    return isAbsent ? [] : [[name, value] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+function valueIn(option: Option, flags: Flags): unknown {
+  const { flag } = option;
+  if (flag === undefined) return undefined;
+  const name = flagName(flag.usage);
+  if (flags.has(negationOf(option) ?? '')) return false;
+  const text = flags.last(name);
+  if (text === undefined) return undefined;
+  const { parse = flag.usage.includes(' ') ? String : () => true, expected = option.expected } = flag;
+  try {
+    const value = parse(text);
+    if (valueProblem(name, option, value) === undefined) return value;
+  } catch {
+    // Text that cannot be parsed gets the same error.
+  }
+  throw new UsageError(`--${name} must be ${expected}, not "${text.slice(0, 60)}".`);
+}

@@ -1,0 +1,36 @@
+// `lull donors`.
+import { donorLimits } from '../../api/donor-limits.ts';
+import { defaultSiteUrl } from '../../node/site.ts';
+import type { Limits } from '../../sdk/types.ts';
+import { flagHelpOf, integerOf, optionsIn, UsageError, type CommandDefinition } from './definition.ts';
+import { siteOf, urlFlag } from './site-flags.ts';
+
+export interface DonorsCommand {
+  readonly kind: 'donors';
+  readonly url: string;
+  readonly count: number;
+  /** Of each. */
+  readonly limits: Partial<Limits>;
+}
+
+/** Each is a browser. */
+const donorsMax = 64;
+
+export const donors: CommandDefinition<DonorsCommand> = {
+  name: 'donors',
+  usage: '[count]',
+  summary: 'Donate this machine in headless browsers, until Ctrl-C',
+  details: 'Starts three donors unless you give a count. Each has its own identity and limits, and one core by default.',
+  examples: ['lull donors 1 --cores 8 --memory 4096', 'lull donors 1 --url https://lull.example --share-of-time 50'],
+  flags: { 'Limits of each donor': flagHelpOf(donorLimits), Site: urlFlag },
+  parse(invocation) {
+    const [count = '3', more] = invocation.words;
+    if (more !== undefined) throw new UsageError(`Unexpected argument "${more}": lull donors takes only a count.`);
+    return {
+      kind: 'donors',
+      url: siteOf(invocation).url ?? defaultSiteUrl,
+      count: integerOf('The number of donors', count, 1, donorsMax),
+      limits: optionsIn(donorLimits, invocation.flags),
+    };
+  },
+};

@@ -1,0 +1,82 @@
+// The commands for jobs that exist.
+import { isHex64 } from '../../kernel/lib/ids.ts';
+import { integerOf, UsageError, type CommandDefinition, type FlagHelp } from './definition.ts';
+import { outputFlags, outputOf, type OutputOptions } from './output-flags.ts';
+import { siteFlags, siteOf, type OfSite } from './site-flags.ts';
+
+export interface JobCommand extends OfSite, OutputOptions {
+  readonly kind: 'status' | 'results' | 'logs' | 'pause' | 'resume' | 'cancel' | 'retry';
+  readonly id: string;
+  /** Only what the job's reduce step makes of all values. */
+  readonly reduced: boolean;
+  /** Prints the results that exist, without waiting for the rest. */
+  readonly partial: boolean;
+  /** The items to retry; undefined for all that failed. */
+  readonly items: readonly number[] | undefined;
+}
+
+export interface ListCommand extends OfSite {
+  readonly kind: 'jobs';
+  readonly json: boolean;
+}
+
+const ofJob = (
+  kind: JobCommand['kind'],
+  summary: string,
+  examples = [`lull ${kind} $JOB`],
+  output?: FlagHelp,
+): CommandDefinition<JobCommand> => ({
+  name: kind,
+  usage: kind === 'retry' ? '<id> [item ...]' : '<id>',
+  summary,
+  examples,
+  flags: { ...(output && { Output: output }), Site: siteFlags },
+  parse(invocation) {
+    const { words, flags } = invocation;
+    const [id = '', ...items] = words;
+    if (!isHex64(id) || (items.length > 0 && kind !== 'retry'))
+      throw new UsageError(`lull ${kind} needs the id of one job, which has 64 hex digits.`);
+    return {
+      kind,
+      id,
+      ...siteOf(invocation),
+      ...outputOf(flags, 'json'),
+      reduced: flags.has('reduced'),
+      partial: flags.has('partial'),
+      items: items.length === 0 ? undefined : items.map((item) => integerOf('An item', item, 0)),
+    };
+  },
+});
+
+const list: CommandDefinition<ListCommand> = {
+  name: 'jobs',
+  usage: '',
+  summary: 'List your jobs, newest first',
+  examples: ['lull jobs', 'lull jobs --json | jq -r .id'],
+  flags: { Output: { '--json': 'One line of JSON per job, as lull status prints it.' }, Site: siteFlags },
+  parse(invocation) {
+    const [word] = invocation.words;
+    if (word !== undefined) throw new UsageError(`Unexpected argument "${word}": for one job, use lull status.`);
+    return { kind: 'jobs', ...siteOf(invocation), json: invocation.flags.has('json') };
+  },
+};
+
+export const jobCommands = [
+  list,
+  ofJob('status', "Print a job's state and progress as one line of JSON"),
+  ofJob(
+    'results',
+    "Print a job's results in input order, as they arrive",
+    ['lull results $JOB --csv > results.csv', 'lull results $JOB --partial'],
+    {
+      ...outputFlags,
+      '--partial': 'Print the results that exist now, without waiting for the rest.',
+      '--reduced': "Print only what the job's reduce step makes of all values.",
+    },
+  ),
+  ofJob('logs', 'Print the warnings and log lines of the finished items'),
+  ofJob('pause', 'Pause a job'),
+  ofJob('resume', 'Resume a paused job'),
+  ofJob('cancel', 'Cancel a job; its results are lost'),
+  ofJob('retry', 'Run the failed items of a job again, or those listed', ['lull retry $JOB', 'lull retry $JOB 0 17']),
+];

@@ -1,0 +1,41 @@
+// `lull start` and `lull operator`, which the server carries out.
+import { UsageError, type CommandDefinition } from './definition.ts';
+
+export interface ServeCommand {
+  readonly kind: 'start';
+  readonly port: string | undefined;
+  readonly lan: boolean;
+}
+
+export const start: CommandDefinition<ServeCommand> = {
+  name: 'start',
+  usage: '',
+  summary: 'Serve a site, by default at http://localhost:8787',
+  details: `Other settings are environment variables: HOST, TLS_CERT, TLS_KEY, ICE_SERVERS, STUN_PORT, STUN_PUBLIC_PORT, TURN_SERVERS, TURN_SECRET, \
+TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, SITE_DIRECTORY, REDIS_URL, REGION, RATES, GROUP_PEERS_MAX, SOCKETS_MAX and \
+SOCKETS_PER_ADDRESS_MAX.`,
+  examples: ['lull start --port 8080', 'lull start --lan'],
+  flags: {
+    Site: {
+      '--port <n>': 'Default: PORT, or 8787.',
+      '--lan': 'Serve the local network over HTTPS with a self-signed certificate, and print the address as a QR code.',
+    },
+  },
+  parse({ words, flags }) {
+    if (words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}": lull start takes only options.`);
+    return { kind: 'start', port: flags.last('port'), lan: flags.has('lan') };
+  },
+};
+
+/** Only for its help: lull.mjs hands the command to the server. */
+export const operator: CommandDefinition<never> = {
+  name: 'operator',
+  usage: '[command]',
+  summary: "Manage a site's deny list and reports",
+  details: 'Without a command, it lists them. OPERATOR_DIRECTORY names the folder with the keys and lists.',
+  examples: ['lull operator'],
+  flags: {},
+  parse() {
+    throw new UsageError('"operator" must be the first argument.');
+  },
+};

@@ -1,0 +1,45 @@
+// `lull usage`.
+import { isHex64 } from '../../kernel/lib/ids.ts';
+import type { UsageOptions } from '../../sdk/usage-types.ts';
+import { UsageError, type CommandDefinition } from './definition.ts';
+import { formOf } from './output-flags.ts';
+import { siteFlags, siteOf, type OfSite } from './site-flags.ts';
+
+export interface UsageCommand extends OfSite {
+  readonly kind: 'usage';
+  readonly options: UsageOptions;
+  readonly form: 'table' | 'csv' | 'json';
+}
+
+export const usage: CommandDefinition<UsageCommand> = {
+  name: 'usage',
+  usage: '[id]',
+  summary: 'Show what your jobs and calls have used, or one job or app',
+  examples: ['lull usage --by month', 'lull usage $JOB --csv'],
+  flags: {
+    Statement: {
+      '--by <rows>': 'job, giver, team or month. Default: job, or giver with an id.',
+      '--month <month>': 'Only that month, such as 2026-03.',
+      '--team <link>': 'A team for --by team. Repeatable.',
+      '--files': "With a job's id: also what went through each file.",
+      '--csv': 'Exact figures as CSV.',
+      '--json': 'Exact figures as JSON.',
+    },
+    Site: siteFlags,
+  },
+  parse(invocation) {
+    const { words, flags } = invocation;
+    const [of, more] = words;
+    if (more !== undefined || (of !== undefined && !isHex64(of)))
+      throw new UsageError('lull usage takes the id of one job or app, which has 64 hex digits.');
+    const form = formOf(flags, 'stdout');
+    const options = {
+      of,
+      by: flags.last('by') as UsageOptions['by'],
+      month: flags.last('month'),
+      teams: flags.has('team') ? flags.all('team') : undefined,
+      files: flags.has('files') || undefined,
+    };
+    return { kind: 'usage', ...siteOf(invocation), options, form: form === 'csv' || form === 'json' ? form : 'table' };
+  },
+};

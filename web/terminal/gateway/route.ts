@@ -1,0 +1,82 @@
+// What a route is: how a request is answered, and what /openapi.json says of it, side by side.
+import type { BodySchema, Method } from '../../api/method.ts';
+import type { NodeNet } from '../../node/connect.ts';
+import type { Job } from '../../sdk/types.ts';
+import { lineOf, type Piece } from '../reading.ts';
+import type { About } from './about.ts';
+import { parseBody } from './job-in-body.ts';
+import { schemaOf, type Schema, type SchemaName } from './schemas.ts';
+
+export interface Exchange {
+  readonly net: NodeNet;
+  readonly about: About;
+  /** What the path names. */
+  readonly id: string;
+  readonly job: () => Promise<Job>;
+  readonly query: Readonly<Record<string, string>>;
+  /** The request's body and its type. It can be read once, by this or by `upload`. */
+  readonly body: () => Response;
+  /** The body as a temporary file, so that it may be larger than memory. */
+  readonly upload: () => Promise<Blob>;
+  readonly type: string | undefined;
+  /** Of the gateway, with the token. */
+  readonly address: string;
+  /** Aborted when the client has gone. */
+  readonly signal: AbortSignal;
+  readonly header: (name: string, value: string) => void;
+  /** Answers with a text. */
+  readonly write: (type: string, text: string, status?: number) => void;
+  /** Answers with `pieces`, as fast as the client takes them. */
+  readonly stream: (type: string, pieces: AsyncIterable<Piece>) => Promise<void>;
+}
+
+export interface Route {
+  readonly method: 'get' | 'post';
+  /** As OpenAPI writes it. */
+  readonly path: string;
+  readonly summary: string;
+  readonly query?: Readonly<Record<string, Schema>>;
+  /** By media type. */
+  readonly body?: Readonly<Record<string, Schema>>;
+  readonly bodyIsOptional?: boolean;
+  readonly status?: number;
+  /** By media type. */
+  readonly answers: Readonly<Record<string, Schema>>;
+  /** The answer, as a value for JSON; undefined if it has been written already. */
+  readonly answer: (exchange: Exchange) => Promise<unknown>;
+}
+
+export const json = (schema: BodySchema): Record<string, Schema> => ({
+  'application/json': typeof schema === 'string' ? schemaOf(schema as SchemaName) : schema,
+});
+
+/** A kind of resource whose methods are in a table of web/api. */
+export interface Resource<Target> {
+  readonly path: string;
+  readonly find: (exchange: Exchange) => Target | Promise<Target>;
+  /** The answer of a method that returns nothing. */
+  readonly statusSchema: SchemaName;
+  readonly statusOf: (target: Target, exchange: Exchange) => unknown;
+}
+
+/** A route for each method that has an HTTP binding. */
+export function methodRoutes<Target>(methods: Readonly<Record<string, Method>>, resource: Resource<Target>): Route[] {
+  return Object.entries(methods).flatMap(([name, { http }]): Route | [] => {
+    if (http === undefined) return [];
+    const { verb = 'post', path = name, summary, body, bodyIsOptional = false, returns } = http;
+    return {
+      method: verb,
+      path: `${resource.path}/${path}`,
+      summary,
+      ...(body !== undefined && { body: json(body), bodyIsOptional }),
+      answers: json(returns ?? resource.statusSchema),
+      async answer(exchange) {
+        const text = body === undefined ? '' : await exchange.body().text();
+        const args = text === '' ? [] : [parseBody(text)];
+        const target = await resource.find(exchange);
+        const value = await (target as Record<string, (...given: unknown[]) => Promise<unknown>>)[name]!(...args);
+        exchange.write('application/json', await lineOf(returns === undefined ? await resource.statusOf(target, exchange) : value));
+      },
+    };
+  });
+}

@@ -1,0 +1,28 @@
+// `lull jobs`.
+import { count } from '../dashboard/view/format.ts';
+import type { Job } from '../sdk/types.ts';
+import type { ListCommand } from './commands/jobs.ts';
+import { statusLine } from './status.ts';
+import { exitCodes, withNet, type Surroundings } from './surroundings.ts';
+import { aligned } from './text-table.ts';
+
+export function listJobs(command: ListCommand, around: Surroundings): Promise<number> {
+  return withNet(command, around, async (net) => {
+    const jobs = await net.findJobs();
+    await around.stdout.write(command.json ? jobs.map((job) => statusLine(job, net)).join('') : tableOf(jobs));
+    return exitCodes.fine;
+  });
+}
+
+function tableOf(jobs: readonly Job[]): string {
+  if (jobs.length === 0) return 'No online peer knows a job of this identity.\n';
+  const rows = jobs.map(({ id, name, state, createdAt, progress: { committed, failed, items } }) => [
+    id,
+    name,
+    state,
+    // Swedish dates are in ISO order, in the local time zone.
+    new Date(createdAt).toLocaleString('sv', { dateStyle: 'short', timeStyle: 'short' }),
+    ...[committed, failed, items].map((amount) => count(amount)),
+  ]);
+  return `${aligned([['ID', 'Name', 'State', 'Submitted', 'Done', 'Failed', 'Items'], ...rows], 4)}\n`;
+}

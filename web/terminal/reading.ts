@@ -1,0 +1,262 @@
+// Results as the terminal writes them, read ahead of whoever takes them, so far and no further.
+import { finishedResults } from '../dashboard/job/finished-results.ts';
+import { programOutput } from '../dashboard/view/program-output.ts';
+import { filesIn, readFiles } from '../kernel/lib/files.ts';
+import { RangeSet, type Span } from '../kernel/lib/ranges.ts';
+import { LullError } from '../sdk/errors.ts';
+import type { Job, Result } from '../sdk/types.ts';
+import type { CsvOptions } from '../text/csv.ts';
+import { pairedRows, unknownInput } from '../text/paired-rows.ts';
+import { plain } from '../text/plain.ts';
+import { inputsWithCells, resultsTable } from '../text/results-table.ts';
+import { typed } from '../text/typed-json.ts';
+import type { Form } from './commands/output-flags.ts';
+
+/** Of what waits to be taken. */
+const charsMax = 4 * 1024 * 1024;
+
+const inputLost = 'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
+const filesNotSaved = 'The program wrote files. Add --out <folder> to save them.';
+
+export interface Failure {
+  readonly index: number;
+  readonly message: string;
+  readonly stack: string;
+}
+
+export interface ItemLogs {
+  readonly index: number;
+  readonly logs: readonly string[];
+}
+
+/** A file that a program wrote. */
+export interface Written {
+  readonly index: number;
+  readonly path: string;
+  readonly bytes: Uint8Array;
+}
+
+/** What programs print need not be text. */
+export type Piece = string | Uint8Array;
+
+export interface Output {
+  readonly pieces: readonly Piece[];
+  readonly failures: readonly Failure[];
+  readonly files: readonly Written[];
+  /** Of successful items; in the form 'logs', of failed ones too. */
+  readonly logs: readonly ItemLogs[];
+  /** The items that these results are of. */
+  readonly ranges: readonly Span[];
+  /** What the output lacks, so far. */
+  readonly omissions?: readonly string[];
+  readonly over: boolean;
+}
+
+export interface ReadingOptions extends CsvOptions {
+  /** Of the table that the items are rows of, where we know it. */
+  readonly columns?: readonly string[] | undefined;
+  /** In the order in which items finish. */
+  readonly asCompleted?: boolean;
+  /** Also collects the files that programs wrote. */
+  readonly withFiles?: boolean;
+  /** Once aborted, the reading stops waiting and ends with the results that exist. For input order only. */
+  readonly stopWaiting?: AbortSignal;
+}
+
+/** 'typed': whole results, with tags for what JSON cannot express. 'encoded': likewise, with Python values left encoded. 'logs': an `ItemLogs` per line, for the items that have any. */
+export type ReadingForm = Form | 'typed' | 'encoded' | 'logs';
+
+export class Reading {
+  #pieces: Piece[] = [];
+  #chars = 0;
+  #failures: Failure[] = [];
+  #files: Written[] = [];
+  #logs: ItemLogs[] = [];
+  #ranges = new RangeSet();
+  readonly #omissions = new Set<string>();
+  #over = false;
+  #isStopped = false;
+  #thrown: unknown;
+  #wake: () => void = () => undefined;
+  #room: () => void = () => undefined;
+
+  constructor(
+    job: Job,
+    private readonly form: ReadingForm,
+    private readonly options: ReadingOptions = {},
+  ) {
+    this.#read(job).catch((error: unknown) => {
+      this.#thrown = error;
+      this.#wake();
+    });
+  }
+
+  /** Yields whatever has arrived since the last time. Leaving the loop stops the reading. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<Output, void> {
+    try {
+      for (let isOver = false; !isOver;) {
+        const output = await this.#take();
+        isOver = output.over;
+        yield output;
+      }
+    } finally {
+      this.stop();
+    }
+  }
+
+  async #take(): Promise<Output> {
+    while (this.#pieces.length === 0 && this.#ranges.size === 0 && !this.#over && this.#thrown === undefined)
+      await new Promise<void>((resolve) => (this.#wake = resolve));
+    if (this.#thrown !== undefined) throw this.#thrown;
+    const output = {
+      pieces: this.#pieces,
+      failures: this.#failures,
+      files: this.#files,
+      logs: this.#logs,
+      ranges: [...this.#ranges.spans()],
+      omissions: [...this.#omissions],
+      over: this.#over,
+    };
+    this.#pieces = [];
+    this.#chars = 0;
+    this.#failures = [];
+    this.#files = [];
+    this.#logs = [];
+    this.#ranges = new RangeSet();
+    this.#room();
+    return output;
+  }
+
+  /** Nobody takes what is still to come. */
+  stop(): void {
+    this.#isStopped = this.#over = true;
+    this.#room();
+    this.#wake();
+  }
+
+  async #read(job: Job): Promise<void> {
+    const results: Result[] = [];
+    const { asCompleted = false, withFiles = false, stopWaiting } = this.options;
+    let next = 0;
+    const source = this.form === 'encoded' ? job.encodedResults() : asCompleted ? job.asCompleted() : inInputOrder(job, stopWaiting);
+    for await (const result of source) {
+      // Only its position ties a bare value to its item, so items without a result keep their lines.
+      if (this.form === 'json' && !asCompleted) this.#push('null\n'.repeat(result.index - next));
+      next = result.index + 1;
+      if ('error' in result) this.#fail(result);
+      else if (withFiles) await this.#addFiles(result.index, result.value);
+      else if (this.form === 'stdout' && printedOf(result.value)?.files.length) this.#omissions.add(filesNotSaved);
+      if ('value' in result || this.form === 'logs') this.#addLogs(result);
+      // Which columns a table has is known when all is.
+      if (this.form === 'csv') results.push(result);
+      else await this.#add(result);
+      this.#ranges.add(result.index, next);
+      await this.#offer();
+      if (this.#isStopped) return;
+    }
+    if (this.form === 'csv') {
+      for (const { value } of results.filter((result) => 'value' in result)) await readFiles(filesIn(value));
+      const { rows, outcomes } = await pairedRows(results, async (from, max) => {
+        const inputs = await inputsWithCells(job, from, max);
+        if (inputs.includes(unknownInput)) this.#omissions.add(inputLost);
+        return inputs;
+      });
+      for (const line of resultsTable(rows, outcomes, this.options.columns, this.options)) {
+        // Programs of a shell take the CR for a part of the last cell.
+        this.#push(line.replace(/\r\n$/, '\n'));
+        if (this.#chars >= charsMax) await this.#offer();
+      }
+    }
+    this.#over = true;
+    this.#wake();
+  }
+
+  async #offer(): Promise<void> {
+    this.#wake();
+    while (this.#chars >= charsMax && !this.#isStopped) await new Promise<void>((resolve) => (this.#room = resolve));
+  }
+
+  #fail({ index, error: { name, message, stack } }: Extract<Result, { error: unknown }>): void {
+    this.#failures.push({ index, message: `${name}: ${message}`, stack });
+  }
+
+  async #add(result: Result): Promise<void> {
+    if (this.form === 'stdout') {
+      if ('value' in result) this.#addPrinted(result.index, result.value);
+      return;
+    }
+    if (this.form === 'logs') {
+      const { index, logs } = result;
+      if (logs !== undefined) this.#push(await lineOf({ index, logs }));
+      return;
+    }
+    // A failed item has a line too: otherwise those of all later items would stand beside the wrong inputs.
+    const isTyped = this.form === 'typed' || this.form === 'encoded';
+    const isWhole = this.form === 'full' || isTyped;
+    this.#push(await lineOf(isWhole ? result : 'error' in result ? null : result.value, isTyped ? typed : plain));
+  }
+
+  #addPrinted(index: number, value: unknown): void {
+    const stdout = printedOf(value)?.stdout;
+    if (stdout === undefined)
+      throw new LullError('refused', `The result of item ${index} is not the output of a compiled program. Read it as JSON instead.`);
+    this.#push(stdout);
+  }
+
+  #addLogs({ index, logs }: Result): void {
+    if (logs === undefined) return;
+    this.#logs.push({ index, logs });
+    for (const line of logs) this.#chars += line.length;
+  }
+
+  async #addFiles(index: number, value: unknown): Promise<void> {
+    const files = printedOf(value)?.files ?? [];
+    for (const [path, file] of files) {
+      const bytes = new Uint8Array(await file.arrayBuffer());
+      this.#files.push({ index, path, bytes });
+      this.#chars += bytes.length;
+    }
+  }
+
+  #push(piece: Piece): void {
+    if (piece === '') return;
+    const last = this.#pieces.at(-1);
+    if (typeof piece === 'string' && typeof last === 'string') this.#pieces[this.#pieces.length - 1] = last + piece;
+    else this.#pieces.push(piece);
+    this.#chars += piece.length;
+  }
+}
+
+/** JavaScript and Python jobs may return `{ stdout, files }` too, without an exit code. */
+const printedOf = (value: unknown) =>
+  typeof value === 'object' && value !== null && 'stdout' in value ? programOutput({ exitCode: 0, ...value }) : null;
+
+async function* inInputOrder(job: Job, stopWaiting = new AbortController().signal): AsyncGenerator<Result, void> {
+  const live = job[Symbol.asyncIterator]();
+  let interrupt: (() => void) | undefined;
+  stopWaiting.addEventListener('abort', () => interrupt?.(), { once: true });
+  let next = 0;
+  try {
+    while (!stopWaiting.aborted) {
+      // Racing against one long-lived promise would retain every result.
+      const step = await new Promise<IteratorResult<Result> | undefined>((resolve, reject) => {
+        interrupt = () => resolve(undefined);
+        live.next().then(resolve, reject);
+      });
+      if (step === undefined) break;
+      if (step.done === true) return;
+      next = step.value.index + 1;
+      yield step.value;
+    }
+  } finally {
+    // Not awaited: it queues behind a result that may never come.
+    live.return?.().catch(() => undefined);
+  }
+  for await (const result of finishedResults(job, next)) if (result.checked !== 'pending') yield result;
+}
+
+/** What JSON has no word for is written as in the site's downloads; no value at all is null. */
+export async function lineOf(value: unknown, replacer: typeof plain | typeof typed = plain): Promise<string> {
+  await readFiles(filesIn(value));
+  return `${JSON.stringify(value, replacer) ?? 'null'}\n`;
+}

@@ -1,0 +1,71 @@
+// Reads what a job needs from the user's files, and finds what is wrong with it before any site is contacted.
+import { basename } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { jobSpecProblem } from '../api/job-spec.ts';
+import { descriptorOf } from '../api/runtimes.ts';
+import { parseJson } from '../kernel/lib/exact-json.ts';
+import { jobNameCharsMax } from '../kernel/limits.ts';
+import type { Inputs, JobSpec } from '../sdk/types.ts';
+import { parseJsonForPython } from '../text/python-json.ts';
+import { UsageError } from './commands/definition.ts';
+import type { StartCommand } from './commands/submit.ts';
+import type { GivenFiles } from './given-files.ts';
+import { gatherMs } from './input.ts';
+import { moduleIn, programOf, type Program } from './program.ts';
+import { sourceOf, type Batch, type Given, type Source } from './source.ts';
+import { sayTo, type Surroundings } from './surroundings.ts';
+
+export const pythonReduceRefusal = 'A Python reduce step cannot run in the terminal.';
+
+/** A job that can begin. */
+export interface Submission {
+  readonly program: Program;
+  /** Without inputs and args, which are parsed when it is known what the site supports. */
+  readonly spec: Omit<JobSpec, 'inputs'>;
+  readonly source: Source;
+  readonly first: Batch;
+}
+
+/** @throws UsageError */
+export async function prepareSubmission(command: StartCommand, around: Surroundings, files: GivenFiles): Promise<Submission> {
+  const { stdin, env } = around;
+  if ('lines' in command.input && command.input.lines === '-' && stdin.isTTY === true)
+    throw new UsageError(
+      `Missing inputs. ${command.kind === 'map' ? 'Name a file, pipe lines in, or give --range' : 'Write them after :::, or pipe lines in'}.`,
+    );
+  const program = await programOf(command, files, env);
+  if (descriptorOf(program.runtime).reducesIn !== 'js' && program.reduce !== undefined && !command.detach)
+    throw new UsageError(`${pythonReduceRefusal} Leave out --reduce, or add --detach and open the job on the site.`);
+  const spec = await specOf(command, program);
+  const problem = jobSpecProblem({ ...spec, inputs: { items: [] } });
+  if (problem !== undefined) throw new UsageError(problem);
+  const warn = sayTo(around);
+  const source = await sourceOf(command.input, stdin, files, command.quiet ? () => undefined : warn, warn);
+  return { program, spec, source, first: await source.take(sleep(gatherMs(0), undefined, { ref: false })) };
+}
+
+async function specOf({ kind, code: given, options, compare }: StartCommand, program: Program): Promise<Submission['spec']> {
+  const { runtime, code, reduce, shared, packages, programs } = program;
+  return {
+    name: (kind === 'run' ? given : basename(given)).slice(0, jobNameCharsMax),
+    ...options,
+    runtime,
+    code,
+    ...(reduce !== undefined && { reduce }),
+    ...(Object.keys(shared).length > 0 && { shared }),
+    ...(packages.length > 0 && { packages }),
+    ...(Object.keys(programs).length > 0 && { programs }),
+    ...(compare !== undefined && { compare: { ...options.compare, module: (await moduleIn(compare)).code } }),
+  };
+}
+
+export type JsonParser = (json: string) => unknown;
+
+/** `encodedValues`: the site takes exact Python values. */
+export const jsonParserFor = ({ runtime }: Program, encodedValues = false): JsonParser =>
+  descriptorOf(runtime).values === 'python' && encodedValues ? parseJsonForPython : parseJson;
+
+export function inputsOf(given: Given, parse: JsonParser): Inputs {
+  if ('lines' in given) return { items: given.are === 'json' ? given.lines.map((line) => parse(line)) : given.lines };
+  return 'table' in given ? { table: given.table, ...given.options } : given;
+}

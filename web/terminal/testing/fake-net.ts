@@ -1,0 +1,63 @@
+// A connection with one job whose results are given, for the tests of the terminal and the gateway.
+import type { NodeNet } from '../../node/connect.ts';
+import type { Job, JobSpec, Result } from '../../sdk/types.ts';
+
+export const jobId = 'f'.repeat(64);
+
+export const valueAt = (index: number, value: unknown): Result => ({ index, value, by: [], tookMs: 1 });
+
+export interface FakeNet {
+  readonly net: NodeNet;
+  /** The methods of the job that were called, with their arguments. */
+  readonly calls: unknown[][];
+  readonly submitted: Partial<JobSpec>[];
+}
+
+export function fakeNet(
+  results: () => Iterable<Result> | AsyncIterable<Result>,
+  ofJob: Partial<Job> = {},
+  ofNet: Partial<NodeNet> = {},
+): FakeNet {
+  const calls: unknown[][] = [];
+  const submitted: Partial<JobSpec>[] = [];
+  const recorded = ['pause', 'resume', 'cancel', 'close', 'retry', 'setPriority', 'setLayers'].map((method) => [
+    method,
+    async (...args: unknown[]) => void calls.push([method, ...args]),
+  ]);
+  const job = {
+    id: jobId,
+    name: 'Squares',
+    state: 'done',
+    reason: '',
+    closable: true,
+    notes: [],
+    createdAt: 0,
+    progress: { items: 3, committed: 3, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null },
+    ready: Promise.resolve(),
+    subscribe: () => () => undefined,
+    overview: async () => ({ spans: [], contributors: [] }),
+    async *[Symbol.asyncIterator]() {
+      yield* results();
+    },
+    ...Object.fromEntries(recorded),
+    ...ofJob,
+  } as Job;
+  const submit = (spec: Partial<JobSpec>) => (submitted.push(spec), job);
+  const net = {
+    site: 'http://localhost:8787',
+    self: { identity: jobId, name: 'calm-otter' },
+    embedded: false,
+    encodedValues: true,
+    closed: new Promise(() => undefined),
+    map: (code: string, inputs: JobSpec['inputs'], options: object) => submit({ ...options, code, inputs }),
+    submit: async (spec: JobSpec) => submit(spec),
+    job: () => job,
+    find: async () => job,
+    findJobs: async () => [job],
+    peers: () => [],
+    groups: () => [],
+    close: async () => undefined,
+    ...ofNet,
+  } as NodeNet;
+  return { net, calls, submitted };
+}
