@@ -25,6 +25,7 @@ import { JobHandle } from './job-handle.ts';
 import { jobStarters } from './map-spec.ts';
 import { bytesOfObject, getObject, idIn, manifestOf, putObject, type StoredObject } from './objects.ts';
 import { OutdatedDonors } from './outdated-donors.ts';
+import { PendingCopies } from './pending-copies.ts';
 import { checkPrograms } from './program-check.ts';
 import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
 import { needsStandby } from './replication.ts';
@@ -109,6 +110,7 @@ export function createLull(host: KernelHost): Lull {
   };
   const outdated = new OutdatedDonors(bus, updateHandles);
   const stalls = new StallMonitor(bus, updateHandles);
+  const pendingCopies = new PendingCopies(bus, host.clock);
   const explain = (summary: JobSummary) => stalls.explain(outdated.explain(summary));
   const jobHost = {
     bus,
@@ -212,6 +214,7 @@ export function createLull(host: KernelHost): Lull {
     else await untilClosable(handle);
     if (spec.signal?.aborted === true) await callOff(handle.id as JobId);
     throwIfAborted(spec.signal);
+    if (!handle.closable && !hasEnded(handle)) void pendingCopies.addJob(summaries.get(handle.id as JobId));
     spec.signal?.addEventListener('abort', () => void handle.cancel().catch(() => undefined), { once: true });
   };
 
@@ -405,6 +408,7 @@ export function createLull(host: KernelHost): Lull {
       return puts.run(async () => {
         const stored = await wholly(() => putObject(bus(), data, host.clock.wall(), options));
         const isCopied = stored.copies === 0 && (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object]));
+        if (stored.copies === 0 && !isCopied) pendingCopies.add(idIn(stored));
         return isCopied ? { ...stored, copies: 1 } : stored;
       });
     },

@@ -38,7 +38,7 @@ async function otherStores(bus: Bus): Promise<Member[]> {
   return view.ok ? view.value.body.members.filter(isOther) : [];
 }
 
-async function objectsOf(bus: Bus, { id, manifest, items }: JobSummary): Promise<ObjectId[] | undefined> {
+export async function objectsOf(bus: Bus, { id, manifest, items }: JobSummary): Promise<ObjectId[] | undefined> {
   const inputs = [manifest.input];
   if (manifest.open === true) {
     const grown = await bus.ask(ledgerContract, 'batches', 'query', { job: id, from: 0, end: items });

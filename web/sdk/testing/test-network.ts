@@ -1,5 +1,7 @@
 // Several groups of whole kernels in virtual time, used through the public API.
 import type { GroupId } from '../../kernel/lib/ids.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
+import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
 import type { Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { putSegments } from '../objects.ts';
@@ -57,6 +59,10 @@ export class TestNetwork extends TestGroup {
     this.tabs = this.tabs.filter((tab) => !tabs.includes(tab));
     for (const tab of tabs) this.network.crash(tab.kernel.self.peer);
     for (const tab of tabs) await this.crash(tab);
+  }
+
+  async setLimits(tabs: readonly Tab[], limits: Partial<Limits>): Promise<void> {
+    await this.settle(Promise.all(tabs.map(({ kernel }) => kernel.bus.ask(resourcesContract, 'limits', 'update', limits).then(unwrap))));
   }
 
   inGroups(...groups: GroupId[]): Tab[] {
