@@ -1,15 +1,13 @@
 import { expect, test, vi } from 'vitest';
+import { groupNameOf } from '../kernel/lib/names.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { noStorageReason } from '../kernel/protocol/exclusions.ts';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { lullOf } from './testing/lull-of.ts';
-import { TestNetwork, tripled, tripleIn, type Tab } from './testing/test-network.ts';
+import { TestNetwork, tripled, tripleIn } from './testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
-
-const setLimits = (net: TestNetwork, tabs: readonly Tab[], limits: object) =>
-  net.settle(Promise.all(tabs.map(({ kernel }) => kernel.bus.ask(resourcesContract, 'limits', 'update', limits).then(unwrap))));
 
 test('with full stores a job waits, says why, stops computing, and finishes once there is room', async () => {
   let runs = 0;
@@ -43,10 +41,10 @@ test('with full stores a job waits, says why, stops computing, and finishes once
 test('full stores of another group are reported to the submitter', async () => {
   const script = (index: number) => ({ ms: 1_000, value: String(index).padEnd(100_000) });
   const net = await TestNetwork.open('full elsewhere', { groups: 2, size: 2, viewers: 2, script });
-  await setLimits(net, net.tabs, { storageMiB: 1 });
+  await net.setLimits(net.tabs, { storageMiB: 1 });
   const job = await net.map(40);
   await net.eventually(() => job.reason === noStorageReason);
-  await setLimits(net, net.tabs, { storageMiB: 100 });
+  await net.setLimits(net.tabs, { storageMiB: 100 });
   expect((await net.settle(job.values())).map(Number)).toEqual([...Array(40).keys()]);
   expect(job.reason).toBe('');
 });
@@ -60,7 +58,7 @@ test('a checked job says that no group has enough donors', async () => {
 
 test('a job says why the donors of another group refuse it', async () => {
   const net = await TestNetwork.open('refused elsewhere', { groups: 2, size: 2, viewers: 2, script: tripleIn(100) });
-  await setLimits(net, net.tabs, { memoryMiB: 256 });
+  await net.setLimits(net.tabs, { memoryMiB: 256 });
   const job = await net.map(10, { limits: { memoryMiB: 1_024 } });
   await net.eventually(() => job.reason !== '', 30_000);
   for (let n = 0; n < 12; n++, await net.clock.advance(10_000))
@@ -92,4 +90,15 @@ test('a reader says that it cannot reach the home', async () => {
   await net.kill(net.tabs.slice(0, 6));
   await net.eventually(() => /^Waiting for group .+, which coordinates the job and does not respond\.$/.test(job.reason), 45_000);
   expect(job.state).toBe('queued');
+});
+
+test('a job names the group that has its items and does not respond', async () => {
+  const net = await TestNetwork.open('silent leaseholder', { groups: 3, size: 2, viewers: 2, script: tripleIn(100_000) });
+  const job = await net.map(1, { limits: { itemMs: 200_000 } });
+  await net.clock.advance(20_000);
+  const group = net.tabs.find(({ started }) => started.length > 0)!.kernel.self.group();
+  await net.kill(net.inGroups(group));
+  await net.eventually(() => job.reason !== '', 30_000);
+  expect(job.reason).toBe(`Waiting for group ${groupNameOf(group)}, which has items of the job and does not respond.`);
+  expect(await net.settle(job.values())).toEqual(tripled(1));
 });

@@ -65,25 +65,34 @@ export class StallMonitor {
 async function probe(bus: Bus, job: JobSummary): Promise<string> {
   const caller = new GroupCaller(bus);
   const home = job.away ? job.home : bus.self.group();
-  const facts = { quorum: quorumOf(job.manifest), exclusions: [] as string[], silentHome: undefined as GroupId | undefined, census: null };
-  for (const group of new Set([home, ...(await leaseholders(bus, job))])) {
+  const { current, recent } = await leaseholders(bus, job);
+  const facts = {
+    quorum: quorumOf(job.manifest),
+    exclusions: [] as string[],
+    silentHome: undefined as GroupId | undefined,
+    silentLeaseholder: undefined as GroupId | undefined,
+    census: null,
+  };
+  for (const group of new Set([home, ...current, ...recent])) {
     const reply = await caller.call(group, (peer) =>
       bus.ask(schedulerContract, 'standings', 'query', { job: job.id }, { peer, timeoutMs: probeTimeoutMs }),
     );
     if (reply.ok) facts.exclusions.push(...reply.value.body.members.map(({ standing }) => standing?.excludedBy ?? silent));
     else if (group === home && job.away) facts.silentHome = home;
+    else if (current.includes(group)) facts.silentLeaseholder ??= group;
     if (facts.exclusions.includes('')) return stallReason(facts);
   }
   const tracker = await bus.ask(trackerContract, 'census', 'get', {});
   return stallReason({ ...facts, census: tracker.ok ? tracker.value.body.census : null });
 }
 
-/** Groups that have shards of the job, then those that had some last and may have given them back. */
-async function leaseholders(bus: Bus, { id: job, sharding, events }: JobSummary): Promise<GroupId[]> {
-  if (sharding === undefined) return [];
+/** Groups that have shards of the job, and those that had some last and may have given them back. */
+async function leaseholders(bus: Bus, { id: job, sharding, events }: JobSummary): Promise<Record<'current' | 'recent', GroupId[]>> {
+  if (sharding === undefined) return { current: [], recent: [] };
   const open = await bus.ask(ledgerContract, 'leases', 'query', { job });
   const history = await bus.ask(ledgerContract, 'history', 'query', { job, from: Math.max(0, events - recentEventsMax) });
   const current = open.ok ? open.value.body.leases.map(({ shard }) => shard.to) : [];
   const recent = history.ok ? history.value.body.changes.flatMap((change) => (change.kind === 'leased' ? [change.group] : [])) : [];
-  return [current, recent.toReversed()].flatMap((groups) => [...new Set(groups)].slice(0, sampledGroupsMax));
+  const sample = (groups: GroupId[]) => [...new Set(groups)].slice(0, sampledGroupsMax);
+  return { current: sample(current), recent: sample(recent.toReversed()) };
 }

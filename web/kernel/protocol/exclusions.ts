@@ -34,6 +34,11 @@ export const noStorageReason =
   'Waiting for storage: no donor has room for the results. The job continues when a donor joins or raises its storage limit.';
 
 export const noDonorRunningReason = 'No donor is running the job.';
+export const noDonorReason = 'Waiting for a donor to join.';
+export const noIdleDonorReason = 'Waiting for an idle donor: all machines are in use or paused.';
+
+/** Whether a job's reason says that nobody is running it. Others are remarks on a job that goes on. */
+export const isStallReason = (reason: string): boolean => reason.startsWith('Waiting for ') || reason.startsWith(noDonorRunningReason);
 
 const isOurs = (code: string): code is ExclusionCode => Object.hasOwn(said, code);
 
