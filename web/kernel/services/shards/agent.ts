@@ -89,7 +89,7 @@ export class Agent {
       session.offeredBy(group);
       if (session.isBackingOff) continue;
       chosen.add(session);
-      demands.set(submitter, demand + (session.isStarved ? session.pending : workers));
+      demands.set(submitter, demand + session.demand);
     }
     for (const session of this.#sessions.values()) session.isChosen = chosen.has(session);
   }

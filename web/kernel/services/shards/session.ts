@@ -36,9 +36,9 @@ export class Session {
   /** Whether the agent wants further shards of this job. */
   isChosen = false;
   /** Items that wait or run in this group. */
-  pending = 0;
+  #pending = 0;
   /** Whether home had nothing for the last request, or the group cannot take more. */
-  isStarved = false;
+  #isStarved = false;
   #homes: GroupId[] = [];
   #grant: Grant | undefined;
   #census: Census | undefined;
@@ -58,6 +58,11 @@ export class Session {
     private readonly job: JobId,
   ) {
     this.#activeAt = this.#answeredAt = this.#now;
+  }
+
+  /** How many of the group's workers the job keeps busy. Those that refuse it are left to other jobs, whatever it has leased. */
+  get demand(): number {
+    return Math.min(this.#capacity.workers, this.#isStarved ? this.#pending : Infinity);
   }
 
   /** Neither side holds a lease that the other should hear about. */
@@ -82,9 +87,9 @@ export class Session {
     const shards = status?.shards ?? [];
     const pending = countItems(shards.flatMap((shard) => shard.pending));
     if (this.#homes.length === 0) this.#homes = status?.homes ?? [];
-    if (pending !== this.pending || pending === 0 || (this.#census?.claims ?? 0) > 0 || this.#awaitsTurn(shards))
+    if (pending !== this.#pending || pending === 0 || (this.#census?.claims ?? 0) > 0 || this.#awaitsTurn(shards))
       this.#activeAt = this.#now;
-    this.pending = pending;
+    this.#pending = pending;
     this.#held = shards.length;
     if (summary !== undefined) {
       if (this.#now >= this.#censusAt) void retryLater(this.host, this.#takeCensus());
@@ -96,7 +101,7 @@ export class Session {
     const isCongested = [...this.#couriers.values()].some(({ triedAt }) => this.#now - triedAt > flushAfterMs);
     const mayAsk = this.isChosen && !isCongested && !this.isBackingOff && (summary === undefined || isRunning(summary));
     const wantsMore = mayAsk && needsShard(pending, workers, this.#grant?.itemMs ?? null);
-    if (!mayAsk || workers === 0) this.isStarved = this.isChosen;
+    if (!mayAsk || workers === 0) this.#isStarved = this.isChosen;
     const isUrgent = wantsMore && !this.#wantedMore && this.#heartbeatAt !== Infinity;
     if (isUrgent || this.#now >= this.#heartbeatAt) void retryLater(this.host, this.#heartbeat(wantsMore));
   }
@@ -129,10 +134,10 @@ export class Session {
       const gotShard = await this.#exchange(wantsMore);
       this.#failures = 0;
       this.#answeredAt = this.#now;
-      if (wantsMore) this.isStarved = !gotShard;
+      if (wantsMore) this.#isStarved = !gotShard;
       if (gotShard) this.#wantedMore = false;
     } finally {
-      if (this.#failures > 0) this.isStarved = true;
+      if (this.#failures > 0) this.#isStarved = true;
       const isNeeded = this.#held > 0 || wantsMore;
       const everyMs = Math.max(
         backOffMs(Math.max(1, this.#failures), heartbeatMsMin),
