@@ -24,7 +24,7 @@ export class Abroad {
   constructor(
     private readonly platform: Platform,
     private readonly bus: Bus,
-    private readonly neighbours: Pick<Neighbours, 'mayHedge' | 'coming'>,
+    private readonly neighbours: Pick<Neighbours, 'mayHedge' | 'coming' | 'members'>,
     private readonly locations: Locations,
   ) {}
 
@@ -54,9 +54,10 @@ export class Abroad {
     return this.neighbours.coming(size, () => this.search(object, attempt, mayHedge, segment));
   }
 
-  /** How well it is held in a group that can read it; undefined if none can. */
+  /** How well it is held in another group that can read it; undefined if none can. */
   health(id: ObjectId) {
     return this.search(id, async (peer) => {
+      if (this.neighbours.members().some((member) => member.peer === peer)) return undefined;
       const answer = await this.bus.ask(blocksContract, 'abroad', 'query', { id }, { peer, timeoutMs: 5_000 });
       return answer.ok && answer.value.body.online >= answer.value.body.k ? answer.value.body : undefined;
     });

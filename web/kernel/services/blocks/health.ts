@@ -79,3 +79,14 @@ export function lossEstimate(held: number, k: number): number {
 
 /** How many complete copies of an object `identities` hold that have one slice each. */
 export const copiesOf = (identities: number, k: number) => Math.floor(identities / k);
+
+type GroupHealth = Readonly<Record<'k' | 'n' | 'held' | 'online' | 'lossEstimate', number>>;
+
+/** Of an object that another group can read. Whole copies add up; slices of different groups may be the same ones, and do not. */
+export function acrossGroups(here: GroupHealth, there: GroupHealth): GroupHealth {
+  if (here.online < here.k) return there;
+  const lost = here.lossEstimate * there.lossEstimate;
+  if (here.k > 1 || there.k > 1) return { ...(here.lossEstimate < there.lossEstimate ? here : there), lossEstimate: lost };
+  const held = here.held + there.held;
+  return { k: 1, n: Math.max(there.n, held), held, online: here.online + there.online, lossEstimate: lost };
+}

@@ -28,7 +28,7 @@ import { Bundles } from './bundles.ts';
 import { Copier } from './copier.ts';
 import { Gather } from './gather.ts';
 import { Handover } from './handover.ts';
-import { copiesOf, healthOf, heldOf, lossEstimate } from './health.ts';
+import { acrossGroups, copiesOf, healthOf, heldOf, lossEstimate } from './health.ts';
 import { Holdings } from './holdings.ts';
 import { Locations } from './locations.ts';
 import { parseManifest, verifyRecoding } from './manifest.ts';
@@ -180,10 +180,11 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         lookup: async ({ id: member, abroad: beyond = false }) => {
           await loaded;
           const id = await bundles.containerOf(member);
-          const { k, n } = await gather.manifest(id);
+          const { k, n, type } = await gather.manifest(id);
           const here = healthNow(id, k, n);
-          const there = beyond && here.online < here.k ? await abroad.health(id) : undefined;
-          return { ...here, ...there, heldHereBytes: store.bytesHere(id), repairing: repair.repairing(id) };
+          // Bundles are kept by other groups, even if the submitter's browser has a copy too.
+          const there = beyond && (here.online < here.k || type === bundleType) ? await abroad.health(id) : undefined;
+          return { ...here, ...(there && acrossGroups(here, there)), heldHereBytes: store.bytesHere(id), repairing: repair.repairing(id) };
         },
         drop: async ({ ids: named, type }) => {
           await loaded;
