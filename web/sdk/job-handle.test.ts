@@ -108,12 +108,11 @@ async function collected(results: AsyncIterable<Result>, into: Result[]): Promis
 }
 
 describe('a job in the hand', () => {
-  it('tells how many items run to whoever reads its progress now and then, and asks nobody where none does', async () => {
+  it('tells how many items run to whoever reads its progress now and then, and asks seldom where nobody does', async () => {
     const world = new World(5);
     await world.handle.refreshClaimed();
-    expect(world.looks).toBe(0);
-    expect(world.handle.progress.running).toBe(0);
     await world.handle.refreshClaimed();
+    expect(world.looks).toBe(1);
     expect(world.handle.progress.running).toBe(3);
     await world.handle.refreshClaimed();
     await world.handle.refreshClaimed();

@@ -42,6 +42,7 @@ import type { Finding } from './usage-types.ts';
 
 const standbyWaitMs = 10_000;
 const refetchAfterMs = 1_000;
+const unwatchedCountMs = 3_000;
 const awaitsHoldersReason = 'Some results cannot be read until the browsers that store them are back online.';
 
 export interface JobHost {
@@ -74,6 +75,7 @@ export class JobHandle implements Job {
   /** The members have changed since it was last checked who holds the job. */
   #stale = true;
   #claimed = 0;
+  #countAt = 0;
   /** Whether somebody has read the progress since the queue was last asked. */
   #looked = false;
   #tooLate = false;
@@ -143,7 +145,7 @@ export class JobHandle implements Job {
     const { items, committed, failed, ratePerSecond } = summary;
     const left = items - committed - failed;
     const etaSeconds = left > 0 && ratePerSecond > 0 ? left / ratePerSecond : left > 0 || this.open ? null : 0;
-    return { items, committed, running: Math.min(this.#claimed, left), failed, ratePerSecond, etaSeconds };
+    return { items, committed, running: hasEnded(this) ? 0 : Math.min(this.#claimed, left), failed, ratePerSecond, etaSeconds };
   }
 
   /** The job's manifest is signed and known, so the job has an id from now on. */
@@ -370,9 +372,10 @@ export class JobHandle implements Job {
       await this.#set({ round: { round, ranges: ranges.slice(at, at + failedRangesMax) } });
   }
 
-  /** Counts the items in claimed parts and open leases, if somebody is looking. The host calls this now and then. */
+  /** Counts the items in claimed parts and open leases, less often while nobody is looking. The host calls this now and then. */
   async refreshClaimed(): Promise<void> {
-    if (this.id === '' || !(this.#looked || this.#listeners.size > 0) || hasEnded(this)) return;
+    if (this.id === '' || !(this.#looked || this.#listeners.size > 0 || this.host.now() >= this.#countAt) || hasEnded(this)) return;
+    this.#countAt = this.host.now() + unwatchedCountMs;
     this.#looked = false;
     const outcome = await this.host.bus().ask(queueContract, 'records', 'query', { job: this.id });
     if (!outcome.ok) return;

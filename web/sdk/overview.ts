@@ -16,9 +16,9 @@ export const overviewSpansMax = 10_000;
 /** How long one call reads bundles. Whoever watches a running job asks again soon. */
 const bundleWaitMs = { running: 200, ended: 3_000 };
 
-/** Items that a group has leased and not yet delivered. */
+/** Items that a group has leased and not yet delivered. A paused job's leases stay open for a while, but nobody starts their items. */
 export async function leasedRanges(bus: Bus, summary: JobSummary | undefined): Promise<RangeList> {
-  if (summary?.sharding === undefined || hasEnded(summary)) return [];
+  if (summary?.sharding === undefined || hasEnded(summary) || summary.state === 'paused') return [];
   const reply = await bus.ask(ledgerContract, 'leases', 'query', { job: summary.id });
   return reply.ok ? union(reply.value.body.leases.flatMap(({ needed }) => needed)) : [];
 }
