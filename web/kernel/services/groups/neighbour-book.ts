@@ -330,8 +330,10 @@ export class NeighbourBook {
     return entries.flat().join('|');
   }
 
+  /** Leaves out former neighbours whose bridges were given up on purpose, which would seem cut off. */
   view(now: number): Neighbour[] {
     return [...this.entries.values()]
+      .filter((entry) => this.isUp(entry, now) || this.isWanted(entry, now))
       .toSorted((a, b) => (a.group < b.group ? -1 : 1))
       .map((entry) => {
         const bridges = this.bridges(entry, now).slice(0, 64);
