@@ -1,4 +1,5 @@
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
+import { isStallReason } from '../../kernel/protocol/exclusions.ts';
 import type { Job, Overview } from '../../sdk/types.ts';
 import { Bar } from '../pieces/pieces.tsx';
 import { useSnapshot } from '../shell/deps.ts';
@@ -20,9 +21,10 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
   const runningLabel = isSharded ? 'handed out' : 'running';
   const goesOn = job.state === 'running' || job.state === 'queued';
   const waits = goesOn && job.open && committed + failed >= items;
+  const isStalled = !waits && isStallReason(job.reason);
   const left = waits
     ? 'waits for more input'
-    : goesOn && !idle && committed > 0
+    : goesOn && !idle && !isStalled && committed > 0
       ? leftInWords(timeLeftOf(items - committed - failed, rates?.values ?? []), etaSeconds)
       : '';
   return (
@@ -68,7 +70,7 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
           </span>
         </div>
         {mine && !hasEnded(job) && job.state !== 'uploading' ? (
-          <Closing closable={job.closable} rest={job.state === 'paused' ? 'paused' : idle ? 'idle' : ''} />
+          <Closing closable={job.closable} rest={job.state === 'paused' ? 'paused' : isStalled ? 'stalled' : idle ? 'idle' : ''} />
         ) : null}
       </div>
     </section>
@@ -77,6 +79,7 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
 
 const meanwhile = {
   paused: 'The job waits until you resume it.',
+  stalled: 'The job continues when it can, and its results then wait for you.',
   idle: 'The job waits for somebody, and its results then wait for you.',
   '': 'The job goes on, and its results wait for you.',
 } as const;
@@ -91,6 +94,6 @@ const Closing = ({ closable, rest }: { closable: boolean; rest: keyof typeof mea
   ) : (
     <span className="sm waits">
       <i className="dot dusk" />
-      Only this tab keeps the job so far: leave it open until somebody else joins the group.
+      Only this tab keeps the job so far: leave it open until a donor has stored it.
     </span>
   );

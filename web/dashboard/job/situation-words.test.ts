@@ -15,6 +15,7 @@ const of = (change: Partial<WaitingFacts>) =>
     left: 5,
     resources: madeUpResources(),
     donors: 0,
+    hasOtherGroups: false,
     behind: false,
     waitsFor: '',
     ...change,
@@ -48,6 +49,19 @@ describe('what a job waits for', () => {
     expect(of({ resources: off })).toEqual({ words: 'Nobody in the group is donating just now, so the job waits.', wayOut: 'donate' });
     expect(of({ resources: off, donors: 1, waitsFor: '1 member: on battery.' })?.wayOut).toBe('donate');
     expect(of({ resources: { ...held('other-tab'), donating: false } })).toMatchObject({ wayOut: null });
+  });
+
+  it.each([
+    ['Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.', null],
+    ['No donor is running the job. Donors report: not enough memory.', 'donate'],
+  ])('is the job’s own reason in a group without donors: %s', (reason, wayOut) => {
+    const job = { state: 'queued', reason, open: false } as const;
+    expect(of({ job, resources: off, hasOtherGroups: true, waitsFor: '2 members: not donating.' })).toEqual({ words: reason, wayOut });
+  });
+
+  it('is still a donor, which this tab could be, where the network has none', () => {
+    const job = { state: 'queued', reason: 'Waiting for a donor to join.', open: false } as const;
+    expect(of({ job, resources: off, hasOtherGroups: true })?.wayOut).toBe('donate');
   });
 
   it('is not said while the members have not said whether they give', () => {

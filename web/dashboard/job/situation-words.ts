@@ -2,7 +2,7 @@
 import type { Job } from '../../sdk/types.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import { noDonorRunningReason } from '../../kernel/protocol/exclusions.ts';
+import { noDonorReason, noDonorRunningReason, noIdleDonorReason } from '../../kernel/protocol/exclusions.ts';
 import { sparesThePerson } from '../../kernel/protocol/reasons.ts';
 
 /** donate: this tab could compute. anyway: it could while somebody uses the machine, too. */
@@ -22,6 +22,7 @@ export interface WaitingFacts {
   readonly resources: Pick<ResourceState, 'donating' | 'reason' | 'reasons' | 'limits'> | null;
   /** Other members that donate; null while not all of them have said. */
   readonly donors: number | null;
+  readonly hasOtherGroups: boolean;
   /** An earlier job of the same person is under way. */
   readonly behind: boolean;
   /** What keeps the members from it, where nobody works on it. */
@@ -41,11 +42,18 @@ export const mayInsist = ({ donating, reasons, limits }: Pick<ResourceState, 'do
   donating && limits.whenBusy === 'yield' && reasons.every(({ code }) => sparesThePerson(code));
 
 /** null where there is nothing to say. */
-export function waitingOf({ job, mine, left, resources, donors, behind, waitsFor }: WaitingFacts): Waiting | null {
+export function waitingOf({ job, mine, left, resources, donors, hasOtherGroups, behind, waitsFor }: WaitingFacts): Waiting | null {
   const own = job.reason === '' || (job.open && left === 0) ? null : { words: job.reason, wayOut: null };
   if (job.state === 'paused' || left === 0 || resources === null) return own;
   const { donating, reason } = resources;
   const wayOut: WayOut = donating ? (mine && mayInsist(resources) ? 'anyway' : null) : reason.code === 'other-tab' ? null : 'donate';
+  const lacksDonor = job.reason === noIdleDonorReason || job.reason.startsWith(noDonorRunningReason);
+  // Of its own group the page knows more than the job's reason says; of other groups it knows less.
+  const isGeneral = ['', noDonorReason, noDonorRunningReason].includes(job.reason) || (lacksDonor && !hasOtherGroups);
+  if (!isGeneral)
+    return hasOtherGroups || waitsFor === ''
+      ? { words: job.reason, wayOut: lacksDonor ? wayOut : null }
+      : { words: `${job.reason} ${waitsFor}`, wayOut };
   if (donors === 0 && !donating)
     return {
       words:
@@ -62,8 +70,6 @@ export function waitingOf({ job, mine, left, resources, donors, behind, waitsFor
   if (donors === 0 && reason.code !== '') return { words: `Only this tab could work on it just now. ${reason.sentence}`, wayOut };
   // Said before it happens, too: so nothing on the page moves whenever somebody touches the machine.
   if (donors === 0 && wayOut === 'anyway') return { words: 'Only this tab works on it, and only while nobody uses this machine.', wayOut };
-  // `waitsFor` has the same causes, with their counts.
-  const isGeneral = job.reason === '' || job.reason.startsWith(noDonorRunningReason);
-  if (waitsFor !== '') return { words: `${isGeneral ? 'Nobody works on it just now.' : job.reason} ${waitsFor}`, wayOut };
+  if (waitsFor !== '') return { words: `Nobody works on it just now. ${waitsFor}`, wayOut };
   return own;
 }

@@ -24,6 +24,7 @@ export function Situation({ job, mine, waitsFor }: { job: Job; mine: boolean; wa
   // This group's donors say nothing about a job that other groups compute.
   const runsElsewhere = summary?.away === true || (summary?.sharding !== undefined && waitsFor === '');
   const donors = useSnapshot((snapshot) => (runsElsewhere ? null : donorsAmong(membersMet(snapshot))));
+  const hasOtherGroups = useSnapshot((snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0);
   const { items, committed, failed } = job.progress;
   const left = items - committed - failed;
   if (job.state === 'failed')
@@ -57,7 +58,7 @@ export function Situation({ job, mine, waitsFor }: { job: Job; mine: boolean; wa
         <ComputedAnyway name="this job" />
       </Notice>
     );
-  const waiting = waitingOf({ job, mine, left, resources, donors, behind: behind && !runsElsewhere, waitsFor });
+  const waiting = waitingOf({ job, mine, left, resources, donors, hasOtherGroups, behind: behind && !runsElsewhere, waitsFor });
   return (
     <>
       {waiting === null ? null : (
