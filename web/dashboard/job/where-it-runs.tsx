@@ -13,7 +13,7 @@ const rowsMax = 24;
 /** Who ran what, and what they are up to now; the colours are those of the areas over it. */
 export function WhereItRuns({ overview, own, ended }: { overview: Overview; own: string | undefined; ended: boolean }) {
   const members = useSnapshot(membersMet);
-  const neighbours = useSnapshot((snapshot) => snapshot.groups?.value.neighbours) ?? [];
+  const hasOtherGroups = useSnapshot((snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0);
   const { contributors, unattributed } = overview;
   if (contributors.length === 0) return <p className="mute sm">{ended ? 'Nobody finished a part.' : 'Nobody has finished a part yet.'}</p>;
   return (
@@ -29,7 +29,7 @@ export function WhereItRuns({ overview, own, ended }: { overview: Overview; own:
                 <div className="mute sm peer-now">
                   {members === undefined
                     ? '…'
-                    : (standingOf(identity, members, neighbours)?.word ?? (neighbours.length > 0 ? 'not in this group' : 'not here now'))}
+                    : (standingOf(identity, members)?.word ?? (hasOtherGroups ? 'not in this group' : 'not here now'))}
                 </div>
               </td>
               <td className="num">{count(items)}</td>

@@ -8,8 +8,8 @@ import { JobStateBadge, Pill } from '../pieces/pieces.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { membersMet } from '../snapshots.ts';
-import { count, plural } from '../view/format.ts';
-import { clockLines, historyWords, relationSentence, toneOfRelation, withRelations, type Relations } from './wording.ts';
+import { plural } from '../view/format.ts';
+import { clockLines, eventCounts, historyWords, relationSentence, toneOfRelation, withRelations, type Relations } from './wording.ts';
 
 const clockLinesShown = 12;
 
@@ -66,7 +66,7 @@ export function JobsBetween({ group, neighbours }: JobsBetweenProps) {
                 <th scope="col" className="wide">
                   Home
                 </th>
-                <th scope="col">Compared with</th>
+                <th scope="col">Ledger compared with</th>
               </tr>
             </thead>
             <tbody>
@@ -106,7 +106,7 @@ function RelationLine({ relation, up }: { relation: ClockRelationOfJob; up: bool
   return (
     <div title={relationSentence(relation.relation)}>
       {groupNameOf(relation.group)} <Pill tone={toneOfRelation[relation.relation]}>{relation.relation}</Pill>{' '}
-      <span className="mute sm nowrap">{up ? `${count(relation.ours)} : ${count(relation.theirs)}` : 'when last heard'}</span>
+      <span className="mute sm">{up ? eventCounts(relation) : 'when last heard'}</span>
     </div>
   );
 }

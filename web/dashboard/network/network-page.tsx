@@ -100,8 +100,10 @@ function sentenceOfGroup(members: readonly Member[]): string {
   if (members.length === 1) return 'Open this address in another browser, or send it to somebody: their tabs appear here.';
   const { donors, cores, busy } = groupStatsOf(members, 0);
   if (donors === 0)
-    return members.some(({ offer }) => offer === null) ? 'Not all have said yet whether they donate.' : 'Nobody is donating just now.';
-  return `${plural(donors, 'donor offers', 'donors offer')} ${plural(cores, 'core')}; ${busy === 0 ? 'none is' : plural(busy, 'is', 'are')} computing now.`;
+    return members.some(({ offer }) => offer === null)
+      ? 'Not all have said yet whether they donate.'
+      : 'Nobody in this group is donating just now.';
+  return `${plural(donors, 'donor offers', 'donors offer')} ${plural(cores, 'core')} in this group; ${busy === 0 ? 'none is' : plural(busy, 'is', 'are')} computing now.`;
 }
 
 function NeighbourList({ neighbours }: { neighbours: readonly Neighbour[] }) {

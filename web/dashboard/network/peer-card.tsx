@@ -8,14 +8,16 @@ import { Link } from '../shell/router.tsx';
 import { bytes, count, items, plural } from '../view/format.ts';
 import type { PeerDoings } from './source.ts';
 import { routeWords, type Way } from './ways.ts';
-import { atWork, sentenceFor, standing, standingThere, type Standing } from './standing.ts';
+import { atWork, sentenceFor, standing, standingThere, withLiveWork, type Standing } from './standing.ts';
 
 /** '12 ms', and 'by relay' where a server passes everything on. */
 export const linkWords = ({ rttMs }: Pick<Member, 'rttMs'>, way?: Way) =>
   rttMs === null ? 'by one hop' : `${way?.route === 'relay' ? 'by relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
 
 /** Everything this tab knows of a peer of its group, and what that one says it runs and keeps. */
-export function PeerCard({ member, self, way }: { member: Member; self: boolean; way: Way | undefined }) {
+export function PeerCard({ member: offered, self, way }: { member: Member; self: boolean; way: Way | undefined }) {
+  const doings = useDoings(offered.peer);
+  const member = withLiveWork(offered, doings.running);
   const reason = useSnapshot((snapshot) => (self ? (snapshot.resources?.value.reason.sentence ?? '') : ''));
   const bridgeTo = useSnapshot((snapshot) =>
     (snapshot.groups?.value.neighbours ?? [])
@@ -56,7 +58,7 @@ export function PeerCard({ member, self, way }: { member: Member; self: boolean;
             </div>
           </>
         )}
-        <Doings key={member.peer} peer={member.peer} />
+        <Doings doings={doings} />
         {bridgeTo === '' ? null : (
           <div>
             <dt>Bridge to</dt>
@@ -89,6 +91,7 @@ export function OutsiderCard({ peer, neighbour, way }: { peer: Outsider; neighbo
     neighbour,
     neighbour.members.findIndex((other) => other.peer === peer.peer),
   );
+  const doings = useDoings(neighbour.up ? peer.peer : null);
   const isBridge = neighbour.bridges.some(({ there }) => there === peer.peer);
   return (
     <Card peer={peer.peer} identity={peer.identity} look={look} mark={`of ${neighbour.name}`}>
@@ -101,7 +104,7 @@ export function OutsiderCard({ peer, neighbour, way }: { peer: Outsider; neighbo
       </p>
       {neighbour.up ? (
         <dl className="facts">
-          <Doings key={peer.peer} peer={peer.peer} />
+          <Doings doings={doings} />
           {!way?.route ? null : (
             <div>
               <dt>Link</dt>
@@ -145,11 +148,15 @@ function Card({ identity, look, mark, children }: { peer: string; identity: stri
 const runsShown = 3;
 
 /** Asked of the peer itself while its card is open. */
-function Doings({ peer }: { peer: string }) {
+function useDoings(peer: string | null): PeerDoings {
   const { network } = useDeps();
+  const [told, setTold] = useState<{ peer: string; doings: PeerDoings }>();
+  useEffect(() => (peer === null ? undefined : network.watchPeer(peer, (doings) => setTold({ peer, doings }))), [network, peer]);
+  return told?.peer === peer ? told.doings : { running: null, kept: null };
+}
+
+function Doings({ doings }: { doings: PeerDoings }) {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
-  const [doings, setDoings] = useState<PeerDoings>({ running: null, kept: null });
-  useEffect(() => network.watchPeer(peer, setDoings), [network, peer]);
   const { kept } = doings;
   const running = doings.running && atWork(doings.running);
   return (
@@ -160,7 +167,11 @@ function Doings({ peer }: { peer: string }) {
           {running === null ? (
             <span className="mute">asking it</span>
           ) : running.length === 0 ? (
-            'nothing now'
+            doings.running?.length ? (
+              'about to start a part'
+            ) : (
+              'nothing now'
+            )
           ) : (
             <ul className="plain">
               {running.slice(0, runsShown).map((run) => (

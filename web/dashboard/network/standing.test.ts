@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { Offer } from '../../kernel/protocol/offer.ts';
-import { atWork, standing, standingOf, standingThere } from './standing.ts';
+import { atWork, standing, standingOf, standingThere, withLiveWork } from './standing.ts';
 
 const offering = (state: Offer['state'], workersRunning: number) =>
   ({ status: 'alive', offer: { state, sandbox: { workersRunning } } }) as Parameters<typeof standing>[0];
@@ -24,10 +24,14 @@ it('a part that waits for a core is not run', () => {
   expect(atWork(claimed).map(({ phase }) => phase)).toEqual(['running', 'stopping']);
 });
 
-it('who works in a neighbouring group is not gone', () => {
+it('a person is known by the tab of theirs that donates', () => {
   const here = [{ identity: 'a', ...offering('idle', 1) }] as unknown as Parameters<typeof standingOf>[1];
   // Their other tab only watches.
-  expect(standingOf('a', [{ identity: 'a', ...offering('off', 0) } as never, ...here], [])?.word).toBe('computing');
-  const there = [{ up: true, states: ['in use'], members: [{ identity: 'b' }] }] as unknown as Parameters<typeof standingOf>[2];
-  expect(['a', 'b', 'c'].map((identity) => standingOf(identity, here, there)?.word)).toEqual(['computing', 'in use', undefined]);
+  expect(standingOf('a', [{ identity: 'a', ...offering('off', 0) } as never, ...here])?.word).toBe('computing');
+  expect(['a', 'b'].map((identity) => standingOf(identity, here)?.word)).toEqual(['computing', undefined]);
+});
+
+it('a peer that has just finished its part is not computing, although its offer still says so', () => {
+  const member = offering('idle', 1) as Parameters<typeof withLiveWork>[0];
+  expect([null, []].map((claimed) => standing(withLiveWork(member, claimed)).word)).toEqual(['computing', 'idle']);
 });

@@ -41,17 +41,12 @@ export function standingThere({ up, states }: Pick<Neighbour, 'up' | 'states'>, 
   return state === 'idle' ? { ...standings.idle, word: 'donating' } : standings[state];
 }
 
-/** Of whoever has that identity, in this group or a neighbouring one; undefined where nobody here knows of them. */
-export function standingOf(identity: string, members: readonly Member[], neighbours: readonly Neighbour[]): Standing | undefined {
+/** Of whoever has that identity, if they are in this group. */
+export function standingOf(identity: string, members: readonly Member[]): Standing | undefined {
   const theirs = members.filter((each) => each.identity === identity);
   // Of several tabs of one browser one gives, and the others only watch.
   const member = theirs.find(({ offer }) => offer !== null && offer.state !== 'off') ?? theirs[0];
-  if (member !== undefined) return standing(member);
-  for (const neighbour of neighbours) {
-    const at = neighbour.members.findIndex((each) => each.identity === identity);
-    if (at >= 0) return standingThere(neighbour, at);
-  }
-  return undefined;
+  return member && standing(member);
 }
 
 export function standing({ status, offer }: Pick<Member, 'status' | 'offer'>): Standing {
@@ -73,6 +68,13 @@ export function sentenceFor({ status, offer }: Pick<Member, 'status' | 'offer'>)
 /** Of the parts that a tab has claimed those that have a core: the next ones wait there already. */
 export const atWork = (claimed: readonly Running[]): readonly Running[] =>
   claimed.filter(({ phase }) => phase === 'running' || phase === 'stopping');
+
+/** An offer's figures lag by a moment, so those of `claimed`, which the peer reports live, replace them. */
+export function withLiveWork(member: Member, claimed: readonly Running[] | null): Member {
+  const { offer } = member;
+  if (offer === null || claimed === null) return member;
+  return { ...member, offer: { ...offer, sandbox: { ...offer.sandbox, workersRunning: atWork(claimed).length, claimed: claimed.length } } };
+}
 
 /** '2 / 4': busy cores out of those offered. */
 export function coresLabel(member: Pick<Member, 'status' | 'offer'>): string {

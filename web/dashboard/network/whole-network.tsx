@@ -26,7 +26,7 @@ export function WholeNetwork({ own }: { own: GroupId }) {
     Tabs: count(totals.members),
     Donors: count(totals.donors),
     'Cores busy': `${count(totals.busy)} / ${count(totals.cores)}`,
-    'Running jobs': count(totals.jobs),
+    'Active jobs': count(totals.jobs),
   };
   return (
     <div className={chosen === null ? undefined : 'network-top'}>
@@ -42,6 +42,7 @@ export function WholeNetwork({ own }: { own: GroupId }) {
         </dl>
         {problem === '' ? null : <p className="sm mute">{problem} These figures may be out of date.</p>}
         <GroupTable census={census} own={own} chosen={chosen} onChoose={choose} />
+        <p className="sm mute">Active jobs are queued or running. Each counts as one group’s own, though other groups may compute it.</p>
       </section>
       {chosen === null ? null : <GroupCard key={chosen} group={chosen} onClose={() => choose(null)} />}
     </div>
@@ -79,7 +80,7 @@ function GroupTable({ census: { groups, totals }, own, chosen, onChoose }: Group
               ['Donors', 'num wide'],
               ['Cores busy', 'num'],
               ['Load', 'wide group-load'],
-              ['Jobs', 'num'],
+              ['Own jobs', 'num'],
             ]}
           />
           <tbody>
@@ -143,12 +144,12 @@ function GroupCard({ group, onClose }: { group: GroupId; onClose: () => void }) 
         <>
           <dl className="facts">
             <div>
-              <dt>Running jobs</dt>
+              <dt>Active jobs</dt>
               {status.jobs.length === 0 ? <dd>None</dd> : null}
               {status.jobs.map(({ id, name, done, items, home }) => (
                 <dd key={id}>
                   <Link to={`/jobs/${id}`}>{name || `job ${id.slice(0, 8)}`}</Link>{' '}
-                  <span className="mute">{home ? `${count(done)} of ${count(items)} done` : 'for another group'}</span>
+                  <span className="mute">{home ? `its own, ${count(done)} of ${count(items)} done` : 'for another group'}</span>
                 </dd>
               ))}
             </div>

@@ -19,6 +19,10 @@ const relationSentences: Readonly<Record<Relation, string>> = {
 };
 export const relationSentence = (relation: Relation): string => relationSentences[relation];
 
+/** How much of a job's ledger each side has. */
+export const eventCounts = ({ ours, theirs }: Pick<ClockRelationOfJob, 'ours' | 'theirs'>): string =>
+  `${plural(ours, 'event')} here, ${count(theirs)} there`;
+
 /** A group that was never heard is not cut off: its first bridge is being made. */
 export const reachOf = ({ up, heardMsAgo }: Pick<Neighbour, 'up' | 'heardMsAgo'>): { readonly word: string; readonly tone: Tone } =>
   up
