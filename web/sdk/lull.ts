@@ -22,7 +22,7 @@ import { givenFiles, type GivenFile } from './given-files.ts';
 import { groupInfos } from './groups.ts';
 import { uploadInputs, type InputCodec } from './inputs.ts';
 import { JobHandle } from './job-handle.ts';
-import { jobStarters } from './map-spec.ts';
+import { jobStarters, submitSpec } from './map-spec.ts';
 import { bytesOfObject, getObject, idIn, manifestOf, putObject, type StoredObject } from './objects.ts';
 import { OutdatedDonors } from './outdated-donors.ts';
 import { PendingCopies } from './pending-copies.ts';
@@ -379,7 +379,8 @@ export function createLull(host: KernelHost): Lull {
     },
     ...jobStarters(begin),
     wrap: ((fn, options) => wrap(lull.map, () => host.clock.wall(), fn as () => unknown, options)) as Lull['wrap'],
-    async submit(spec) {
+    async submit(given) {
+      const spec = submitSpec(given);
       checkSpec(spec);
       const handle = begin(spec);
       await handle.ready;

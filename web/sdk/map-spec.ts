@@ -1,7 +1,8 @@
-// Turns the arguments of `map` and `run` into a job.
+// Turns the arguments of `map`, `run` and `submit` into a job.
 import { jobNameCharsMax } from '../kernel/limits.ts';
 import { moduleOf } from './module-of.ts';
 import { checkOptions } from './argument-checks.ts';
+import { badInput } from './errors.ts';
 import type { Inputs, Job, JobSpec, Lull, RunOptions } from './types.ts';
 
 type Given = Parameters<Lull['map']>;
@@ -12,11 +13,19 @@ export const jobStarters = (begin: (spec: JobSpec) => Job): Pick<Lull, 'map' | '
   run: (command, options) => begin(runSpec(command, options)) as Job<never>,
 });
 
+const defaultName = 'map';
+
+/** @throws LullError 'bad-input' */
+export function submitSpec(spec: Parameters<Lull['submit']>[0]): JobSpec {
+  if (typeof spec !== 'object' || spec === null) throw badInput('A job is described by one object: { name, code, inputs }.');
+  return { name: defaultName, ...spec };
+}
+
 /** @throws LullError 'bad-input' for a function that cannot be sent, or for wrong options */
 function mapSpec(fn: Given[0], inputs: Given[1], options: Given[2]): JobSpec {
   checkOptions(options);
   return {
-    name: (typeof fn === 'function' && fn.name) || 'map',
+    name: (typeof fn === 'function' && fn.name) || defaultName,
     ...options,
     code: typeof fn === 'function' ? moduleOf(fn) : fn,
     inputs: inputsOf(inputs),

@@ -316,7 +316,7 @@ export interface Lull extends Apps {
    */
   wrap<Args extends readonly unknown[], Value>(fn: (...args: Args) => Value, options?: WrapOptions): Wrapped<Called<Args>, Awaited<Value>>;
   /** Resolves when this tab may be closed. */
-  submit(spec: JobSpec): Promise<Job>;
+  submit(spec: Omit<JobSpec, 'name'> & { readonly name?: string }): Promise<Job>;
   /** Your jobs that this tab knows of so far. */
   jobs(): Job[];
   /** Like `jobs`, after searching the whole network for them. */

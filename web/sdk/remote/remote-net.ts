@@ -3,7 +3,7 @@ import { bytesIn } from '../../kernel/lib/bytes-in.ts';
 import { unsendable } from '../../kernel/lib/unsendable.ts';
 import { deferred } from '../deferred.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { jobStarters } from '../map-spec.ts';
+import { jobStarters, submitSpec } from '../map-spec.ts';
 import { RoomForJobs } from '../room-for-jobs.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../files-input.ts';
@@ -172,8 +172,7 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
     ...jobStarters(begin),
     wrap: ((fn, options) => wrap(net.map, Date.now, fn as () => unknown, options)) as Lull['wrap'],
     async submit(given) {
-      if (typeof given !== 'object' || given === null) throw badInput('A job is described by one object: { name, code, inputs }.');
-      const { spec, encodedResults } = legacyOptions(given);
+      const { spec, encodedResults } = legacyOptions(submitSpec(given));
       const job = begin(spec);
       if (encodedResults) job.defaultOrder = 'encoded';
       await job.ready;
