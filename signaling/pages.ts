@@ -19,6 +19,7 @@ export interface PagesContext {
   readonly packages?: PackageFolder | undefined;
   /** The content of /clock.json. `here` is the time by the asking tab's own clock. */
   readonly clock: (request: IncomingMessage, here: number) => unknown;
+  readonly allowedFeatures?: readonly string[] | undefined;
   readonly health: () => unknown;
   readonly metricsText: () => string;
   readonly answered: (status: number) => void;
@@ -102,7 +103,7 @@ export class Pages {
 
   async #file(request: IncomingMessage, response: ServerResponse, path: string, file: SiteFile): Promise<void> {
     const headers: Record<string, string> = {
-      ...headersOf(path, file, request.headers.host),
+      ...headersOf(path, file, request.headers.host, this.context.allowedFeatures),
       'Cache-Control': file.immutable ? 'public, max-age=31536000, immutable' : 'no-cache',
       ETag: file.etag,
       Vary: 'Accept-Encoding',
@@ -161,11 +162,11 @@ export class Pages {
 const embedPath = '/embed';
 const shared = new Set(['/sdk.js', '/sdk.d.ts']);
 
-function headersOf(path: string, file: SiteFile, host: string | undefined): Record<string, string> {
+function headersOf(path: string, file: SiteFile, host: string | undefined, allowedFeatures?: readonly string[]): Record<string, string> {
   if (path === '/sandbox.html') return sandboxHeaders(file.bytes.toString());
   if (path === embedPath) return embedHeaders(host);
   if (shared.has(path) || path.startsWith('/samples/')) return sharedHeaders();
-  if (path.endsWith('.html')) return pageHeaders(host);
+  if (path.endsWith('.html')) return pageHeaders(host, allowedFeatures);
   if (file.type.startsWith('text/javascript')) return scriptHeaders(host);
   return fileHeaders();
 }

@@ -13,7 +13,8 @@ const everywhere: Readonly<Record<string, string>> = {
 const trustedTypes = ["require-trusted-types-for 'script'", 'trusted-types default'];
 
 const features = ['camera', 'microphone', 'geolocation', 'payment', 'usb', 'serial', 'hid', 'midi', 'display-capture'];
-const permissions = [...features.map((feature) => `${feature}=()`), 'compute-pressure=(self)'].join(', ');
+const permissions = (allowed: readonly string[]) =>
+  [...features, 'compute-pressure'].map((feature) => `${feature}=(${allowed.includes(feature) ? 'self' : ''})`).join(', ');
 
 /** For everything that is not a page: assets, JSON, text. */
 export function fileHeaders(): Record<string, string> {
@@ -26,7 +27,7 @@ const socketsOf = (host: string | undefined) => (host !== undefined && hostForm.
  * For the pages of the site. Foreign code never runs in them, and neither does anything but our own files.
  * @param host the request's Host: older browsers do not take 'self' for the WebSockets of the same host
  */
-export function pageHeaders(host: string | undefined): Record<string, string> {
+export function pageHeaders(host: string | undefined, allowedFeatures: readonly string[] = []): Record<string, string> {
   const policy = [
     "default-src 'none'",
     "script-src 'self'",
@@ -46,7 +47,7 @@ export function pageHeaders(host: string | undefined): Record<string, string> {
     ...everywhere,
     'Content-Security-Policy': policy.join('; '),
     'Cross-Origin-Opener-Policy': 'same-origin',
-    'Permissions-Policy': permissions,
+    'Permissions-Policy': permissions(['compute-pressure', ...allowedFeatures]),
     'X-Frame-Options': 'DENY',
   };
 }
@@ -70,7 +71,7 @@ export function embedHeaders(host: string | undefined): Record<string, string> {
     ...everywhere,
     'Cross-Origin-Resource-Policy': 'cross-origin',
     'Content-Security-Policy': policy.join('; '),
-    'Permissions-Policy': [...features, 'compute-pressure'].map((feature) => `${feature}=()`).join(', '),
+    'Permissions-Policy': permissions([]),
   };
 }
 
@@ -107,6 +108,6 @@ export function sandboxHeaders(html: string): Record<string, string> {
   return {
     ...everywhere,
     'Content-Security-Policy': `${policy.replace(/;$/, '')}; frame-ancestors 'self'; sandbox allow-scripts`,
-    'Permissions-Policy': [...features, 'compute-pressure'].map((feature) => `${feature}=()`).join(', '),
+    'Permissions-Policy': permissions([]),
   };
 }

@@ -51,6 +51,8 @@ export interface ServerOptions {
   readonly region?: string;
   /** The prices on usage statements. */
   readonly rates?: Rates | undefined;
+  /** Exceptions to the pages' Permissions-Policy. They never apply to the sandbox. */
+  readonly allowedFeatures?: readonly string[];
   readonly limits?: Partial<Limits>;
   /** Receives unexpected problems, one line each. */
   readonly report: (message: string) => void;
@@ -102,6 +104,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const clocks = new Clocks(Date.now);
   const pages = new Pages({
     site,
+    allowedFeatures: options.allowedFeatures,
     config: {
       iceServers: options.iceServers,
       siteVersion: site.version,

@@ -5,6 +5,7 @@ import { startServer } from '../../signaling/server.ts';
 import { networkKeyBytes } from '../kernel/lib/invite.ts';
 import { builtFile } from './built-files.ts';
 import type { Environment } from './folders.ts';
+import { isOffline } from './offline.ts';
 import type { SiteAddress } from './site.ts';
 
 export interface EmbeddedSite {
@@ -14,7 +15,9 @@ export interface EmbeddedSite {
 
 export async function startEmbeddedSite({ PYTHON_PACKAGES }: Environment): Promise<EmbeddedSite> {
   const options = optionsFromEnvironment({ PORT: '0', PYTHON_PACKAGES });
-  const server = await startServer({ ...options, siteDirectory: builtFile('site'), report: () => undefined });
+  // For the loopback address: see chromium/site-args.ts.
+  const allowedFeatures = isOffline() ? ['microphone'] : [];
+  const server = await startServer({ ...options, allowedFeatures, siteDirectory: builtFile('site'), report: () => undefined });
   return {
     address: { origin: `http://127.0.0.1:${server.port}`, networkKey: randomBytes(networkKeyBytes).toString('hex') },
     close: () => server.close(),

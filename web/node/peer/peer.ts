@@ -1,7 +1,7 @@
 // The kernel in Node, on node-datachannel. It submits, reads and stores, and has no sandbox, so it never runs a stranger's code.
 // Importing this module fails where the library's binary does not load.
 import { readFile } from 'node:fs/promises';
-import { networkInterfaces, totalmem } from 'node:os';
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { proxy } from 'comlink';
 import { ErasureCoder } from '../../../worker/erasure.ts';
@@ -25,6 +25,7 @@ import { PageKernel } from '../../sdk/page-kernel.ts';
 import type { Rewrite } from '../../sdk/stoppable-programs.ts';
 import type { Lull } from '../../sdk/types.ts';
 import { cacheFolder } from '../folders.ts';
+import { isOffline } from '../offline.ts';
 import { trustCertificate } from '../shims/web-socket.ts';
 import { allowIceServer, useLoopback } from '../shims/webrtc.ts';
 import { siteFetch, type SiteAddress } from '../site.ts';
@@ -61,8 +62,6 @@ const rewrite: Rewrite = (program, onProgress, signal) => inThread(async (tasks)
 const report: Platform['report'] = (level, message, detail) => {
   if (level === 'bug' || process.env['LULL_DEBUG']) console.error(`lull: ${level}: ${message}`, detail ?? '');
 };
-
-const isOffline = () => Object.values(networkInterfaces()).every((addresses = []) => addresses.every(({ internal }) => internal));
 
 /** `lull.ready` tells when it has joined a group, or why it could not start. */
 export async function startPeer({ address, site, identity, storage }: PeerOptions): Promise<Peer> {
