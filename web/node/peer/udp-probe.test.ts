@@ -1,0 +1,30 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { expect, onTestFinished, test } from 'vitest';
+import { answersOverUdp } from './udp-probe.ts';
+
+async function server(answer: (request: Buffer, count: number) => Buffer | undefined): Promise<string> {
+  const socket = createSocket('udp4');
+  let count = 0;
+  socket.on('message', (request, { port, address }) => {
+    const response = answer(request, ++count);
+    if (response !== undefined) socket.send(response, port, address);
+  });
+  await once(socket.bind(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void socket.close());
+  return `127.0.0.1:${socket.address().port}`;
+}
+
+test('a lost request is sent again', async () => {
+  const address = await server((request, count) => (count > 1 ? request : undefined));
+  expect(await answersOverUdp([`turn:${address}?transport=udp`])).toBe(true);
+});
+
+test('the answer to another transaction does not count', async () => {
+  expect(await answersOverUdp([`stun:${await server(() => Buffer.alloc(20))}`])).toBe(false);
+});
+
+test('servers for TCP and TLS are not probed', async () => {
+  const address = await server((request) => request);
+  expect(await answersOverUdp([`turn:${address}?transport=tcp`, `turns:${address}`])).toBe(false);
+});
