@@ -1,9 +1,12 @@
 // Strangers in two homes, each behind a router of its own, compute for each other.
-import { expect, test } from '@playwright/test';
+import { writeFile } from 'node:fs/promises';
+import { expect } from '@playwright/test';
 import type { Page } from 'playwright';
+import { ensureBrowser } from '../web/node/chromium/browser.mjs';
 import { collect, submitRange, waitingCode } from './harness/cluster.ts';
-import { twoHomes, type Homes } from './harness/homes.ts';
+import { twoHomes, type Home, type Homes } from './harness/homes.ts';
 import { donate, Profile, seesMembers } from './harness/profile.ts';
+import { lull, test, withoutBrowser } from './harness/shell.ts';
 
 let homes: Homes;
 test.beforeAll(async () => {
@@ -18,18 +21,17 @@ test.afterEach(async () => {
 });
 
 /** The Network page in a browser of each home. */
-const tabs = () =>
-  Promise.all(
-    (['a', 'b'] as const).map(async (home) => {
-      // Pages get what Lull needs by https alone; here the address stands for one.
-      const profile = await Profile.open({
-        into: homes.into(home),
-        extraArgs: [`--unsafely-treat-insecure-origin-as-secure=${homes.url}`],
-      });
-      profiles.push(profile);
-      return profile.tab(`${homes.url}/network`);
-    }),
-  ) as Promise<[Page, Page]>;
+const tabs = () => Promise.all([tab('a'), tab('b')]);
+
+async function tab(home: Home): Promise<Page> {
+  // Pages get what Lull needs by https alone; here the address stands for one.
+  const profile = await Profile.open({
+    into: homes.into(home),
+    extraArgs: [`--unsafely-treat-insecure-origin-as-secure=${homes.url}`],
+  });
+  profiles.push(profile);
+  return profile.tab(`${homes.url}/network`);
+}
 
 async function computesFor(submitter: Page, donor: Page, way: string): Promise<void> {
   await Promise.all([submitter, donor].map((page) => seesMembers(page, 2, 30_000)));
@@ -72,6 +74,24 @@ test('where no UDP gets out they meet by the same TURN server over TCP', async (
   await homes.serve(true);
   await computesFor(...(await tabs()), 'through a relay');
 });
+
+for (const [router, hasRelay] of [
+  ['open', false],
+  ['strict', true],
+  ['no-udp', true],
+] as const)
+  test(`the command line reaches a donor in another home, behind ${router} routers`, async ({ shell }) => {
+    homes.routers(router);
+    await homes.serve(hasRelay);
+    await donate(await tab('b'));
+    await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
+    const command = [...homes.into('a').split(' '), ...lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url)];
+    // Only TURN over TCP needs a browser.
+    const browser = `#!/bin/sh\nexec '${ensureBrowser()}' --unsafely-treat-insecure-origin-as-secure=${homes.url} "$@"\n`;
+    await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
+    const ended = await shell.run(command, router === 'no-udp' ? { CHROMIUM: `${shell.folder}/browser` } : withoutBrowser);
+    expect(ended).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
+  });
 
 test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', async () => {
   test.setTimeout(150_000);

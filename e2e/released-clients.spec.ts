@@ -88,6 +88,17 @@ test('a gateway and a donor run through the upgrade, and the donor leaves versio
   expect(await shell.run('python3', 'client.py'), 'the old gateway with only a new donor').toBe(clientOutput);
 });
 
+test('the current command line works against a site that has not been upgraded', async ({ release, shell }) => {
+  await shell.start('All are donating', release.cli, 'donors', '1');
+  const lull = (...args: string[]) => shell.run(process.execPath, currentCli, ...args);
+  expect(await lull('map', 'square.mjs', '--range', '1..4')).toBe('1\n4\n9\n');
+  expect(await lull('map', 'ratio.py', '--table', 'rows.csv')).toBe('a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n');
+  const id = (await lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--detach')).trim();
+  expect(await lull('results', id)).toBe('Welcome.\n1\n2\n3\n');
+  await shell.start('The gateway is at', currentCli, 'gateway');
+  expect(await shell.run('python3', 'client.py')).toBe(clientOutput);
+});
+
 test('the installed command line and lull.py work against the new site', async ({ release, shell }) => {
   await release.upgrade();
   // In a private network, because `donors` joins one by clicking through the site's own pages.

@@ -99,6 +99,17 @@ test("the console of the site's own pages", async () => {
   }
 });
 
+test('in Node', async () => {
+  // Inside the repository, 'lull' resolves to the package itself.
+  const file = test.info().outputPath('example.mjs');
+  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity') };
+  for (const example of examples.filter(({ language, info }) => language === 'js' && info === 'node')) {
+    await writeFile(file, example.code);
+    const { stdout } = await promisify(execFile)(process.execPath, [file], { env });
+    expect(stdout.trimEnd().split('\n'), where(example)).toEqual(printed(example.code));
+  }
+});
+
 test('the commands', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'lull-examples-'));
   let end: () => void = () => undefined;
@@ -136,5 +147,5 @@ test('the commands', async () => {
 
 test('every example is of a kind that is run here, or compiled by web/sdk/remote/declarations.test.ts', () => {
   const kinds = new Set(examples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()));
-  expect(kinds).toEqual(new Set(['html', 'js', 'js site', 'js file', 'sh', 'ts']));
+  expect(kinds).toEqual(new Set(['html', 'js', 'js site', 'js node', 'js file', 'sh', 'ts']));
 });
