@@ -1,6 +1,7 @@
 // Runs inside the Worker, before and around foreign code. It takes its own copies of what it needs, scrubs the scope, has the job's engine load
 // the code, and runs items one after the other. Foreign code shares this realm and may break whatever it reaches here: then it breaks its
 // own results, and the relay (frame.ts) refuses what does not fit.
+import { hasTrait } from '../web/kernel/lib/runtimes.ts';
 import { sameEverywhere } from '../web/kernel/lib/same-everywhere.ts';
 import type { FileLike } from '../web/kernel/lib/files.ts';
 import { decodeValue } from '../web/kernel/lib/value-codec.ts';
@@ -181,7 +182,7 @@ const assetsOf = (assets: EngineFiles['assets']) => (name: string) => bytesOf(as
 /** Answers the page with the state of the item that runs. */
 async function save(stay: boolean): Promise<void> {
   staying ||= stay;
-  if (stay && task?.job.runtime === 'wasi') post({ t: 'still' });
+  if (stay && task !== undefined && hasTrait(task.job.runtime, 'isolated')) post({ t: 'still' });
   const index = currentIndex;
   let state: Blob | null = null;
   let follows = false;
@@ -308,7 +309,7 @@ function itemContext(
       read: async (path: unknown, from?: number, end?: number) => task!.files.read(path, from, end),
       text: async (path: unknown) => task!.files.text(path),
       now: () => {
-        if (ticks === pollingReadings && job.runtime !== 'python')
+        if (ticks === pollingReadings && task!.program.clockReadsNow !== true)
           taskLog.notice('Lull: task.now() advances 1 ms per reading. Use performance.now() to measure time.');
         return job.epochMs + ticks++;
       },

@@ -20,6 +20,8 @@ export interface Program {
   readonly decode?: (bytes: Uint8Array) => unknown;
   /** The code declares that random numbers drawn while it loads only become constants. */
   readonly allowRandomAtLoad?: boolean;
+  /** The language's own clock calls `task.now()`, so many readings do not mean that the code polls it. */
+  readonly clockReadsNow?: boolean;
   /** Absent: only what `task.read` and `task.text` give is counted. */
   readonly meter?: Meter;
   /** The size of a memory that all items share. It is metered after each item. */

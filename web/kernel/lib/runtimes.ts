@@ -2,5 +2,25 @@
 export const runtimes = ['js', 'python', 'wasi'] as const;
 export type Runtime = (typeof runtimes)[number];
 
+/** Of a job that names none. */
+export const defaultRuntime = 'js' satisfies Runtime;
+
+/** What the executor and the sandbox need to know. The API's side is in `web/api/runtimes.ts`. */
+interface RuntimeTraits {
+  /** Its code cannot reach the Worker's realm, and loading runs none of it. */
+  readonly isolated: boolean;
+  /** Its code can wait for a shared file, so none has to be fetched before it starts. */
+  readonly readsOnDemand: boolean;
+}
+
+const traits: Readonly<Record<Runtime, RuntimeTraits>> = {
+  js: { isolated: false, readsOnDemand: true },
+  python: { isolated: false, readsOnDemand: false },
+  wasi: { isolated: true, readsOnDemand: false },
+};
+
+/** False for a name that is not listed: a test's site has engines of its own. */
+export const hasTrait = (runtime: Runtime, trait: keyof RuntimeTraits): boolean => runtime in traits && traits[runtime][trait];
+
 /** JavaScript and Python that mention `checkpoint` are taken to save their state. */
 export const mentionsCheckpoint = (code: string): boolean => /\bcheckpoint\b/.test(code);

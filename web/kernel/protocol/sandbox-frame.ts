@@ -2,6 +2,7 @@
 // `parseWorkerMessage` has checked it. The page checks again what the frame forwards, because the frame shares a process with the Worker.
 // No value is decoded here: results stay bytes.
 import { isFile, type FileLike } from '../lib/files.ts';
+import { hasTrait } from '../lib/runtimes.ts';
 import { stateBytesMax } from '../limits.ts';
 import type { Layer } from '../lib/layer.ts';
 import type {
@@ -90,7 +91,7 @@ export interface Still {
 
 /** Believed only of compiled programs: JavaScript and Python share the Worker's realm, and could say so and compute on. */
 export const isStill = (data: unknown, job: Pick<SandboxJob, 'runtime'> | undefined): boolean =>
-  job?.runtime === 'wasi' && record(data)?.['t'] === 'still';
+  job !== undefined && hasTrait(job.runtime, 'isolated') && record(data)?.['t'] === 'still';
 
 /** The state that the next span's first item goes on from: the first `keep` pieces that the Worker has already, then these Blobs. */
 export interface Restore {

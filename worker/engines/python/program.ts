@@ -60,6 +60,7 @@ export async function openProgram(around: Surroundings, start: () => Promise<Pyo
   return {
     meter: new Meter({ memory: true }),
     ...(around.version && { decode: decodeItemForPython }),
+    clockReadsNow: true,
     memoryBytes: () => heap.HEAP8.length,
     run: (item, itsTask) => {
       if (running !== undefined) return running.run(item, itsTask);

@@ -1,5 +1,6 @@
 // Opens a sandbox for code of the person's own tab that no job runs: a trial, or the last step over collected results.
 import { FaultError, type Outcome } from '../../lib/outcome.ts';
+import { defaultRuntime } from '../../lib/runtimes.ts';
 import type { Platform, SandboxInstance } from '../../platform.ts';
 import type { OwnProgram } from '../../protocol/contracts/executor.ts';
 import type { SandboxEvent, SandboxJob } from '../../protocol/sandbox.ts';
@@ -22,7 +23,7 @@ export function openOwn(
   bounds: Bounds,
   event: (event: SandboxEvent) => void,
 ): Promise<Outcome<SandboxInstance>> {
-  const { code, runtime = 'js', shared = [] } = program;
+  const { code, runtime = defaultRuntime, shared = [] } = program;
   const sources = shared.map(({ from }): SharedSource => {
     const source = typeof from === 'number' ? buffers[from] : from;
     if (source === undefined) throw new FaultError('malformed', 'The bytes of a shared file are missing.');

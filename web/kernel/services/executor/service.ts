@@ -2,6 +2,7 @@
 import type { JobId, ObjectId, RecordId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/packed.ts';
+import { hasTrait } from '../../lib/runtimes.ts';
 import { encodeValue } from '../../lib/value-codec.ts';
 import type { Cancel } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
@@ -136,8 +137,9 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     reader: (input) => (input.kind === 'range' ? { segment: noInput, sizes: noInput } : source.reader(input.object)),
     // JavaScript and programs that can be stopped read what they want of them, when they want it.
     fetchAhead: (manifest) => {
-      const needed =
-        manifest.runtime === 'js' ? [] : sharedFilesOf(manifest).filter(({ role }) => role !== 'data' || !isStoppable(manifest));
+      const needed = hasTrait(manifest.runtime, 'readsOnDemand')
+        ? []
+        : sharedFilesOf(manifest).filter(({ role }) => role !== 'data' || !isStoppable(manifest));
       return source.fetchAhead(needed.map(({ object }) => object));
     },
     layers: (job) => layers.get(job),
