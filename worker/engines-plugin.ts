@@ -16,14 +16,15 @@ export interface EngineSource {
   named?(): Promise<Readonly<Record<string, Uint8Array>>>;
 }
 
-/** Add a runtime here. */
-const runtimes: Readonly<Partial<Record<Runtime, EngineSource>>> = {
+/** 'built-in': the page of the sandbox has the engine in it. */
+const runtimes: Readonly<Record<Runtime, EngineSource | 'built-in'>> = {
+  js: 'built-in',
   python: { entry: 'engines/python.ts', assets: pythonAssets, named: pythonLockFile },
   wasi: { entry: 'engines/wasi.ts', assets: async () => ({}) },
 };
 
 const enginesId = 'virtual:engines';
-type Paths = Record<string, { readonly script: string; readonly assets: Readonly<Record<string, string>> }>;
+type Paths = Record<string, 'built-in' | { readonly script: string; readonly assets: Readonly<Record<string, string>> }>;
 
 interface Engines {
   readonly paths: Paths;
@@ -59,7 +60,7 @@ export function engineFilesOfSite(more: Readonly<Record<string, EngineSource>> =
 const typeOf = (path: string) =>
   path.endsWith('.js') ? 'text/javascript' : path.endsWith('.wasm') ? 'application/wasm' : 'application/octet-stream';
 
-async function makeAll(sources: Readonly<Record<string, EngineSource>>): Promise<Engines> {
+async function makeAll(sources: Readonly<Record<string, EngineSource | 'built-in'>>): Promise<Engines> {
   const paths: Paths = {};
   const files = new Map<string, Uint8Array>();
   const add = (name: string, bytes: Uint8Array) => {
@@ -69,6 +70,10 @@ async function makeAll(sources: Readonly<Record<string, EngineSource>>): Promise
     return `/${path}`;
   };
   for (const [runtime, source] of Object.entries(sources)) {
+    if (source === 'built-in') {
+      paths[runtime] = source;
+      continue;
+    }
     const [script, assets] = await Promise.all([scriptOf(source.entry), source.assets()]);
     paths[runtime] = {
       script: add(`${runtime}.js`, script),

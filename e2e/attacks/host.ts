@@ -146,7 +146,7 @@ async function runInPlainWorker(
   code: string,
   { runtime = 'js', args, lingerMs = 0, withinMs = 4_000 }: Pick<RunOptions, 'runtime' | 'args' | 'lingerMs' | 'withinMs'>,
 ): Promise<{ value: unknown; error: string; raw: unknown[] }> {
-  const engine = runtime === 'js' ? success(undefined) : await engineFiles(runtime as Runtime);
+  const engine = await engineFiles(runtime as Runtime);
   if (!engine.ok) throw new Error(engine.fault.message);
   // Pyodide does not start where there is importScripts.
   const worker = new Worker('/plain-worker.js', { type: engine.value === undefined ? 'classic' : 'module' });

@@ -4,9 +4,10 @@ import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Runtime } from '../kernel/lib/runtimes.ts';
 import type { EngineFiles } from '../kernel/protocol/sandbox-frame.ts';
 
-const known = new Map<Runtime, Promise<Outcome<EngineFiles>>>();
+const known = new Map<Runtime, Promise<Outcome<EngineFiles | undefined>>>();
 
-export function engineFiles(runtime: Runtime): Promise<Outcome<EngineFiles>> {
+/** Undefined for the engine that is built into the page of the sandbox. */
+export function engineFiles(runtime: Runtime): Promise<Outcome<EngineFiles | undefined>> {
   const coming = known.get(runtime) ?? fetched(runtime);
   known.set(runtime, coming);
   // The server may be back later.
@@ -14,9 +15,10 @@ export function engineFiles(runtime: Runtime): Promise<Outcome<EngineFiles>> {
   return coming;
 }
 
-async function fetched(runtime: Runtime): Promise<Outcome<EngineFiles>> {
+async function fetched(runtime: Runtime): Promise<Outcome<EngineFiles | undefined>> {
   const engine = engines[runtime];
   if (engine === undefined) return failure('not-found', `This site runs no code for "${runtime}": it was built without it.`);
+  if (engine === 'built-in') return success(undefined);
   try {
     const names = Object.keys(engine.assets);
     const [script, ...assets] = await Promise.all([engine.script, ...Object.values(engine.assets)].map(file));

@@ -160,7 +160,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
 
   return {
     async open(job, host) {
-      const engine = job.runtime === 'js' ? success(undefined) : await engineFiles(job.runtime);
+      const engine = await engineFiles(job.runtime);
       if (!engine.ok) return engine;
       let opened = await takeWarm();
       // A warm frame ends without notice if another one takes down their common process.
