@@ -20,7 +20,7 @@ import {
   text,
   type OptionsOf,
 } from './option.ts';
-import { descriptorOf, runtimeOptions, runtimesWhere, type Runtime } from './runtimes.ts';
+import { descriptorOf, runtimeOptions, runtimesWhere, takesOption, type Runtime } from './runtimes.ts';
 
 export interface JobSpec {
   readonly name: string;
@@ -210,7 +210,7 @@ export function jobSpecProblem(spec: JobSpec): string | undefined {
 }
 
 function runtimeProblem(spec: JobSpec): string | undefined {
-  const option = runtimeOptions.find((name) => spec[name] !== undefined && !descriptorOf(spec.runtime).options.includes(name));
+  const option = runtimeOptions.find((name) => spec[name] !== undefined && !takesOption(spec.runtime, name));
   return option && `"${option}" needs the runtime ${runtimesWhere(({ options }) => options.includes(option)).join(' or ')}.`;
 }
 

@@ -1,7 +1,10 @@
 // What the API and its front ends need to know about each runtime. The engines themselves are in worker/engines.
-import type { Runtime } from '../kernel/lib/runtimes.ts';
+import { defaultRuntime, type Runtime } from '../kernel/lib/runtimes.ts';
 
-export type { Runtime };
+export { defaultRuntime, type Runtime };
+
+/** Those whose code is source text. The others take a command line. */
+export type SourceRuntime = Exclude<Runtime, 'wasi'>;
 
 export interface RuntimeDescriptor {
   readonly label: string;
@@ -12,15 +15,14 @@ export interface RuntimeDescriptor {
   /** 'explicit': the code calls `task.checkpoint`. 'transparent': its programs are rewritten so that they can be stopped. */
   readonly checkpoints: 'explicit' | 'transparent';
   /** The runtime of its reduce step. */
-  readonly reducesIn: Runtime;
+  readonly reducesIn: SourceRuntime;
   /** 'python': JSON is read as `json.loads` reads it, so that `2.0` stays a float. */
   readonly values: 'javascript' | 'python';
 }
 
+/** `packages` are Python wheels, `programs` WASI modules: other kinds need options of their own. */
 export const runtimeOptions = ['packages', 'programs', 'layers'] as const;
 export type RuntimeOption = (typeof runtimeOptions)[number];
-
-export const defaultRuntime: Runtime = 'js';
 
 export const runtimeRegistry: Readonly<Record<Runtime, RuntimeDescriptor>> = {
   js: {
@@ -44,9 +46,13 @@ export const runtimeRegistry: Readonly<Record<Runtime, RuntimeDescriptor>> = {
 
 export const descriptorOf = (runtime: Runtime = defaultRuntime): RuntimeDescriptor => runtimeRegistry[runtime];
 
+export const takesOption = (runtime: Runtime | undefined, option: RuntimeOption): boolean => descriptorOf(runtime).options.includes(option);
+
+export const takesSource = (runtime: Runtime): runtime is SourceRuntime => descriptorOf(runtime).extensions.length > 0;
+
 export const runtimesWhere = (matches: (descriptor: RuntimeDescriptor) => boolean): Runtime[] =>
   (Object.keys(runtimeRegistry) as Runtime[]).filter((runtime) => matches(runtimeRegistry[runtime]));
 
 /** Undefined if no runtime claims the file's extension. */
-export const runtimeOfFile = (name: string): Runtime | undefined =>
-  runtimesWhere(({ extensions }) => extensions.some((extension) => name.toLowerCase().endsWith(extension)))[0];
+export const runtimeOfFile = (name: string): SourceRuntime | undefined =>
+  runtimesWhere(({ extensions }) => extensions.some((extension) => name.toLowerCase().endsWith(extension))).find(takesSource);
