@@ -108,7 +108,7 @@ export async function storedImage(
 
 async function checkCommand(code: AppSource, programs: NonNullable<UpgradeOptions['programs']>): Promise<void> {
   if (typeof code !== 'string') throw badInput('A compiled app is a command line, such as "sqlite3 notes.db".');
-  await checkPrograms({ runtime: 'wasi', code, programs });
+  await checkPrograms({ code, programs });
   const { takesItem, from, to } = parseCommandLine(code);
   if (takesItem || from || to) throw badInput('An app reads its calls and prints its answers, so its command line has no {}, < or >.');
 }

@@ -26,7 +26,7 @@ import { jobStarters, submitSpec } from './map-spec.ts';
 import { bytesOfObject, getObject, idIn, manifestOf, putObject, type StoredObject } from './objects.ts';
 import { OutdatedDonors } from './outdated-donors.ts';
 import { PendingCopies } from './pending-copies.ts';
-import { checkPrograms } from './program-check.ts';
+import { preparationOf } from './preparation.ts';
 import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
 import { needsStandby } from './replication.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
@@ -37,7 +37,7 @@ import { StallMonitor } from './stall-monitor.ts';
 import { heldBack } from './standing.ts';
 import type { Inputs, Job, JobSpec, Lull, Metrics, ObjectRef } from './types.ts';
 import { storedFiles } from './shared-files.ts';
-import { withStoppablePrograms, type Rewrite } from './stoppable-programs.ts';
+import type { Rewrite } from './stoppable-programs.ts';
 import { Turns } from './turns.ts';
 import { wrap } from './wrap.ts';
 import { catchUpAll } from './catch-up-all.ts';
@@ -222,7 +222,6 @@ export function createLull(host: KernelHost): Lull {
   const announce = async (handle: JobHandle, spec: JobSpec): Promise<boolean> => {
     throwIfAborted(spec.signal);
     checkSpec(spec);
-    await checkPrograms(spec);
     const files = await programsFor(spec, (sentence) => handle.say(sentence));
     const { manifest, acknowledgedCopies, notes } = await wholly(() => manifestFor(spec, files));
     handle.addNotes(notes);
@@ -273,17 +272,16 @@ export function createLull(host: KernelHost): Lull {
 
   /** Takes minutes for a large program, so it is not begun again with another kernel. */
   const programsFor = async (spec: JobSpec, say: (sentence: string) => void): Promise<readonly GivenFile[] | undefined> => {
-    if (spec.runtime !== 'wasi') return undefined;
     const { rewrite } = host;
     const read = (ref: ObjectRef) => wholly(() => bytesOfObject(bus(), idIn(ref)));
-    return withStoppablePrograms(givenFiles(spec), spec, { rewrite, read, say, signal: spec.signal ?? new AbortController().signal });
+    return preparationOf(spec).files?.(spec, { rewrite, read, say, signal: spec.signal ?? new AbortController().signal });
   };
 
   const manifestFor = async (
     given: JobSpec,
     programs: readonly GivenFile[] | undefined,
   ): Promise<{ manifest: JobManifest; acknowledgedCopies: number; notes: readonly string[] }> => {
-    const spec = given.runtime === 'python' ? await (await import('./python-packages.ts')).withPythonPackages(given, host.fetch) : given;
+    const spec = (await preparationOf(given).complete?.(given, host.fetch)) ?? given;
     const now = host.clock.wall();
     const expires = checkedExpiry(spec, now);
     const name = spec.name.trim();

@@ -5,8 +5,8 @@ import { badInput } from './errors.ts';
 import type { JobSpec } from './types.ts';
 
 /** What is stored already is checked where it runs. @throws LullError 'bad-input' */
-export async function checkPrograms({ runtime, code, programs = {} }: Pick<JobSpec, 'runtime' | 'code' | 'programs'>): Promise<void> {
-  if (runtime !== 'wasi' || typeof code !== 'string') return;
+export async function checkPrograms({ code, programs = {} }: Pick<JobSpec, 'code' | 'programs'>): Promise<void> {
+  if (typeof code !== 'string') return;
   const read = await Promise.all(
     Object.entries(programs).map(async ([name, data]) => {
       if (data instanceof Blob) return [name, new Uint8Array(await data.arrayBuffer())] as const;

@@ -1,4 +1,5 @@
 // Stores what all items of a job read: the submitter's own files, the programs of a command line, packages for Python.
+import { descriptorOf } from '../api/runtimes.ts';
 import type { Clock } from '../kernel/platform.ts';
 import type { OwnProgram } from '../kernel/protocol/contracts/executor.ts';
 import { sharedFilesOf, type JobManifest, type SharedFile } from '../kernel/protocol/job-manifest.ts';
@@ -42,14 +43,13 @@ export async function storedFiles(
 /** A job's code as this tab's own sandbox runs it outside of the queue. */
 export const ownProgram = (manifest: JobManifest, code: string): OwnProgram => ({
   code,
-  ...(manifest.runtime !== 'js' && { runtime: manifest.runtime }),
+  runtime: manifest.runtime,
   ...(sharedFilesOf(manifest).length > 0 && {
     shared: sharedFilesOf(manifest).map(({ object, ...file }) => ({ ...file, from: object })),
   }),
 });
 
-/** The last step of a Python job is Python too; that of any other job is JavaScript. */
-export const reduceProgram = (manifest: JobManifest, code: string): OwnProgram => {
-  const { runtime = 'js', ...program } = ownProgram(manifest, code);
-  return runtime === 'python' ? { ...program, runtime } : program;
-};
+export const reduceProgram = (manifest: JobManifest, code: string): OwnProgram => ({
+  ...ownProgram(manifest, code),
+  runtime: descriptorOf(manifest.runtime).reducesIn,
+});

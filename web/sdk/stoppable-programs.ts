@@ -13,7 +13,7 @@ export type Rewrite = (
   signal: AbortSignal,
 ) => Promise<{ readonly ok: true; readonly program: Uint8Array } | { readonly ok: false; readonly problem: string }>;
 
-interface Surroundings {
+export interface Surroundings {
   readonly rewrite: Rewrite | undefined;
   readonly read: (stored: ObjectRef) => Promise<Uint8Array>;
   /** For a person: what goes on, or what follows from it. */

@@ -1,0 +1,28 @@
+// What each runtime does to a job before it is stored.
+import { defaultRuntime, type Runtime } from '../api/runtimes.ts';
+import { givenFiles, type GivenFile } from './given-files.ts';
+import { checkPrograms } from './program-check.ts';
+import { withStoppablePrograms, type Surroundings } from './stoppable-programs.ts';
+import type { JobSpec } from './types.ts';
+
+/** Both steps throw LullError 'bad-input' for a job that no donor could run. */
+interface Preparation {
+  /** The files to store instead of those given. Runs once, first. */
+  readonly files?: (spec: JobSpec, around: Surroundings) => Promise<readonly GivenFile[]>;
+  /** Adds what the site has for the job. Runs again if the kernel is replaced meanwhile. */
+  readonly complete?: (spec: JobSpec, request?: (path: string) => Promise<Response>) => Promise<JobSpec>;
+}
+
+const preparations: Readonly<Record<Runtime, Preparation>> = {
+  js: {},
+  // Loaded lazily, to keep it out of the first page.
+  python: { complete: async (spec, request) => (await import('./python-packages.ts')).withPythonPackages(spec, request) },
+  wasi: {
+    files: async (spec, around) => {
+      await checkPrograms(spec);
+      return withStoppablePrograms(givenFiles(spec), spec, around);
+    },
+  },
+};
+
+export const preparationOf = ({ runtime = defaultRuntime }: JobSpec): Preparation => preparations[runtime];
