@@ -1,10 +1,17 @@
 // What a job runs: a module with its imports, a Python program, or a command line with its programs; and the files that every item reads.
 import { readFile } from 'node:fs/promises';
 import { basename, delimiter, join, relative, resolve, sep } from 'node:path';
-import { runtimeOfFile } from '../api/runtimes.ts';
+import {
+  defaultRuntime,
+  descriptorOf,
+  runtimeOfFile,
+  takesOption,
+  takesSource,
+  type Runtime,
+  type SourceRuntime,
+} from '../api/runtimes.ts';
 import { commandProblem } from '../kernel/lib/command-check.ts';
 import { CommandLineError, parseCommandLine, withProgramNames } from '../kernel/lib/command-line.ts';
-import type { Runtime } from '../kernel/lib/runtimes.ts';
 import { moduleOf, type Module } from './bundle.ts';
 import { UsageError } from './commands/definition.ts';
 import type { StartCommand } from './commands/submit.ts';
@@ -35,25 +42,36 @@ export async function programOf(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<Program> {
   const shared = await sharedOf(command.shared, files);
-  const isPython = command.kind === 'map' && isPythonFile(command.code);
-  if (command.packages.length > 0 && !isPython)
+  const runtime = command.kind === 'run' ? 'wasi' : (runtimeOfFile(command.code) ?? defaultRuntime);
+  if (command.packages.length > 0 && !takesOption(runtime, 'packages'))
     throw new UsageError('--package is a wheel for Python: lull map job.py --package numpy.whl');
-  if (command.programs.length > 0 && command.kind === 'map') throw new UsageError('--program is for "lull run".');
-  if (command.kind === 'run') {
+  if (command.programs.length > 0 && !takesOption(runtime, 'programs')) throw new UsageError('--program is for "lull run".');
+  if (!takesSource(runtime)) {
     const { line, programs } = await withPrograms(command.code, command.programs, env['PATH'] ?? '', files);
-    const reduce = command.reduce === undefined ? undefined : (await moduleIn(command.reduce)).code;
-    return { runtime: 'wasi', code: line, reduce, shared, packages: [], programs, places: nowhere };
+    return { runtime, code: line, reduce: await reduceIn(command.reduce, runtime), shared, packages: [], programs, places: nowhere };
   }
-  if (isPython) {
-    if (command.reduce !== undefined && !isPythonFile(command.reduce))
-      throw new UsageError('The last step of a Python job is Python too: --reduce sum.py');
-    const [code, reduce] = await Promise.all([textOf(command.code), command.reduce === undefined ? undefined : textOf(command.reduce)]);
-    const packages: File[] = [];
-    for (const wheel of command.packages) packages.push(await files.add(wheel));
-    return { runtime: 'python', code, reduce, shared, packages, programs: {}, places: inPython(command.code) };
-  }
-  const [module, reduce] = await Promise.all([moduleIn(command.code), command.reduce === undefined ? undefined : moduleIn(command.reduce)]);
-  return { runtime: 'js', code: module.code, reduce: reduce?.code, shared, packages: [], programs: {}, places: inModule(module) };
+  const [{ code, places }, reduce] = await Promise.all([readers[runtime](command.code), reduceIn(command.reduce, runtime)]);
+  const packages: File[] = [];
+  for (const wheel of command.packages) packages.push(await files.add(wheel));
+  return { runtime, code, reduce, shared, packages, programs: {}, places };
+}
+
+const readers: Readonly<Record<SourceRuntime, (file: string) => Promise<Pick<Program, 'code' | 'places'>>>> = {
+  js: async (file) => {
+    const module = await moduleIn(file);
+    return { code: module.code, places: inModule(module) };
+  },
+  python: async (file) => ({ code: await textOf(file), places: inPython(file) }),
+};
+
+async function reduceIn(file: string | undefined, runtime: Runtime): Promise<string | undefined> {
+  if (file === undefined) return undefined;
+  const { reducesIn } = descriptorOf(runtime);
+  const { label, extensions } = descriptorOf(reducesIn);
+  // A file of the default runtime may have any name.
+  if (reducesIn !== defaultRuntime && runtimeOfFile(file) !== reducesIn)
+    throw new UsageError(`The last step of a ${descriptorOf(runtime).label} job is ${label} too: --reduce sum${extensions[0]}`);
+  return (await readers[reducesIn](file)).code;
 }
 
 const nowhere: Places = { located: (stack) => stack, innermost: () => undefined };
@@ -75,7 +93,6 @@ const inPython = (file: string): Places => ({
   },
 });
 
-const isPythonFile = (file: string) => runtimeOfFile(file) === 'python';
 export const moduleIn = async (file: string): Promise<Module> => moduleOf(file, await textOf(file));
 
 /** Files keep the paths that they have from here, so that a program finds them as it does at home. */
