@@ -32,6 +32,3 @@ export interface Sample {
     | { readonly kind: 'lines'; readonly text: string }
     | { readonly kind: 'range'; readonly range: readonly [first: number, end: number] };
 }
-
-export const languageOf = ({ runtime }: Sample): string =>
-  runtime === undefined ? 'JavaScript' : runtime === 'python' ? 'Python' : 'Compiled program';

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from 'react';
+import { takesOption } from '../../api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
 import { columnsOf, type JobManifest } from '../../kernel/protocol/job-manifest.ts';
 import type { Job } from '../../sdk/types.ts';
@@ -81,7 +82,7 @@ const otherKinds = (usual: DownloadKind) => kinds.filter((kind) => !mainKinds(us
 
 /** A table comes back as a table, and what programs print and write as text and files. */
 const usualKind = (manifest: JobManifest | undefined): DownloadKind =>
-  manifest?.runtime === 'wasi' ? 'zip' : columnsOf(manifest) !== undefined ? 'csv' : 'json';
+  takesOption(manifest?.runtime, 'programs') ? 'zip' : columnsOf(manifest) !== undefined ? 'csv' : 'json';
 
 const priorities = [
   [10, 'before my other jobs'],

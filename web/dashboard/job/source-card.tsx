@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { Runtime } from '../../kernel/lib/runtimes.ts';
+import { defaultRuntime, type Runtime } from '../../kernel/lib/runtimes.ts';
 import { checkingOf, sharedFilesOf, type JobManifest, type SharedFile } from '../../kernel/protocol/job-manifest.ts';
 import type { Job } from '../../sdk/types.ts';
 import { pathOfObject, shownName } from '../data/reference.ts';
@@ -33,7 +33,7 @@ export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest 
   const comparator = manifest && checkingOf(manifest).comparator;
   return (
     <details className="card fold" onToggle={(event) => event.currentTarget.open && read()}>
-      <summary>{summaries[manifest?.runtime ?? 'js']}</summary>
+      <summary>{summaries[manifest?.runtime ?? defaultRuntime]}</summary>
       {source === null ? (
         <Skeleton lines={5} label="The code is being fetched" />
       ) : 'sentence' in source ? (

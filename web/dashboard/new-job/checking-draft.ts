@@ -1,5 +1,6 @@
 // How a draft's results are checked, as the form has it and as a job takes it.
 import * as v from 'valibot';
+import { descriptorOf, type Runtime } from '../../api/runtimes.ts';
 import { closeMax, closeMin } from '../../kernel/lib/rounded.ts';
 import { comparatorCharsMax } from '../../kernel/limits.ts';
 import type { Checking, JobManifest } from '../../kernel/protocol/job-manifest.ts';
@@ -22,9 +23,12 @@ export const usualChecking: CheckingDraft = {
   module: 'export default (a, b) =>\n  Math.abs(a - b) < 0.001;\n',
 };
 
+/** Only a program that Lull itself stops can be checked from one state to the next. */
+export const offersIntervals = (runtime: Runtime): boolean => descriptorOf(runtime).checkpoints === 'transparent';
+
 /** Intervals may have been chosen while the draft was a compiled program. */
 export function redundancyOf({ checking: { method }, runtime }: Draft): JobManifest['redundancy'] {
-  if (method === 'intervals') return runtime === 'wasi' ? method : 'adaptive';
+  if (method === 'intervals') return offersIntervals(runtime) ? method : 'adaptive';
   return method === 'adaptive' ? method : Number(method);
 }
 

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'react';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { membersMet } from '../snapshots.ts';
-import { redundancyOf, type CheckingDraft } from './checking-draft.ts';
+import { offersIntervals, redundancyOf, type CheckingDraft } from './checking-draft.ts';
 import { checkingWords } from './checking-words.ts';
 import { codeOf, type Draft } from './draft.ts';
 import { checkInput, isBlank } from './input-draft.ts';
@@ -81,7 +81,7 @@ function Choices({ draft, problem, onChange }: Props) {
               {people} donors for every item
             </option>
           ))}
-          {draft.runtime === 'wasi' ? <option value="intervals">intervals of long items</option> : null}
+          {offersIntervals(draft.runtime) ? <option value="intervals">intervals of long items</option> : null}
         </select>
       </div>
       {compare === undefined ? null : (

@@ -1,4 +1,5 @@
 import { useState, type ReactNode } from 'react';
+import { takesSource } from '../../api/runtimes.ts';
 import { useDeps } from '../shell/deps.ts';
 import { CodeField } from './code-field.tsx';
 import { codeOf, filesOf, type Draft, type Field } from './draft.ts';
@@ -7,14 +8,10 @@ import { draftStore } from './draft-store.ts';
 import { droppedFiles } from './dropped-files.ts';
 import { useMissingPackages } from './files-to-send.ts';
 import { ProgramField } from './program-field.tsx';
+import { editors } from './runtime-forms.ts';
 import { SharedFilesField } from './shared-files-field.tsx';
 import type { GivenFile } from './take-files.ts';
 import { WhatRuns } from './what-runs.tsx';
-
-const hints = {
-  js: 'A JavaScript module whose default export is called once an item. Tab indents; press Esc, then Tab, to move on.',
-  python: 'run is called once an item, and what it returns is the result. Tab indents; press Esc, then Tab, to move on.',
-} as const;
 
 /** What runs, and the files it needs. It takes whatever is dropped on it. */
 export function CodeCard({
@@ -76,9 +73,9 @@ export function CodeCard({
         </div>
         <WhatRuns runtime={runtime} onChange={(chosen) => onChange({ runtime: chosen })} />
       </div>
-      {runtime === 'wasi' ? (
+      {!takesSource(runtime) ? (
         <ProgramField
-          command={draft.code.wasi}
+          command={codeOf(draft)}
           programs={used.filter(isProgram)}
           problem={wrong('Code')}
           onCommand={write}
@@ -91,8 +88,8 @@ export function CodeCard({
           rows={16}
           value={codeOf(draft)}
           problem={wrong('Code')}
-          language={runtime}
-          hint={hints[runtime]}
+          language={editors[runtime].code.language}
+          hint={`${editors[runtime].code.hint} Tab indents; press Esc, then Tab, to move on.`}
           onChange={write}
         />
       )}

@@ -1,8 +1,8 @@
 // A job before it is submitted, as a file to keep or a link to send: everything but a file's own bytes.
 import * as v from 'valibot';
-import { runtimes } from '../../kernel/lib/runtimes.ts';
+import { defaultRuntime, runtimes } from '../../kernel/lib/runtimes.ts';
 import { sharedFileSchema } from '../../kernel/protocol/job-manifest.ts';
-import { codeOf, emptyDraft, filesOf, type Draft } from './draft.ts';
+import { byRuntime, codeOf, emptyDraft, filesOf, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
 import { inputFromSaved, savedInput, savedInputSchema } from './saved-input.ts';
 import { checkingSchema, usualChecking } from './checking-draft.ts';
@@ -18,17 +18,10 @@ const draftSchema = v.strictObject({
   name: text(400),
   purpose: v.optional(text(1_000), ''),
   purposeLink: v.optional(text(1_000), ''),
-  runtime: v.optional(v.picklist(runtimes), 'js'),
+  runtime: v.optional(v.picklist(runtimes), defaultRuntime),
   code,
   /** What was written for other runtimes, in what this browser keeps for itself. */
-  otherCode: v.optional(
-    v.strictObject({
-      js: v.optional(code, emptyDraft.code.js),
-      python: v.optional(code, emptyDraft.code.python),
-      wasi: v.optional(code, emptyDraft.code.wasi),
-    }),
-    {},
-  ),
+  otherCode: v.optional(v.strictObject(byRuntime((runtime) => v.optional(code, emptyDraft.code[runtime]))), {}),
   files: v.optional(v.array(fileSchema), []),
   reduce: v.optional(text(4_000_000), ''),
   args: v.optional(text(1_000_000), ''),
@@ -62,7 +55,7 @@ export function draftToText(draft: Draft, whole = false): string {
     name,
     ...(purpose !== '' && { purpose }),
     ...(purposeLink !== '' && { purposeLink }),
-    ...(runtime !== 'js' && { runtime }),
+    ...(runtime !== defaultRuntime && { runtime }),
     code: codeOf(draft),
     ...(whole && { otherCode: { ...draft.code, [runtime]: undefined } }),
     ...(files.length > 0 && { files }),

@@ -1,7 +1,7 @@
 // Files that go along with the code: programs, Python packages, and what every item reads.
+import { takesOption, type Runtime } from '../../api/runtimes.ts';
 import { isSharedPath } from '../../kernel/lib/shared-path.ts';
 import { programProblem } from '../../kernel/lib/wasm-program.ts';
-import type { Runtime } from '../../kernel/lib/runtimes.ts';
 import type { SharedFile } from '../../kernel/protocol/job-manifest.ts';
 
 export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
@@ -13,7 +13,7 @@ export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
 
 /** A program and a package mean something to their own runtime only. */
 export const isUsed = ({ role }: DraftFile, runtime: Runtime): boolean =>
-  role === 'data' || role === (runtime === 'wasi' ? 'program' : runtime === 'python' ? 'package' : 'data');
+  role === 'data' || (role === 'program' && takesOption(runtime, 'programs')) || (role === 'package' && takesOption(runtime, 'packages'));
 
 /** Where code finds it, from what it was called here: with its folders, where a folder was chosen. */
 export function pathOf(name: string): string {
@@ -56,19 +56,6 @@ export const withFiles = (files: readonly DraftFile[], added: readonly DraftFile
   const key = ({ role, path }: DraftFile) => `${role} ${path}`;
   return [...new Map([...files, ...added].map((file) => [key(file), file])).values()];
 };
-
-/** How code of a runtime reads a shared file. */
-export function readsIt(runtime: Runtime, path: string): string {
-  switch (runtime) {
-    case 'js':
-      return `await task.text(${quoted(path)})`;
-    case 'python':
-      return `open(${quoted(path)})`;
-    case 'wasi':
-      return /^[\w./+=-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
-  }
-}
-const quoted = (path: string) => (path.includes("'") ? JSON.stringify(path) : `'${path}'`);
 
 /** null where all of them can be sent. */
 export function filesProblem(files: readonly DraftFile[]): string | null {

@@ -1,6 +1,7 @@
 // What the New job form holds, and what is wrong with it in words. Code is looked at, never run: that is the sandbox's business.
+import { takesOption, takesSource } from '../../api/runtimes.ts';
+import { defaultRuntime, runtimes, type Runtime } from '../../kernel/lib/runtimes.ts';
 import type { JobSpec } from '../../sdk/types.ts';
-import type { Runtime } from '../../kernel/lib/runtimes.ts';
 import {
   itemMsMax,
   jobLifeMsDefault,
@@ -14,11 +15,11 @@ import {
 import { isPurpose } from '../../kernel/lib/purpose.ts';
 import { commandProblem } from '../../kernel/lib/command-check.ts';
 import { checkingOptions, comparisonProblem, usualChecking, type CheckingDraft } from './checking-draft.ts';
-import { moduleProblem, pythonProblem } from './code-problems.ts';
 import { filesProblem, isUsed, type DraftFile } from './draft-files.ts';
 import { checkInput, emptyInput, isBlank, type InputDraft, type ReadyInputs, type Wrong } from './input-draft.ts';
 import { tableOf } from './table-reading.ts';
 import { jsonOf } from './json-of.ts';
+import { editors, reduceEditorOf, runtimeForms } from './runtime-forms.ts';
 
 export interface Draft extends InputDraft {
   readonly name: string;
@@ -53,17 +54,16 @@ export interface Draft extends InputDraft {
   readonly logsFileUse: boolean;
 }
 
+export const byRuntime = <T>(valueOf: (runtime: Runtime) => T): Record<Runtime, T> =>
+  Object.fromEntries(runtimes.map((runtime) => [runtime, valueOf(runtime)])) as Record<Runtime, T>;
+
 export const emptyDraft: Draft = {
   ...emptyInput,
   name: '',
   purpose: '',
   purposeLink: '',
-  runtime: 'js',
-  code: {
-    js: 'export default function run(item, task) {\n  return item;\n}\n',
-    python: 'def run(item, task):\n    return item\n',
-    wasi: '',
-  },
+  runtime: defaultRuntime,
+  code: byRuntime((runtime) => runtimeForms[runtime].template),
   files: [],
   args: '',
   reduce: '',
@@ -128,8 +128,7 @@ export function checkDraft(draft: Draft): Checked {
   if ('sentence' in inputs) wrong('Input', inputs.sentence);
   const args = jsonOf(draft.args, draft.runtime);
   if ('sentence' in args) wrong('Arguments', `The arguments are not valid JSON: ${args.sentence}`);
-  if (draft.reduce.trim() !== '')
-    wrong('Reduce', draft.runtime === 'python' ? pythonProblem(draft.reduce, 'reduce') : moduleProblem(draft.reduce, '(values) => value'));
+  if (draft.reduce.trim() !== '') wrong('Reduce', reduceEditorOf(draft.runtime).problem(draft.reduce));
   wrong('Comparison', comparisonProblem(draft));
   const totalMs = msOf(draft.totalMinutes, jobTotalMsMax);
   if (totalMs === undefined)
@@ -168,7 +167,7 @@ export function checkDraft(draft: Draft): Checked {
     args: args.value,
     options: {
       limits,
-      ...(draft.runtime === 'wasi' && draft.logsFileUse && { layers: [{ kind: 'meter' as const }] }),
+      ...(takesOption(draft.runtime, 'layers') && draft.logsFileUse && { layers: [{ kind: 'meter' as const }] }),
       ...(priority && { priority }),
       ...(seed !== '' && { seed }),
       ...(purpose && { purpose }),
@@ -190,8 +189,7 @@ function purposeOf(draft: Draft): NonNullable<JobSpec['purpose']> | Problem | un
 
 function codeProblem(draft: Draft): string | null {
   const code = codeOf(draft);
-  if (draft.runtime === 'js') return moduleProblem(code, '(item, task) => result');
-  if (draft.runtime === 'python') return pythonProblem(code);
+  if (takesSource(draft.runtime)) return editors[draft.runtime].code.problem(code);
   const programs = filesOf(draft).filter(({ role }) => role === 'program');
   if (programs.length === 0) return 'There is no program yet: choose a .wasm file, or drop one here.';
   // Each program was looked at when it was chosen.

@@ -1,8 +1,9 @@
+import { takesOption } from '../../api/runtimes.ts';
 import type { Draft } from './draft.ts';
 
 /** Turns on the layer `meter` for a compiled program. */
 export function FileUseField({ draft, onChange }: { draft: Draft; onChange: (part: Partial<Draft>) => void }) {
-  if (draft.runtime !== 'wasi') return null;
+  if (!takesOption(draft.runtime, 'layers')) return null;
   return (
     <div className="check">
       <input

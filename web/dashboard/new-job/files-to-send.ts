@@ -1,5 +1,6 @@
 // What goes along with a draft's code, the packages that the site has for it included.
 import { useEffect, useState } from 'react';
+import { takesOption } from '../../api/runtimes.ts';
 import type { Deps } from '../shell/deps.ts';
 import { codeOf, filesOf, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
@@ -7,7 +8,7 @@ import type { DraftFile } from './draft-files.ts';
 /** @throws Error that says which package is missing, and what to do */
 export async function filesToSend(draft: Draft, { lull, packages: find }: Pick<Deps, 'lull' | 'packages'>): Promise<readonly DraftFile[]> {
   const files = filesOf(draft);
-  if (draft.runtime !== 'python') return files;
+  if (!takesOption(draft.runtime, 'packages')) return files;
   const others = files.filter(({ role }) => role !== 'package');
   // A wheel is known by what is in it: one that is stored is read again.
   const given: File[] = [];
@@ -32,7 +33,8 @@ const pauseMs = 700;
 export function useMissingPackages(draft: Draft, deps: Deps): string | undefined {
   const [problem, setProblem] = useState<string>();
   const { runtime, files } = draft;
-  const code = runtime === 'python' ? pythonOf(draft) : '';
+  const hasPackages = takesOption(runtime, 'packages');
+  const code = hasPackages ? pythonOf(draft) : '';
   useEffect(() => {
     let wanted = true;
     const say = (found: string | undefined) => wanted && setProblem(found);
@@ -48,5 +50,5 @@ export function useMissingPackages(draft: Draft, deps: Deps): string | undefined
     };
     // oxlint-disable-next-line react/exhaustive-deps -- of the draft only these say what it needs
   }, [runtime, code, files, deps]);
-  return runtime === 'python' ? problem : undefined;
+  return hasPackages ? problem : undefined;
 }

@@ -1,4 +1,5 @@
 // What a job runs over, as it is written in the form, and what is wrong with it in words.
+import { descriptorOf, type Runtime } from '../../api/runtimes.ts';
 import type { Inputs } from '../../sdk/types.ts';
 import { segmentBytesMax } from '../../kernel/limits.ts';
 import { rowOf } from '../../kernel/lib/table-row.ts';
@@ -75,7 +76,7 @@ export interface Wrong {
 /** A file that is an item goes through donors' memory whole. */
 export const tooLarge = (files: readonly File[]): File[] => files.filter(({ size }) => size >= segmentBytesMax);
 
-export function checkInput(draft: InputDraft, runtime?: string): ReadyInputs | Wrong {
+export function checkInput(draft: InputDraft, runtime?: Runtime): ReadyInputs | Wrong {
   const { kind, text, file, itemFiles } = draft;
   switch (kind) {
     case 'lines': {
@@ -110,7 +111,7 @@ export function checkInput(draft: InputDraft, runtime?: string): ReadyInputs | W
         return { sentence: 'The input is valid JSON but no list: each item of a list becomes one call of your code.' };
       return json.value.length === 0
         ? { sentence: 'The list is empty: there is nothing to run.' }
-        : { items: runtime === 'python' ? jsonMembers(text.json).map(parseJsonForPython) : json.value };
+        : { items: descriptorOf(runtime).values === 'python' ? jsonMembers(text.json).map(parseJsonForPython) : json.value };
     }
     case 'range': {
       const range = rangeOf(text.range);

@@ -1,7 +1,9 @@
 // After a trial with long items: how to keep their work when a donor leaves.
+import { descriptorOf } from '../../api/runtimes.ts';
 import { itemMsDefault, itemMsMax } from '../../kernel/limits.ts';
 import { mentionsCheckpoint } from '../../kernel/lib/runtimes.ts';
 import { codeOf, msOf, type Draft } from './draft.ts';
+import { runtimeForms } from './runtime-forms.ts';
 import type { Tried } from './trials.ts';
 
 /** Checkpoints are sent this often, so shorter items gain little. */
@@ -9,17 +11,18 @@ const longMs = 10_000;
 
 export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: Tried }) {
   const { runtime } = draft;
-  const isSaved = runtime === 'wasi' ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : mentionsCheckpoint(codeOf(draft));
+  const isTransparent = descriptorOf(runtime).checkpoints === 'transparent';
+  const isSaved = isTransparent ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : mentionsCheckpoint(codeOf(draft));
   if (isSaved || !tried.items.some(({ tookMs }) => tookMs >= longMs)) return null;
   return (
     <p className="sm">
       <b>These items are long, and start over when a donor leaves.</b>{' '}
-      {runtime === 'wasi' ? (
+      {isTransparent ? (
         'Set “Time for one item” to more than a minute, and Lull saves the running program by itself.'
       ) : (
         <>
-          Call <code>{runtime === 'js' ? 'await ' : ''}task.checkpoint(state)</code> every few seconds, and the next donor finds that state
-          in <code>task.restored</code>.
+          Call <code>{runtimeForms[runtime].awaitsTask ? 'await ' : ''}task.checkpoint(state)</code> every few seconds, and the next donor
+          finds that state in <code>task.restored</code>.
         </>
       )}
     </p>

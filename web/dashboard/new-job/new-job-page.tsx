@@ -19,6 +19,7 @@ import { KeepOrShare } from './keep-or-share.tsx';
 import { CheckingField, type Trial } from './checking-field.tsx';
 import { OptionFields } from './option-fields.tsx';
 import { knownJob } from './known-job.ts';
+import { reduceEditorOf } from './runtime-forms.ts';
 import { draftOfJob, draftOfSample } from './sample-draft.ts';
 import { PurposeField } from './purpose-field.tsx';
 import { sampleById, StartFrom } from './start-from.tsx';
@@ -28,8 +29,7 @@ import { TryBar } from './try-bar.tsx';
 
 const newJobPath = '/jobs/new';
 const argsHint = 'JSON that every call sees as task.args.';
-const reduceHint = (runtime: Runtime) =>
-  `${runtime === 'python' ? 'def reduce(values, task):' : 'A module: export default (values, task) => value.'} Runs in your tab over all results, when they are there.`;
+const reduceHint = (runtime: Runtime) => `${reduceEditorOf(runtime).hint} Runs in your tab over all results, when they are there.`;
 
 interface Said {
   readonly tone: 'coral' | 'dusk' | 'tide';
@@ -129,7 +129,7 @@ export function NewJobPage() {
       { look: (object) => objects.reference(object), generate: (body) => trials.generate(body, checked.args) },
       {
         name: draft.name.trim(),
-        ...(draft.runtime !== 'js' && { runtime: draft.runtime }),
+        runtime: draft.runtime,
         code: codeOf(draft),
         args: checked.args,
         open: draft.open,
@@ -186,7 +186,7 @@ export function NewJobPage() {
               rows={5}
               value={draft.reduce}
               problem={wrong('Reduce')}
-              language={draft.runtime === 'python' ? 'pythonReduce' : 'reduce'}
+              language={reduceEditorOf(draft.runtime).language}
               hint={reduceHint(draft.runtime)}
               onChange={(reduce) => change({ reduce })}
             />

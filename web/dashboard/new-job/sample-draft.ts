@@ -1,6 +1,6 @@
 // A sample or an old job as a draft of the form.
 import { cellsOf } from '../../kernel/lib/table-row.ts';
-import type { Runtime } from '../../kernel/lib/runtimes.ts';
+import { defaultRuntime } from '../../kernel/lib/runtimes.ts';
 import { itemMsDefault, jobLifeMsDefault } from '../../kernel/limits.ts';
 import type { Checking, JobInput, JobManifest, Purpose, SharedFile } from '../../kernel/protocol/job-manifest.ts';
 import type { Sample } from '../../samples/sample.ts';
@@ -27,7 +27,7 @@ const shippedFiles = (role: DraftFile['role'], files: Readonly<Record<string, st
 /** @throws Error with a sentence where its data cannot be had */
 export async function draftOfSample(sample: Sample): Promise<Draft> {
   const { name, code, reduce, args, argsFile, shared, programs, input } = sample;
-  const runtime: Runtime = sample.runtime ?? 'js';
+  const runtime = sample.runtime ?? defaultRuntime;
   const whole = argsFile === undefined ? args : { ...(args as object), [argsFile.key]: await (await shipped(argsFile.path)).text() };
   const files = await Promise.all([...shippedFiles('data', shared), ...shippedFiles('program', programs)]);
   const draft: Draft = {
@@ -78,7 +78,7 @@ export async function draftOfJob(job: Job, known: KnownJob | undefined): Promise
   const { code, reduce } = await job.source();
   const { args } = job;
   const manifest = known?.manifest;
-  const runtime = manifest?.runtime ?? 'js';
+  const runtime = manifest?.runtime ?? defaultRuntime;
   const draft: Draft = {
     ...emptyDraft,
     name: job.name,

@@ -1,16 +1,11 @@
 import { useId, useState } from 'react';
-import type { Runtime } from '../../kernel/lib/runtimes.ts';
+import { takesOption, type Runtime } from '../../api/runtimes.ts';
 import { CopyButton } from '../data/copy-button.tsx';
 import { referenceIn } from '../data/reference.ts';
 import { sentenceOf, useDeps } from '../shell/deps.ts';
-import { chosenFile, pathOf, readsIt, type DraftFile } from './draft-files.ts';
+import { chosenFile, pathOf, type DraftFile } from './draft-files.ts';
 import { ChooseFiles, FileList } from './file-list.tsx';
-
-const hints: Readonly<Record<Runtime, string>> = {
-  js: 'A table to look things up in, a model, a genome. Each may be large: it is read where it is needed.',
-  python: 'Packages are wheels (.whl). All other files, modules of your own too, are in the folder in which the code runs.',
-  wasi: 'They are in the folder in which the program runs.',
-};
+import { runtimeForms } from './runtime-forms.ts';
 
 /** Files that every item reads, and packages for Python: chosen here, or named as they are on the Data page. */
 export function SharedFilesField({
@@ -31,7 +26,9 @@ export function SharedFilesField({
   const id = useId();
   const [reference, setReference] = useState('');
   const [refused, setRefused] = useState('');
-  const roleOf = (name: string) => (runtime === 'python' && /\.whl$/i.test(name) ? 'package' : 'data');
+  const { filesHint, readsFile } = runtimeForms[runtime];
+  const hasPackages = takesOption(runtime, 'packages');
+  const roleOf = (name: string) => (hasPackages && /\.whl$/i.test(name) ? 'package' : 'data');
   const add = async (load: () => Promise<readonly DraftFile[]>) => {
     setRefused('');
     await load().then(onAdd, (error: unknown) => setRefused(sentenceOf(error)));
@@ -47,13 +44,11 @@ export function SharedFilesField({
   const wrong = problem ?? (refused === '' ? undefined : refused);
   return (
     <details className="field shared-files" open={files.length > 0 || problem !== undefined}>
-      <summary>
-        {runtime === 'python' ? 'Packages, and files that every item reads (optional)' : 'Files that every item reads (optional)'}
-      </summary>
+      <summary>{hasPackages ? 'Packages, and files that every item reads (optional)' : 'Files that every item reads (optional)'}</summary>
       {files.length === 0 ? null : (
         <FileList
           files={files}
-          about={({ role, path }) => (role === 'package' ? null : <ReadIt code={readsIt(runtime, path)} />)}
+          about={({ role, path }) => (role === 'package' ? null : <ReadIt code={readsFile(path)} />)}
           onRemove={onRemove}
         />
       )}
@@ -89,7 +84,7 @@ export function SharedFilesField({
         )}
       </div>
       <span id={`${id}-hint`} className={wrong === undefined ? 'hint' : 'hint wrong'}>
-        {wrong === undefined ? hints[runtime] : <WithLinks text={wrong} />}
+        {wrong === undefined ? filesHint : <WithLinks text={wrong} />}
       </span>
     </details>
   );

@@ -1,6 +1,7 @@
 import { useState } from 'react';
+import { descriptorOf } from '../../api/runtimes.ts';
 import { gallery } from '../../samples/gallery.ts';
-import { languageOf, type Sample } from '../../samples/sample.ts';
+import type { Sample } from '../../samples/sample.ts';
 import { templates } from '../../samples/templates.ts';
 
 /** What to begin with: shapes of work with little in them, and whole samples on real data. */
@@ -24,7 +25,7 @@ export function StartFrom({ pristine, disabled, onFill }: { pristine: boolean; d
             }}
           >
             {sample.name}
-            {sample.runtime === undefined ? null : <span className="mute"> {languageOf(sample)}</span>}
+            {sample.runtime === undefined ? null : <span className="mute"> {descriptorOf(sample.runtime).label}</span>}
           </button>
         ))}
       </div>

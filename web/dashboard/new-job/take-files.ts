@@ -1,5 +1,5 @@
 // What becomes of files that somebody opens or drops: code, programs, packages, or something that every item reads.
-import type { Runtime } from '../../kernel/lib/runtimes.ts';
+import { runtimeOfFile, type Runtime } from '../../api/runtimes.ts';
 import { textIn } from '../../text/lines.ts';
 import { chosenInput } from './chosen-input.ts';
 import type { Draft } from './draft.ts';
@@ -20,8 +20,8 @@ export interface GivenFile {
   readonly file: File;
 }
 
-const isModule = ({ path }: GivenFile) => /\.[mc]?[jt]s$/i.test(path);
-const isPython = ({ path }: GivenFile) => /\.py$/i.test(path);
+const isModule = ({ path }: GivenFile) => runtimeOfFile(path) === 'js';
+const isPython = ({ path }: GivenFile) => runtimeOfFile(path) === 'python';
 const isNotebook = ({ path }: GivenFile) => /\.ipynb$/i.test(path);
 const isProgram = ({ path }: GivenFile) => /\.wasm$/i.test(path);
 const isWheel = ({ path }: GivenFile) => /\.whl$/i.test(path);
@@ -41,8 +41,7 @@ export async function takeFiles(draft: Draft, chosen: readonly GivenFile[]): Pro
   const added = await Promise.all(shared.map((each) => chosenFile(roleOf(each), each.path, each.file)));
   const programs = added.filter(({ role }) => role === 'program');
   const runtime: Runtime = code.runtime ?? (programs.length > 0 ? 'wasi' : rest.some(isWheel) ? 'python' : draft.runtime);
-  const text =
-    code.text ?? (runtime === 'wasi' && draft.code.wasi.trim() === '' && programs[0] ? `${programs[0].path} {}` : draft.code[runtime]);
+  const text = code.text ?? (draft.code[runtime].trim() === '' && programs[0] ? `${programs[0].path} {}` : draft.code[runtime]);
   const main = code.name ?? programs[0]?.path;
   return {
     change: {

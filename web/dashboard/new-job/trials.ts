@@ -81,7 +81,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
       {
         code,
         semantics: trialSemantics(program),
-        ...(runtime !== 'js' && { runtime }),
+        runtime,
         ...(shared.length > 0 && { shared }),
         args: encodeValue(args),
         values: 0,

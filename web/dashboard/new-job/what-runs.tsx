@@ -1,7 +1,6 @@
 import { useId } from 'react';
 import { runtimes, type Runtime } from '../../kernel/lib/runtimes.ts';
-
-const names: Readonly<Record<Runtime, string>> = { js: 'JavaScript', python: 'Python', wasi: 'A program' };
+import { runtimeForms } from './runtime-forms.ts';
 
 /** What one has written for the others stays. */
 export function WhatRuns({ runtime, onChange }: { runtime: Runtime; onChange: (runtime: Runtime) => void }) {
@@ -13,7 +12,7 @@ export function WhatRuns({ runtime, onChange }: { runtime: Runtime; onChange: (r
         {runtimes.map((each) => (
           <label key={each}>
             <input type="radio" name={id} checked={each === runtime} onChange={() => onChange(each)} />
-            {names[each]}
+            {runtimeForms[each].choice}
           </label>
         ))}
       </div>

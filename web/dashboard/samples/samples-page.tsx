@@ -1,6 +1,6 @@
+import { descriptorOf } from '../../api/runtimes.ts';
 import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
 import { gallery } from '../../samples/gallery.ts';
-import { languageOf } from '../../samples/sample.ts';
 import { guide } from '../guide/guide.tsx';
 import { Heading, Link } from '../shell/router.tsx';
 
@@ -27,7 +27,7 @@ export function SamplesPage() {
                 <img src={`/samples/${id}.webp`} alt="" width={540} height={330} loading="lazy" />
                 <span className="between">
                   <b>{name}</b>
-                  <span className="pill mute">{languageOf(sample)}</span>
+                  <span className="pill mute">{descriptorOf(sample.runtime).label}</span>
                 </span>
                 <span className="sm">{about}.</span>
                 <span className="mute sm">
