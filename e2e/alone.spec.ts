@@ -1,5 +1,5 @@
 // With no site named and none running, Lull computes on the user's own cores. Each test runs where only loopback exists.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from '@playwright/test';
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
@@ -38,13 +38,13 @@ test('a compiled program is rewritten once', async ({ shell }) => {
   await shell.write({ 'notes.wasm': await notesProgram(), 'rows.csv': 'a\nb\n' });
   const run = () => shell.run(offline(lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--checkpoints')));
   const cache = `${shell.folder}/lull/stoppable`;
+  // Rewriting it again would replace the file.
+  const inodes = () => readdirSync(cache).map((name) => statSync(`${cache}/${name}`).ino);
   expect(await run()).toMatchObject({ code: 0, stdout: 'Welcome.\n1\n2\n' });
-  const [entry, ...others] = readdirSync(cache);
-  expect(others).toEqual([]);
-  // Only a run that takes the program from the cache can notice this.
-  const changed = readFileSync(`${cache}/${entry}`, 'latin1').replace('Welcome.', 'Cached!!');
-  await shell.write({ [`lull/stoppable/${entry}`]: Buffer.from(changed, 'latin1') });
-  expect(await run()).toMatchObject({ code: 0, stdout: 'Cached!!\n1\n2\n' });
+  const cached = inodes();
+  expect(cached).toHaveLength(1);
+  expect(await run()).toMatchObject({ code: 0, stdout: 'Welcome.\n1\n2\n' });
+  expect(inodes()).toEqual(cached);
 });
 
 test('a Node program connects, computes and exits', async ({ shell }) => {

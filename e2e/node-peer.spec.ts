@@ -21,7 +21,7 @@ test('without a browser, a job says why it waits, and is then computed and liste
   await expect.poll(() => running.output.stderr, { timeout: 30_000 }).toMatch(/donat|donor/);
   await donate((await cluster.join()).page);
   expect(await running.ended).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
-  expect((await shell.run(lull('jobs'), withoutBrowser)).stdout).toMatch(/done.*Squares/);
+  expect((await shell.run(lull('jobs'), withoutBrowser)).stdout).toMatch(/Squares +done/);
 });
 
 test("--local computes the user's own job, and nobody else's", async ({ shell }) => {

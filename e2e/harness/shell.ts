@@ -30,7 +30,7 @@ export class Shell {
   readonly #started: Started[] = [];
 
   constructor(readonly folder: string) {
-    const own = { XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder, XDG_DATA_HOME: folder, LULL_URL: '', LULL_NO_SANDBOX: '1' };
+    const own = { XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder, XDG_DATA_HOME: folder, LULL_URL: '', FORCE_COLOR: '0' };
     this.env = { ...process.env, ...own };
   }
 

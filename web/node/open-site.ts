@@ -28,7 +28,8 @@ export async function openSite(address: SiteAddress, env: Environment, signal?: 
     const { trustedCertificate } = await import('./certificate.ts');
     return openSite({ ...address, certificate: await trustedCertificate(origin, env['LULL_CERTIFICATE'] || undefined, env) }, env, signal);
   }
-  if (failure?.code === 'ECONNREFUSED') throw new NoSiteError('unreachable', `No site is running at ${origin}.`);
+  if (failure?.code === 'ECONNREFUSED')
+    throw new NoSiteError('unreachable', `No site is running at ${origin}. Name another, or start one with "npx lull start".`);
   if (failure === undefined) throw new LullError('unreachable', `${origin} answers, but not as a Lull site does.`);
   throw new LullError(
     'unreachable',

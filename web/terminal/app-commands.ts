@@ -1,6 +1,6 @@
 // Carries out `lull host`, `lull call` and `lull apps`.
 import { basename } from 'node:path';
-import { runtimeOfFile } from '../api/runtimes.ts';
+import { descriptorOf, runtimeOfFile } from '../api/runtimes.ts';
 import type { App, Apps } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
 import { typedCall } from '../text/typed-call.ts';
@@ -36,7 +36,8 @@ async function host(command: HostCommand, around: Surroundings): Promise<number>
   const { upgrades } = command;
   // "qjs app.js" is a command line, unless a file has that very name.
   const runtime = !command.code.includes(' ') || (await isThere(command.code)) ? runtimeOfFile(command.code) : undefined;
-  if (runtime === 'python') throw new UsageError('An app is JavaScript or a compiled program; Python cannot be hosted.');
+  if (runtime !== undefined && runtime !== 'js')
+    throw new UsageError(`An app is JavaScript or a compiled program; ${descriptorOf(runtime).label} cannot be hosted.`);
   const isModule = runtime !== undefined;
   const say = command.quiet ? () => undefined : sayTo(around);
   const files = new GivenFiles();
