@@ -180,6 +180,16 @@ describe('the limits', () => {
     expect(said.match(/HTTP\/1\.1 \d+/g)?.slice(0, 4)).toEqual(['HTTP/1.1 200', 'HTTP/1.1 200', 'HTTP/1.1 200', 'HTTP/1.1 429']);
   });
 
+  test.each([
+    ['a trusted proxy each have their own limit', true, [200, 200, 200, 429]],
+    ['an unknown proxy share one limit', false, [200, 429]],
+  ])('visitors on one connection of %s', async (_, trustProxy, statuses) => {
+    await start({ requestRate: { burst: 1, perSecond: 0 } }, { trustProxy });
+    const requests = [1, 2, 3, 1].map((n) => `GET /health HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 192.0.2.${n}\r\n\r\n`);
+    const said = await within(raw(server.port, requests.join('')).ended, 4_000, 'the end');
+    expect(said.match(/(?<=HTTP\/1\.1 )\d+/g)?.map(Number)).toEqual(statuses);
+  });
+
   test('an upgrade that is no WebSocket handshake is refused', async () => {
     await start();
     const said = await within(

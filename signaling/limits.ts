@@ -25,7 +25,7 @@ export interface Limits {
   readonly requestMs: number;
   readonly keepAliveMs: number;
   readonly headerBytesMax: number;
-  /** Requests per TCP connection. */
+  /** Requests per TCP connection; behind a proxy, per visitor's address on it. */
   readonly requestRate: Rate;
 
   readonly directoryFrameBytesMax: number;

@@ -4,6 +4,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import { hostname } from 'node:os';
 import { Socket, type AddressInfo } from 'node:net';
 import { performance } from 'node:perf_hooks';
+import manifest from '../package.json' with { type: 'json' };
 import { addressKey, requestAddress, Tally } from './addresses.ts';
 import { Clocks } from './clocks.ts';
 import { GroupDirectory } from './directory.ts';
@@ -18,7 +19,7 @@ import { loadSite, withPreviousSites } from './site-files.ts';
 import { leadToHttps } from './plain-http.ts';
 import { SocketGate } from './socket-gate.ts';
 import { startStun, type StunContext, type StunOptions, type StunServer } from './stun.ts';
-import { TokenBucket } from '../web/kernel/lib/token-bucket.ts';
+import { TokenBuckets } from '../web/kernel/lib/token-bucket.ts';
 import { protocolVersion } from '../web/kernel/limits.ts';
 import { turnCredentials, type TurnOptions } from './turn.ts';
 import type { Rates } from '../web/kernel/protocol/rates.ts';
@@ -120,7 +121,13 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     operator,
     packages,
     clock: (request, here) => clocks.ask(requestAddress(request, options.trustProxy), here),
-    health: () => ({ status: 'ok', siteVersion: site.version, uptimeSeconds: Math.floor(uptimeSeconds()), ...directory.counts() }),
+    health: () => ({
+      status: 'ok',
+      version: manifest.version,
+      siteVersion: site.version,
+      uptimeSeconds: Math.floor(uptimeSeconds()),
+      ...directory.counts(),
+    }),
     metricsText: () => {
       const { networks, groups, peers } = directory.counts();
       const memory = process.memoryUsage();
@@ -148,11 +155,12 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   });
 
   limitConnections(server, options, limits, metrics);
-  const requests = new WeakMap<Socket, TokenBucket>();
+  // A proxy sends the requests of many visitors over one connection, so each address on it has its own limit.
+  const requests = new WeakMap<Socket, TokenBuckets>();
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-    let bucket = requests.get(request.socket);
-    if (bucket === undefined) requests.set(request.socket, (bucket = new TokenBucket(limits.requestRate, nowMs)));
-    if (bucket.take()) return pages.answer(request, response);
+    let buckets = requests.get(request.socket);
+    if (buckets === undefined) requests.set(request.socket, (buckets = new TokenBuckets(limits.requestRate, nowMs)));
+    if (buckets.take(requestAddress(request, options.trustProxy))) return pages.answer(request, response);
     metrics.refused('requests');
     response.writeHead(429, { Connection: 'close', 'Content-Length': '0' }).end();
   });
