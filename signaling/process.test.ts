@@ -1,11 +1,11 @@
 // The server as a program of its own: how it starts, refuses to start, and ends.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { get } from 'node:https';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join as joinPath } from 'node:path';
+import { join as joinPath, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
@@ -63,6 +63,18 @@ describe('the process', () => {
     },
     30_000,
   );
+
+  test('serves a SITE_DIRECTORY that is a relative path', async () => {
+    const [url] = /http\S+/.exec(await launch({ SITE_DIRECTORY: relative('.', site.directory) }).up())!;
+    expect(await (await fetch(`${url}/sdk.d.ts`)).text()).toContain('connect');
+  });
+
+  test('starts with the settings of the systemd unit in docs/operating.md', async () => {
+    const manual = await readFile(new URL('../docs/operating.md', import.meta.url), 'utf8');
+    const settings = /^Environment=(.*)$/m.exec(manual)![1]!.replace('%i', '0').split(' ');
+    const env = Object.fromEntries(settings.map((setting) => setting.split('=') as [string, string]));
+    expect(await launch({ ...env, STUN_PORT: 'off' }).up()).toContain('Lull is at');
+  });
 
   test('says in one line what keeps it from starting', async () => {
     const blocker = createServer().listen(0, '127.0.0.1');
