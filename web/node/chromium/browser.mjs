@@ -1,17 +1,7 @@
 // Finds a browser to start; on Debian tries to install it; otherwise says in one line what to do.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
-
-const places = [
-  '/usr/bin/chromium',
-  '/usr/bin/chromium-browser',
-  '/usr/bin/google-chrome',
-  '/usr/bin/google-chrome-stable',
-  '/snap/bin/chromium',
-  '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
-  '/Applications/Chromium.app/Contents/MacOS/Chromium',
-  'C:\\Program Files\\Google\\Chrome\\Application\\chrome.exe',
-];
+import { browserPaths } from './browser-paths.mjs';
 
 const firefoxPlaces = [
   '/usr/bin/firefox-esr',
@@ -22,7 +12,7 @@ const firefoxPlaces = [
 ];
 
 /** @returns {string | undefined} */
-export const findBrowser = () => firstThatRuns([process.env['CHROMIUM'], ...places]);
+export const findBrowser = () => firstThatRuns([process.env['CHROMIUM'], ...browserPaths(process.platform, process.env)]);
 
 const findFirefox = () => firstThatRuns([process.env['FIREFOX'], ...firefoxPlaces]);
 
