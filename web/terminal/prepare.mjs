@@ -1,11 +1,11 @@
 // What must be true before Lull can run: packages installed, site and server built. Plain Node, for a fresh clone has nothing else.
 // Each is done only when it is missing or stale, judged by content, not by time.
 import { spawn } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { inputsHash } from './build-inputs.mjs';
 import { checkNode } from './node-version.mjs';
 import { archiveSite } from './previous-sites.mjs';
 
@@ -14,8 +14,6 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const buildMsMax = 180_000;
 const stampPath = join(root, 'dist', 'built.txt');
 const lockPath = join(root, 'node_modules', '.cache', 'lull-build.lock');
-/** What the build does not depend on. */
-const ignored = new Set(['node_modules', 'dist', '.git', '.ci', 'docs', 'e2e', 'bench', 'test-results', 'demo-output', '__pycache__']);
 
 /**
  * Installs the packages of package-lock.json when any is missing or another version.
@@ -42,7 +40,7 @@ export async function ensureInstalled() {
  * @throws {Error} whose message is one line for a person; the build's own words stand above it
  */
 export async function ensureBuilt() {
-  const sources = sourcesHash();
+  const sources = inputsHash(root);
   if (await built(sources)) return;
   await withLock(async () => {
     if (await built(sources)) return;
@@ -77,35 +75,6 @@ async function installed() {
     ([path, { version, optional }]) =>
       path === '' || optional === true || (present[path]?.version === version && existsSync(join(root, path))),
   );
-}
-
-/** A SHA-256 over the paths and contents of all that goes into the build. Read in one go: every command waits for it. */
-function sourcesHash() {
-  const hash = createHash('sha256').update(process.versions.node);
-  /** @param {string} folder */
-  const walk = (folder) => {
-    const entries = readdirSync(join(root, folder), { withFileTypes: true });
-    for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
-      const path = join(folder, entry.name);
-      if (entry.isDirectory()) {
-        if (!ignored.has(entry.name)) walk(path);
-      } else if (!/\.md$|\.test\.tsx?$|\.log$|^lull\.py$/.test(entry.name)) {
-        const bytes = bytesOf(join(root, path));
-        hash.update(`${path}\0${bytes.length}\0`).update(bytes);
-      }
-    }
-  };
-  walk('');
-  return hash.digest('hex');
-}
-
-/** A file may vanish before it is read, in an editor's save for one. @param {string} path */
-function bytesOf(path) {
-  try {
-    return readFileSync(path);
-  } catch {
-    return '';
-  }
 }
 
 /**

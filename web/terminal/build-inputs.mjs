@@ -1,0 +1,67 @@
+// Tells whether what the build reads has changed. Every command in a checkout waits for this.
+import { createHash } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+/** The site shows the examples of docs/sdk.md. */
+const singleFiles = ['package.json', 'package-lock.json', 'tsconfig.json', 'vite.config.ts', 'docs/sdk.md'];
+const sourceFolders = ['web', 'worker', 'signaling'];
+const copiedFolders = ['public', 'web/build/licenses'];
+const sourceName = /(?<!\.test)\.(?:tsx?|mjs|css|html|py|svg)$|^tsconfig\.json$/;
+const skippedFolder = /^(?:\..*|node_modules|__pycache__|testing|tests|sim)$/;
+
+/**
+ * A SHA-256 of the paths and contents of the build's inputs. They are only read if a size or a time differs from the last call's.
+ * @param {string} root
+ */
+export function inputsHash(root) {
+  const paths = inputsOf(root);
+  const cachePath = join(root, 'node_modules', '.cache', 'lull-inputs.txt');
+  const stats = paths.map((path) => {
+    const found = statSync(`${root}/${path}`, { throwIfNoEntry: false });
+    return `${path}\0${found?.size}\0${found?.ctimeMs}`;
+  });
+  const fingerprint = createHash('sha256').update(process.versions.node).update(stats.join('\0')).digest('hex');
+  const [cachedFor, cached] = bytesOf(cachePath).toString().split(' ');
+  if (cachedFor === fingerprint && cached?.length === fingerprint.length) return cached;
+
+  const hash = createHash('sha256').update(process.versions.node);
+  for (const path of paths) {
+    const bytes = bytesOf(join(root, path));
+    hash.update(`${path}\0${bytes.length}\0`).update(bytes);
+  }
+  const digest = hash.digest('hex');
+  try {
+    mkdirSync(dirname(cachePath), { recursive: true });
+    writeFileSync(cachePath, `${fingerprint} ${digest}`);
+  } catch {
+    // A read-only checkout works without the cache.
+  }
+  return digest;
+}
+
+/** @param {string} root */
+function inputsOf(root) {
+  const paths = [...singleFiles];
+  /** @param {string} folder @param {(name: string) => boolean} isInput */
+  const walk = (folder, isInput) => {
+    for (const entry of readdirSync(`${root}/${folder}`, { withFileTypes: true })) {
+      if (entry.isDirectory()) {
+        if (!skippedFolder.test(entry.name)) walk(`${folder}/${entry.name}`, isInput);
+      } else if (isInput(entry.name)) paths.push(`${folder}/${entry.name}`);
+    }
+  };
+  for (const folder of sourceFolders) walk(folder, (name) => sourceName.test(name));
+  // The build itself writes public/lull.py.
+  for (const folder of copiedFolders) walk(folder, (name) => name !== 'lull.py' && !name.startsWith('.'));
+  return paths.sort();
+}
+
+/** A file may vanish before it is read, in an editor's save for one. @param {string} path */
+function bytesOf(path) {
+  try {
+    return readFileSync(path);
+  } catch {
+    return '';
+  }
+}
