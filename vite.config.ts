@@ -2,6 +2,8 @@ import react from '@vitejs/plugin-react';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { defineConfig } from 'vitest/config';
 import { fileURLToPath } from 'node:url';
+import { recordPackages } from './web/build/bundled-packages.ts';
+import { siteNotices, thirdPartyNotices } from './web/build/notices.ts';
 import { pythonClient } from './web/python/client-plugin.ts';
 import { samplePrograms } from './web/samples/programs-plugin.ts';
 import { sdkFiles } from './web/sdk/remote/sdk-plugin.ts';
@@ -41,8 +43,10 @@ export default defineConfig({
     serviceWorker(),
     preload(['peerjs']),
     precompress(),
+    recordPackages(),
+    thirdPartyNotices(siteNotices),
   ],
-  worker: { format: 'es' },
+  worker: { format: 'es', plugins: () => [recordPackages()] },
   build: {
     outDir: '../dist/site',
     emptyOutDir: true,

@@ -96,12 +96,13 @@ const rooms: readonly {
     uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter'],
   },
   { room: 'sim', files: /^web\/sim\//, uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'] },
+  { room: 'build', files: /^web\/build\//, uses: [] },
   { room: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
   { room: 'text', files: /^web\/text\//, uses: ['lib'] },
   { room: 'seeding', files: /^worker\/(item-random|seeded-globals)\.ts$/, uses: [] },
   { room: 'python', files: /^web\/python\//, uses: [] },
   { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
-  { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api'] },
+  { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'] },
   { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
   { room: 'starter', files: /^web\/kernel-starter\.ts$/, uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'] },
   {
@@ -112,7 +113,7 @@ const rooms: readonly {
   {
     room: 'terminal',
     files: /^web\/terminal\//,
-    uses: ['lib', 'api', 'sdk', 'node', 'dashboard', 'text', 'worker', 'rewriter', 'signaling'],
+    uses: ['lib', 'api', 'sdk', 'node', 'dashboard', 'text', 'worker', 'rewriter', 'signaling', 'build'],
   },
   { room: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
   {
@@ -126,7 +127,7 @@ const rooms: readonly {
     files: /^web\/[a-z-]+\.tsx?$/,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed', 'starter'],
   },
-  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
+  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding', 'build'] },
   { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
 ];
 const roomOf = (file: string) => rooms.find(({ files }) => files.test(file));

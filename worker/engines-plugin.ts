@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'vite';
+import { recordPackages } from '../web/build/bundled-packages.ts';
 import type { Runtime } from '../web/kernel/lib/runtimes.ts';
 import { pythonAssets, pythonLockFile } from './engines/python-assets.ts';
 
@@ -98,7 +99,7 @@ export async function scriptOf(entry: string): Promise<Uint8Array> {
     root: fileURLToPath(new URL('.', import.meta.url)),
     publicDir: false,
     logLevel: 'error',
-    plugins: [withoutWasmInside],
+    plugins: [withoutWasmInside, recordPackages()],
     build: {
       write: false,
       target: 'es2022',

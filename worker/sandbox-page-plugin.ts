@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'vite';
+import { recordPackages } from '../web/build/bundled-packages.ts';
 
 const runtimeId = 'virtual:task-runtime';
 
@@ -73,7 +74,7 @@ async function classicScript(file: string, mode: string, plugins: Plugin[]): Pro
     publicDir: false,
     logLevel: 'error',
     mode,
-    plugins,
+    plugins: [...plugins, recordPackages()],
     build: {
       write: false,
       target: 'es2022',

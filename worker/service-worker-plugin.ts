@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'vite';
+import { recordPackages } from '../web/build/bundled-packages.ts';
 
 const filesId = 'virtual:site-files';
 
@@ -33,6 +34,7 @@ export async function serviceWorkerScript(names: readonly string[], sandbox: str
     publicDir: false,
     logLevel: 'error',
     plugins: [
+      recordPackages(),
       {
         name: 'lull:site-files',
         resolveId: (id) => (id === filesId ? `\0${filesId}` : undefined),

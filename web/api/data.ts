@@ -27,7 +27,7 @@ export type Inputs =
    */
   | ({ readonly table: Blob | string | ObjectRef } & TableOptions)
   /** One item for each file. `input.files` of a form will do. */
-  | { readonly files: readonly Blob[] | FileList };
+  | { readonly files: ArrayLike<Blob> };
 
 export const objectRefSchema = v.custom((given) => isObject(given) && 'object' in given);
 /** Files and inputs are checked while they are stored, where the error can name the file or the item. */

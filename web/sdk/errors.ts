@@ -22,6 +22,7 @@ export const badInput = (sentence: string, options?: ErrorOptions): LullError =>
  */
 export class ItemError extends Error {
   override readonly name = 'ItemError';
+  declare readonly cause: ItemFailure;
   constructor(
     readonly index: number,
     failure: ItemFailure,

@@ -1,6 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vite';
 import manifest from '../../package.json' with { type: 'json' };
+import { recordPackages } from '../build/bundled-packages.ts';
+import { nodeTypes } from '../build/declarations.ts';
+import { thirdPartyNotices } from '../build/notices.ts';
 import { bundledModule } from '../sdk/remote/bundled-module.ts';
 
 const inNode = (path: string) => fileURLToPath(new URL(`../node/${path}`, import.meta.url));
@@ -15,12 +18,22 @@ const bridgeScript = (): Plugin => ({
   },
 });
 
+const entryTypes = (): Plugin => ({
+  name: 'lull:entry-types',
+  async generateBundle() {
+    this.emitFile({ type: 'asset', fileName: 'index.d.ts', source: await nodeTypes() });
+  },
+});
+
+// valibot is bundled, so that importing the entry loads no other package.
+const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter((name) => name !== 'valibot');
+
 // The command line and the package's entry for Node. Dependencies stay outside; development dependencies are bundled.
 export default defineConfig({
   root: fileURLToPath(new URL('../..', import.meta.url)),
   publicDir: false,
-  plugins: [bridgeScript()],
-  ssr: { noExternal: true, external: Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }) },
+  plugins: [bridgeScript(), entryTypes(), recordPackages(), thirdPartyNotices()],
+  ssr: { noExternal: true, external },
   build: {
     ssr: true,
     outDir: 'dist/terminal',

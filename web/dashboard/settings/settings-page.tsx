@@ -1,4 +1,5 @@
 import { useCallback, useEffect, useState } from 'react';
+import { version } from '../../../package.json';
 import { nameOf } from '../../kernel/lib/names.ts';
 import { sentenceOf, useDeps } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
@@ -34,6 +35,12 @@ export function SettingsPage() {
           <BringInCard state={state} />
         </div>
       </div>
+      <p className="mute sm">
+        Lull {version} ·{' '}
+        <a href="/third-party-notices.txt" target="_blank">
+          Third-party notices
+        </a>
+      </p>
     </>
   );
 }

@@ -1,6 +1,7 @@
 /// <reference types="node" />
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
+import { recordPackages } from '../../build/bundled-packages.ts';
 
 /** A module and all it imports as one ES module without imports. */
 export async function bundledModule(entry: URL, mode = 'production'): Promise<string> {
@@ -10,6 +11,7 @@ export async function bundledModule(entry: URL, mode = 'production'): Promise<st
     publicDir: false,
     logLevel: 'error',
     mode,
+    plugins: [recordPackages()],
     build: { write: false, target: 'es2022', minify: true, modulePreload: false, lib: { entry: fileURLToPath(entry), formats: ['es'] } },
   });
   const bundle = (Array.isArray(output) ? output : [output])[0];

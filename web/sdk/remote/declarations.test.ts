@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { declarations } from './declarations.ts';
+import { sdkTypes } from '../../build/declarations.ts';
 import { sdkScript } from './sdk-plugin.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
@@ -12,6 +12,7 @@ mkdirSync(cache, { recursive: true });
 const folder = mkdtempSync(path.join(cache, 'sdk-types-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
+const types = await sdkTypes();
 const documented = readFileSync(path.join(root, 'docs/sdk.md'), 'utf8');
 const source = (file: string) => JSON.stringify(path.relative(folder, path.join(root, 'web/sdk', file)).replaceAll('\\', '/'));
 
@@ -67,7 +68,7 @@ const programs = {
 const complaints: Record<string, string> = {};
 
 beforeAll(() => {
-  writeFileSync(path.join(folder, 'sdk.d.ts'), declarations());
+  writeFileSync(path.join(folder, 'sdk.d.ts'), types);
   writeFileSync(path.join(folder, 'sdk.js'), '');
   writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
   for (const [name, program] of Object.entries(programs)) writeFileSync(path.join(folder, `${name}.ts`), `${program}\nexport {};\n`);
@@ -83,7 +84,19 @@ beforeAll(() => {
 }, 60_000);
 
 it('imports nothing', () => {
-  expect(declarations()).not.toMatch(/^import|\bfrom '/m);
+  expect(types).not.toMatch(/^import|\bfrom '/m);
+});
+
+it('exports the names that programs import, with their comments', () => {
+  const names = `Amounts App AppCode AppCopy AppInfo AppMethod AppMethods AppSettings AppSource Apps CallTask ColumnType CommandResult
+    ConnectOptions Constraint Contributor FaultCode Finding GetOptions GroupInfo HostOptions IdentityId Inputs ItemError
+    ItemFailure Job JobId JobMethod JobMethods JobSpec JobState Journey Layer Limits Lull LullError LullErrorCode Member
+    MemberStanding MemberState Metrics Net ObjectId ObjectRef OnCall Overview PeerId PeerInfo Progress PutOptions
+    ReduceOptions ResourceState Result RunOptions Running Runtime SharedData Span Standing TableCell TableOptions Task
+    UpgradeOptions Upgraded Usage UsageOptions UsageRow WrapOptions Wrapped connect`.split(/\s+/);
+  expect(/^export \{[^}]*/m.exec(types)?.[0].match(/\w+/g)).toEqual(expect.arrayContaining(names));
+  expect(types).toContain('/** How long the site may take to answer.');
+  expect(types).not.toMatch(/; *\/\*\*/);
 });
 
 it('belongs to a module that imports nothing either, and is loaded in a moment', async () => {
@@ -121,14 +134,14 @@ it.each([
   'GetOptions',
   'ReduceOptions',
 ])('docs/sdk.md names all of %s', (name) => {
-  const body = new RegExp(`^export (?:interface|type) ${name}\\b[^{]*\\{\\n([\\s\\S]*?)^\\}`, 'm').exec(declarations())?.[1];
+  const body = new RegExp(`^(?:interface|type) ${name}\\b[^{]*\\{\\n([\\s\\S]*?)^\\}`, 'm').exec(types)?.[1];
   const members = [...body!.matchAll(/^ {2}(?:readonly )?(\w+)[?(<:]/gm)].map(([, member]) => member!);
   expect(members.length).toBeGreaterThan(0);
   expect(members.filter((member) => !new RegExp(`\`[^\`\n]*\\b${member}\\b|^.*\\.${member}\\(`, 'm').test(documented))).toEqual([]);
 });
 
 it('docs/sdk.md names every code of an error', () => {
-  const codes = [...declarations().matchAll(/^export type (?:FaultCode|LullErrorCode) =([\s\S]*?);/gm)].flatMap(([, union]) =>
+  const codes = [...types.matchAll(/^type (?:FaultCode|LullErrorCode) =([\s\S]*?);/gm)].flatMap(([, union]) =>
     [...union!.matchAll(/'([a-z-]+)'/g)].map(([, code]) => code!),
   );
   expect(codes.length).toBeGreaterThan(10);

@@ -1,8 +1,8 @@
 /// <reference types="node" />
 // Makes /sdk.js and /sdk.d.ts: served in development, written in a build. Their names carry no hash, for other sites import them by name.
 import type { Plugin } from 'vite';
+import { sdkTypes } from '../../build/declarations.ts';
 import { bundledModule } from './bundled-module.ts';
-import { declarations } from './declarations.ts';
 import { sdkExamples } from './sdk-examples.ts';
 import { taskMembers } from './task-members.ts';
 
@@ -26,7 +26,7 @@ export function sdkFiles(): Plugin {
         const path = (request.url ?? '').split('?', 1)[0];
         if (path === '/embed') request.url = '/embed.html';
         if (path !== '/sdk.js' && path !== '/sdk.d.ts') return next();
-        const making = path === '/sdk.js' ? sdkScript(mode) : Promise.resolve(declarations());
+        const making = path === '/sdk.js' ? sdkScript(mode) : sdkTypes();
         making.then((text) => {
           response.setHeader('Content-Type', path === '/sdk.js' ? 'text/javascript' : 'application/typescript');
           response.setHeader('Access-Control-Allow-Origin', '*');
@@ -35,8 +35,9 @@ export function sdkFiles(): Plugin {
       });
     },
     async generateBundle() {
-      this.emitFile({ type: 'asset', fileName: 'sdk.js', source: await sdkScript(mode) });
-      this.emitFile({ type: 'asset', fileName: 'sdk.d.ts', source: declarations() });
+      const [script, types] = await Promise.all([sdkScript(mode), sdkTypes()]);
+      this.emitFile({ type: 'asset', fileName: 'sdk.js', source: script });
+      this.emitFile({ type: 'asset', fileName: 'sdk.d.ts', source: types });
     },
   };
 }
