@@ -11,6 +11,7 @@ import { operator, start } from './commands/site.ts';
 import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
 import { version } from './version.ts';
+import { expandWildcards } from './wildcards.ts';
 
 const sections = {
   Jobs: [map, run, ...jobCommands, usage, prepare],
@@ -46,7 +47,12 @@ const ownFlags = ({ flags }: CommandDefinition<unknown>) => Object.values(flags)
 const allFlags = new Map(definitions.flatMap(ownFlags).map((flag) => [flagName(flag), flag]));
 
 /** `warn` hears of flags that have no effect. @throws UsageError */
-export function commandOf(argv: readonly string[], env: Environment, warn: (message: string) => void = () => undefined): Command {
+export function commandOf(
+  argv: readonly string[],
+  env: Environment,
+  warn: (message: string) => void = () => undefined,
+  platform = process.platform,
+): Command {
   // What follows ::: may look like an option.
   const listsAt = argv.findIndex((word) => /^:{3,4}$/.test(word));
   const [head, lists] = listsAt < 0 ? [argv, []] : [argv.slice(0, listsAt), argv.slice(listsAt)];
@@ -76,7 +82,10 @@ export function commandOf(argv: readonly string[], env: Environment, warn: (mess
           [...given.keys()].filter((name) => !own.includes(name)),
           `on "lull ${definition.name}"`,
         );
-        command = definition.parse({ words, flags: new Flags(given), lists, env, ignore });
+        const expand = (paths: readonly string[]) => paths.flatMap((path) => expandWildcards(path, platform));
+        if (given.has('shared')) given.set('shared', expand(given.get('shared')!));
+        const operands = given.has('files') ? [...words.slice(0, 1), ...expand(words.slice(1))] : words;
+        command = definition.parse({ words: operands, flags: new Flags(given), lists: expand(lists), env, ignore });
       });
   try {
     program.parse(withCommandFirst(head), { from: 'user' });
