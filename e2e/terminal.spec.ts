@@ -1,14 +1,12 @@
 // npx lull: a program of a pipe. Values out as they come, complaints on standard error, an exit code that says how it went.
-import { execFile, spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { expect, test } from '@playwright/test';
 import { busyCode, committed, openCluster, type Cluster } from './harness/cluster.ts';
-import { freePort } from './harness/ports.ts';
 import { donate } from './harness/profile.ts';
 
 const program = fileURLToPath(new URL('../web/terminal/lull.mjs', import.meta.url));
@@ -43,12 +41,10 @@ interface Running {
   lines(count: number): Promise<void>;
 }
 
-const lull = (...args: string[]) => start(program, args, cluster.server.url);
-
-function start(path: string, args: readonly string[], site: string): Running {
-  const env = { ...process.env, LULL_URL: site, LULL_IDENTITY: join(folder, 'identity') };
+function lull(...args: string[]): Running {
+  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: join(folder, 'identity') };
   // A group of its own, as a terminal gives to what it runs.
-  const child = spawn(process.execPath, [path, ...args], { env, detached: true });
+  const child = spawn(process.execPath, [program, ...args], { env, detached: true });
   let out = '';
   let complaints = '';
   child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
@@ -169,39 +165,6 @@ test('a reader that has had enough: the job is paused in silence, and goes on wh
   const results = lull('results', id!);
   expect(await results.exitCode).toBe(0);
   expect(results.out().trim().split('\n')).toHaveLength(500);
-});
-
-test('installed in an empty folder from its package, it serves a site, donates and computes', async () => {
-  test.setTimeout(300_000);
-  const place = await mkdtemp(join(tmpdir(), 'lull-installed-'));
-  const npm = (cwd: string, ...args: string[]) => promisify(execFile)('npm', args, { cwd });
-  const running: Running[] = [];
-  try {
-    await npm(fileURLToPath(new URL('..', import.meta.url)), 'pack', '--pack-destination', place);
-    const [archive] = (await readdir(place)).filter((name) => name.endsWith('.tgz'));
-    await npm(place, 'install', '--prefix', place, '--prefer-offline', '--no-audit', '--no-fund', join(place, archive!));
-    const packages = await readdir(join(place, 'node_modules'));
-    expect(packages).toContain('lull');
-    for (const ofTests of ['vite', 'tsx', '@playwright', 'typescript']) expect(packages).not.toContain(ofTests);
-
-    const port = await freePort();
-    const installed = (...args: string[]) => {
-      const started = start(join(place, 'node_modules', '.bin', 'lull'), args, `http://localhost:${port}`);
-      running.push(started);
-      return started;
-    };
-    const server = installed('start', '--port', String(port));
-    await server.lines(1);
-    expect(server.out()).toBe(`Lull is at http://localhost:${port}\n`);
-    await installed('donors', '1').lines(2);
-    const job = installed('map', await module('square.ts', 'export default (n: number) => n ** 2;'), '--range', '1..4');
-    expect(await job.exitCode).toBe(0);
-    expect(job.out()).toBe('1\n4\n9\n');
-  } finally {
-    for (const { child } of running) child.kill('SIGINT');
-    await Promise.all(running.map(({ exitCode }) => exitCode));
-    await rm(place, { recursive: true });
-  }
 });
 
 test('lines that keep coming are checked, by a module that compares them', async () => {

@@ -1,0 +1,143 @@
+// Lull as its users get it: installed in an empty folder, from a tarball and from a git URL.
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { expect, test } from '@playwright/test';
+import manifest from '../package.json' with { type: 'json' };
+import { freePort } from './harness/ports.ts';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const tool = (name: string) => join(root, 'node_modules', '.bin', name);
+let folder: string;
+
+/** Without the settings of whoever runs the tests, and of the npm that started them. */
+const environment = () => ({
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(?:LULL_URL$|npm_package_|npm_config_local_prefix)/.test(name))),
+  LULL_IDENTITY: join(folder, 'identity'),
+});
+
+/** Resolves with the standard output. */
+async function run(command: string, ...args: string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)(command, args, { cwd: folder, env: environment() }).catch(
+    (error: Error & { stdout: string }) => {
+      throw new Error(`${error.message}\n${error.stdout}`, { cause: error });
+    },
+  );
+  return stdout;
+}
+
+const lull = (...args: string[]) => run('npx', '--no-install', 'lull', ...args);
+const write = (name: string, text: string) => writeFile(join(folder, name), text);
+
+/** `source` gives what `npm install` is given. */
+function installFrom(source: () => Promise<string>): void {
+  test.beforeAll(async () => {
+    test.setTimeout(300_000);
+    folder = await mkdtemp(join(tmpdir(), 'lull-installed-'));
+    await write('package.json', '{ "type": "module" }');
+    await run('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', await source());
+  });
+  test.afterAll(() => rm(folder, { recursive: true }));
+}
+
+async function mapsTable(): Promise<void> {
+  await write('job.py', 'def run(row, task):\n    return {"r0": row["beta"] / row["gamma"]}\n');
+  await write('sweep.csv', 'beta,gamma\n0.5,0.2\n0.75,0.5\n');
+  expect(await lull('map', 'job.py', '--table', 'sweep.csv')).toBe('beta,gamma,r0\n0.5,0.2,2.5\n0.75,0.5,1.5\n');
+}
+
+/** A Node project: no DOM, and the package's types are checked too. */
+async function compilesProgram(): Promise<void> {
+  await write(
+    'program.ts',
+    `import { connect, LullError, type CommandResult, type Job, type JobId, type NodeNet } from 'lull';
+    const net = await connect();
+    const job: Job<number> = net.map((n: number) => n * n, [1, 2, 3]);
+    const squares: number[] = await job.values();
+    console.log(squares.join(), net.embedded, LullError.name);
+    await net.close();
+
+    export const id: JobId = 'plain text';
+    export const printed = (net: NodeNet): Promise<CommandResult[]> => net.run('a', { programs: {}, inputs: [1] }).values();
+    // @ts-expect-error The results are numbers.
+    export const wrong: Job<string> = job;`,
+  );
+  const common = ['--strict', '--skipLibCheck', 'false', '--target', 'es2022', '--lib', 'es2022', '--types', 'node'];
+  const compile = (...args: string[]) => run(tool('tsc'), ...common, '--typeRoots', join(root, 'node_modules/@types'), ...args);
+  await compile('--module', 'nodenext', 'program.ts');
+  const bundler = ['--noEmit', '--module', 'esnext', '--moduleResolution', 'bundler'];
+  await compile(...bundler, '--customConditions', 'node', 'program.ts');
+  await write(
+    'page.ts',
+    "import { connect } from 'lull'; export const all: number[] = await (await connect()).map((n: number) => n, [1]).values();",
+  );
+  await compile(...bundler, 'page.ts');
+}
+
+test.describe('from a tarball', () => {
+  installFrom(async () => {
+    await run('npm', 'pack', root);
+    return `./lull-${manifest.version}.tgz`;
+  });
+
+  test('it has its version and its notices, and none of the development tools', async () => {
+    expect(await lull('--version')).toBe(`${manifest.version}\n`);
+    const packages = await readdir(join(folder, 'node_modules'));
+    for (const name of ['vite', 'tsx', '@playwright', 'typescript']) expect(packages).not.toContain(name);
+    const notices = (part: string) => readFile(join(folder, 'node_modules/lull/dist', part, 'third-party-notices.txt'), 'utf8');
+    for (const name of ['pyodide', 'binaryen', 'react', 'hucre', 'Sample data']) expect(await notices('site')).toContain(`=\n${name}`);
+    for (const name of ['commander', 'peerjs', 'tinyglobby']) expect(await notices('terminal')).toContain(`=\n${name}`);
+  });
+
+  test('with nothing running, one command turns a table into a CSV', mapsTable);
+
+  test('a TypeScript program imports it, type-checks and runs', async () => {
+    await compilesProgram();
+    expect(await run(process.execPath, 'program.js')).toBe('1,4,9 true LullError\n');
+  });
+
+  test('vite builds a page that imports it, by name or by path', async () => {
+    await write('index.html', '<script type="module" src="./main.js"></script>');
+    await write('main.js', "import { connect } from 'lull'; import * as deep from 'lull/dist/site/sdk.js'; console.log(connect, deep);");
+    await run(tool('vite'), 'build');
+    const assets = await readdir(join(folder, 'dist/assets'));
+    expect(assets).toHaveLength(1);
+    expect(await readFile(join(folder, 'dist/assets', assets[0]!), 'utf8')).toContain('LullError');
+  });
+
+  test('it serves a site, donates and computes', async () => {
+    const port = await freePort();
+    const url = `http://localhost:${port}`;
+    const stops: (() => Promise<unknown>)[] = [];
+    const start = (...args: string[]) => {
+      const child = spawn(join(folder, 'node_modules/.bin/lull'), args, { env: { ...environment(), LULL_URL: url }, stdio: 'pipe' });
+      const closed = once(child, 'close');
+      stops.unshift(() => (child.kill('SIGINT'), closed));
+      let out = '';
+      child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
+      return expect.poll(() => out, { timeout: 60_000 });
+    };
+    try {
+      await start('start', '--port', String(port)).toContain(`Lull is at ${url}\n`);
+      expect(await (await fetch(`${url}/health`)).json()).toMatchObject({ version: manifest.version });
+      expect(await (await fetch(`${url}/third-party-notices.txt`)).text()).toContain('Mozilla Public License');
+      await start('donors', '1').toMatch(/\n.*\n/);
+      await write('square.ts', 'export default (n: number) => n ** 2;');
+      await start('map', join(folder, 'square.ts'), '--range', '1..4').toBe('1\n4\n9\n');
+    } finally {
+      for (const stop of stops) await stop();
+    }
+  });
+});
+
+// npm clones the last commit and builds it.
+test.describe('from a git URL', () => {
+  installFrom(async () => `git+${pathToFileURL(root).href}#${(await run('git', '-C', root, 'rev-parse', 'HEAD')).trim()}`);
+
+  test('with nothing running, one command turns a table into a CSV', mapsTable);
+  test('a TypeScript program imports it and type-checks', compilesProgram);
+});
