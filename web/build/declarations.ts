@@ -68,7 +68,7 @@ const declarationFile = (folder: string, source: string) => join(folder, source.
 async function compile(args: readonly string[]): Promise<void> {
   const flags = [
     '--ignoreConfig --declaration --emitDeclarationOnly --noCheck --strict --exactOptionalPropertyTypes',
-    '--target es2023 --module esnext --moduleResolution bundler --allowImportingTsExtensions --rootDir .',
+    '--target es2023 --module esnext --moduleResolution bundler --allowImportingTsExtensions --rootDir . --pretty false',
   ].flatMap((line) => line.split(' '));
   try {
     await promisify(execFile)(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), ...flags, ...args], { cwd: root });

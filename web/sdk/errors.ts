@@ -9,7 +9,7 @@ export class LullError extends Error {
   constructor(
     readonly code: LullErrorCode,
     message: string,
-    options?: ErrorOptions,
+    options?: { readonly cause?: unknown },
   ) {
     super(message, options);
   }
