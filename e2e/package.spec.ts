@@ -2,6 +2,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -44,10 +45,18 @@ function installFrom(source: () => Promise<string>): void {
   test.afterAll(() => rm(folder, { recursive: true }));
 }
 
+/** Otherwise the jobs would go to whatever site runs there. */
+async function requireDefaultPortFree(): Promise<void> {
+  const probe = createServer().listen(8787, '127.0.0.1');
+  await once(probe, 'listening');
+  await once(probe.close(), 'close');
+}
+
 async function mapsTable(): Promise<void> {
+  await requireDefaultPortFree();
   await write('job.py', 'def run(row, task):\n    return {"r0": row["beta"] / row["gamma"]}\n');
   await write('sweep.csv', 'beta,gamma\n0.5,0.2\n0.75,0.5\n');
-  expect(await lull('map', 'job.py', '--table', 'sweep.csv')).toBe('beta,gamma,r0\n0.5,0.2,2.5\n0.75,0.5,1.5\n');
+  expect(await lull('map', 'job.py', '--table', 'sweep.csv')).toBe('beta,gamma,r0,error\n0.5,0.2,2.5,\n0.75,0.5,1.5,\n');
 }
 
 /** A Node project: no DOM, and the package's types are checked too. */
@@ -58,7 +67,7 @@ async function compilesProgram(): Promise<void> {
     const net = await connect();
     const job: Job<number> = net.map((n: number) => n * n, [1, 2, 3]);
     const squares: number[] = await job.values();
-    console.log(squares.join(), net.embedded, LullError.name);
+    console.log([...squares, net.embedded, LullError.name].join());
     await net.close();
 
     export const id: JobId = 'plain text';
@@ -97,7 +106,8 @@ test.describe('from a tarball', () => {
 
   test('a TypeScript program imports it, type-checks and runs', async () => {
     await compilesProgram();
-    expect(await run(process.execPath, 'program.js')).toBe('1,4,9 true LullError\n');
+    await requireDefaultPortFree();
+    expect(await run(process.execPath, 'program.js')).toBe('1,4,9,true,LullError\n');
   });
 
   test('vite builds a page that imports it, by name or by path', async () => {
