@@ -194,6 +194,7 @@ describe('what the server tells of itself', () => {
     expect(await (await server.get('/config.json')).json()).toEqual({
       iceServers: [{ urls: 'stun:stun.example.org' }],
       siteVersion: server.siteVersion,
+      protocol: '1.3',
       operator: null,
       stunPort: null,
       turn: false,
