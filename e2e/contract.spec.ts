@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from '@playwright/test';
 import { otherSite } from '../web/node/chromium/other-site.ts';
+import type * as NodeSdk from '../web/node/index.ts';
 import type { Net } from '../web/sdk/remote/net.ts';
 import type { Lull } from '../web/sdk/types.ts';
 import { cases, type Case } from './contract-cases.ts';
@@ -26,7 +27,7 @@ test.afterAll(() => closeCluster());
 
 async function inNode(peer: string): Promise<Client> {
   const built = new URL('../dist/terminal/index.js', import.meta.url).href;
-  const { connect } = (await import(built)) as typeof import('../web/node/index.ts');
+  const { connect } = (await import(built)) as typeof NodeSdk;
   process.env['LULL_PEER'] = peer;
   const net = await connect(cluster.server.url, { identity: randomBytes(32).toString('hex') }).finally(() => {
     delete process.env['LULL_PEER'];
