@@ -30,7 +30,11 @@ export interface StarterOptions extends Pick<Platform, 'clock' | 'random' | 'cod
 }
 
 /** `before` is what the page has kept in memory until it got `storage`. */
-export type KernelStarter = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage) => Promise<Outcome<Kernel>>;
+export type KernelStarter = (
+  storage: Storage,
+  profileRole: NonNullable<Platform['profileRole']>,
+  before?: Storage,
+) => Promise<Outcome<Kernel>>;
 
 const toConsole: Platform['report'] = (level, message, detail) => {
   const write = level === 'bug' ? console.error : level === 'warning' ? console.warn : console.info;

@@ -284,8 +284,11 @@ export interface Platform {
   readonly machine: Machine;
   /** Absent when the site has no operator: then nothing is denied, and there are no reports. */
   readonly operator?: OperatorDesk;
-  /** 'second' when another tab speaks for this profile's store: then this one keeps nothing and does not donate. */
-  readonly profileRole?: 'speaker' | 'second';
+  /**
+   * 'second' when another tab speaks for this profile's store: then this one keeps nothing and does not donate. 'store' for a store node,
+   * which keeps the data of every group without donating.
+   */
+  readonly profileRole?: 'speaker' | 'second' | 'store';
   /** Writes down our bugs and the world's surprises. Never throws. */
   report(level: 'info' | 'warning' | 'bug', message: string, detail?: unknown): void;
 }

@@ -15,6 +15,7 @@ import type { JobManifest } from '../kernel/protocol/job-manifest.ts';
 import { makeUri } from '../kernel/protocol/uri.ts';
 import type { Cancel, Clock, Random, Signer } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
+import { findStoreNodes } from '../kernel/store-nodes.ts';
 import { createApps } from './apps.ts';
 import { badInput, LullError, throwIfAborted, valueOf } from './errors.ts';
 import { findJob } from './find-job.ts';
@@ -32,6 +33,7 @@ import { needsStandby } from './replication.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
 import { checkedExpiry } from './argument-checks.ts';
 import { checkSpec } from './spec-checks.ts';
+import { copyFileToStores } from './store-copies.ts';
 import { toManifest } from './to-manifest.ts';
 import { StallMonitor } from './stall-monitor.ts';
 import { heldBack } from './standing.ts';
@@ -245,11 +247,13 @@ export function createLull(host: KernelHost): Lull {
       for (let tries = 0; tries < 3 && !summaries.has(job); tries++) await jobHost.nextChange(2 * jobsPublishEveryMs);
       const summary = summaries.get(job);
       if (summary !== undefined) handle.update(explain(summary));
-      return acknowledged > 0 && acknowledgedCopies > 0 && !(await needsStandby(bus(), manifest));
+      return acknowledged > 0 && acknowledgedCopies > 0 && !(await needsStandby(bus(), manifest)) && !(await hasStoreNode());
     } finally {
       underWay.delete(manifest.nonce);
     }
   };
+
+  const hasStoreNode = async () => (await findStoreNodes(bus())).length > 0;
 
   const callOff = (job: JobId) =>
     bus().ask(ledgerContract, 'events', 'create', { job, body: { kind: 'setting', version: 1, cancelled: true } });
@@ -263,7 +267,8 @@ export function createLull(host: KernelHost): Lull {
     const isOver = () => hasEnded(summaries.get(handle.id as JobId) ?? handle);
     const mayKeep = ({ peer, store, offer }: GroupView['members'][number]) =>
       peer !== bus().self.peer && store !== null && (offer === null || offer.storage.keeps);
-    const mayBeKept = async () => view === undefined || view.members.some(mayKeep) || (await storingNeighbours(bus())).length > 0;
+    const mayBeKept = async () =>
+      view === undefined || view.members.some(mayKeep) || (await storingNeighbours(bus())).length > 0 || hasStoreNode();
     while (!handle.closable && !isOver() && host.clock.now() < until && (await mayBeKept())) {
       await handle.checkClosable(true);
       if (!handle.closable) await jobHost.nextChange(closableLookMs);
@@ -406,7 +411,8 @@ export function createLull(host: KernelHost): Lull {
       await host.started;
       return puts.run(async () => {
         const stored = await wholly(() => putObject(bus(), data, host.clock.wall(), options));
-        const isCopied = stored.copies === 0 && (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object]));
+        const isInStore = await copyFileToStores(bus(), host.clock, stored.object, stored.size);
+        const isCopied = stored.copies === 0 && (isInStore || (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object])));
         if (stored.copies === 0 && !isCopied) pendingCopies.add(idIn(stored));
         return isCopied ? { ...stored, copies: 1 } : stored;
       });

@@ -4,6 +4,7 @@ import type { Clock } from '../kernel/platform.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import type { JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../kernel/service.ts';
+import { findStoreNodes } from '../kernel/store-nodes.ts';
 import { copyToAnyOf, storingGroups } from './remote-copies.ts';
 import { objectsOf } from './replication.ts';
 
@@ -45,7 +46,8 @@ export class PendingCopies {
   }
 
   async #offerAll(): Promise<void> {
-    const groups = await storingGroups(this.bus(), this.#rounds++);
+    const stores = (await findStoreNodes(this.bus())).map(({ group }) => group).filter((group) => group !== this.bus().self.group());
+    const groups = [...new Set([...stores, ...(await storingGroups(this.bus(), this.#rounds++))])];
     if (groups.length === 0) return;
     for (const id of this.#objects) {
       const held = await this.bus().ask(blocksContract, 'objects', 'lookup', { id });

@@ -6,6 +6,7 @@ import { membershipContract, type Member } from '../kernel/protocol/contracts/me
 import { isShardable, sharedFilesOf, type JobManifest } from '../kernel/protocol/job-manifest.ts';
 import type { Bus } from '../kernel/service.ts';
 import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
+import { copyJobToStores } from './store-copies.ts';
 
 /** Whether the job would rest on one other browser at most, although other groups could hold it. */
 export async function needsStandby(bus: Bus, manifest: JobManifest): Promise<boolean> {
@@ -17,7 +18,9 @@ export async function needsStandby(bus: Bus, manifest: JobManifest): Promise<boo
 export async function isReplicated(bus: Bus, job: JobSummary, isPatient = false): Promise<boolean> {
   const objects = await objectsOf(bus, job);
   if (objects === undefined) return false;
-  if (job.manifest.submitter === bus.self.identity && (job.away || (await needsStandby(bus, job.manifest)))) {
+  const isOwn = job.manifest.submitter === bus.self.identity;
+  if (isOwn && (await copyJobToStores(bus, job.id, objects))) return true;
+  if (isOwn && (job.away || (await needsStandby(bus, job.manifest)))) {
     const homes = await bus.ask(ledgerContract, 'replicas', 'update', { job: job.id });
     if (homes.ok && (await copyToAnyOf(bus, homes.value.body.groups, objects))) return true;
     if (isPatient) return false;

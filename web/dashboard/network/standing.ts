@@ -3,10 +3,11 @@ import { groupStatsOf } from '../../kernel/protocol/census.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { MemberState, Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import { isStoreNode } from '../../kernel/protocol/offer.ts';
 import { reasonThere } from '../../kernel/protocol/reasons.ts';
 import type { Tone } from '../pieces/pieces.tsx';
 
-/** full: ready or at work; half: its person comes first now; hollow: gives nothing; doubt: does not answer. */
+/** full: ready or at work; half: its person comes first now; hollow: computes nothing; doubt: does not answer. */
 export type Shape = 'full' | 'half' | 'hollow' | 'doubt';
 
 export interface Standing {
@@ -30,7 +31,7 @@ const standings: Readonly<Record<MemberState, Standing>> = {
 export const shapes: readonly (readonly [shape: Shape, tone: Tone, word: string])[] = [
   ['full', 'tide', 'computes, or may'],
   ['half', 'dusk', 'in use'],
-  ['hollow', 'mute', 'gives nothing'],
+  ['hollow', 'mute', 'computes nothing'],
   ['doubt', 'coral', 'does not answer'],
 ];
 
@@ -52,6 +53,7 @@ export function standingOf(identity: string, members: readonly Member[]): Standi
 export function standing({ status, offer }: Pick<Member, 'status' | 'offer'>): Standing {
   if (status === 'suspect') return standings.suspect;
   if (offer === null) return standings.unknown;
+  if (isStoreNode(offer)) return { word: 'storing', tone: 'tide', shape: 'hollow' };
   if (offer.state === 'stopped' && offer.sandbox.workersRunning > 0) return { word: 'finishing', tone: 'dusk', shape: 'half' };
   return offer.state === 'idle' && offer.sandbox.workersRunning > 0 ? { ...standings.idle, word: 'computing' } : standings[offer.state];
 }

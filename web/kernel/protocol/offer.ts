@@ -25,3 +25,7 @@ export const offerSchema = v.strictObject({
   storage: v.strictObject({ keeps: v.boolean(), usedMiB: amount, allowedMiB: amount }),
 });
 export type Offer = v.InferOutput<typeof offerSchema>;
+
+/** A store node offers the state 'off' with this reason, so that tabs of every release count it as no donor. */
+export const storeNodeReason = 'store-node';
+export const isStoreNode = (offer: Offer | null): boolean => offer?.reason === storeNodeReason;

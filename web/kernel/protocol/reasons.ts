@@ -1,5 +1,6 @@
 // Why nothing, or not more, runs on a machine. Each reason has one sentence for the machine's own person and one for the other members. A
 // tab of a newer site may name a reason that is not on this list; `reasonThere` then describes it in general words.
+import { storeNodeReason } from './offer.ts';
 
 interface Said {
   /** On the machine itself. */
@@ -154,8 +155,10 @@ export const reasonHere = (code: ReasonCode): string => said[code].here;
 /** About another member, by the code in its offer; '' if nothing holds it back. */
 export function reasonThere(code: string): string {
   if (code === '') return '';
+  if (code === storeNodeReason) return 'It keeps jobs, files and results for every group, and computes nothing.';
   return isKnown(code) ? said[code].there : 'It waits, for a reason that this page does not know yet.';
 }
 
 /** What follows the number of members with this reason: '3 members: in use by their owner'. */
-export const reasonOfMany = (code: string): string => (isKnown(code) ? said[code].many : 'held back for another reason');
+export const reasonOfMany = (code: string): string =>
+  isKnown(code) ? said[code].many : code === storeNodeReason ? 'only storing' : 'held back for another reason';

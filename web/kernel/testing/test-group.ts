@@ -43,6 +43,7 @@ export interface StartOptions {
   /** For a tab that lies about hashes. */
   readonly digest?: Digest;
   readonly operator?: OperatorDesk;
+  readonly profileRole?: Platform['profileRole'];
   /** In place of the real ones: for a tab with a bug, or one that lies. */
   readonly services?: ServiceCatalogue;
   /** Services that it has not, as a tab of an older release. */
@@ -93,6 +94,7 @@ export class TestGroup {
       directory: this.directory.directory(),
       sandbox: options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
       ...(options.operator !== undefined && { operator: options.operator }),
+      ...(options.profileRole !== undefined && { profileRole: options.profileRole }),
       machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
       report: (level, message, detail) => void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
     };

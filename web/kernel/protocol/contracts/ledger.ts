@@ -442,8 +442,12 @@ export const ledgerContract = contract({
         v.strictObject({ jobs: listOf(signedJobSchema, foundJobsMax) }),
       ),
     },
-    /** Synchronises a job with its home and standbys in other groups, and returns those that now have it. */
-    replicas: { update: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ groups: v.array(groupIdSchema) })) },
+    replicas: {
+      /** Synchronises a job with its home and standbys in other groups, and returns those that now have it. */
+      update: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ groups: v.array(groupIdSchema) })),
+      /** Synchronises a job with a store node. */
+      create: operation('local', v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: peerIdSchema }), empty),
+    },
     /** The groups that this tab answers for. Tabs that predate shards lack this resource, which is how they are recognised. */
     aliases: { query: operation('member', empty, v.strictObject({ groups: listOf(groupIdSchema, answersForMax) })) },
     /** If clocks are equal and digests are not, somebody has signed two events with one number. Both are found and kept. */

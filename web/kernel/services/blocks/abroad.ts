@@ -69,8 +69,8 @@ export class Abroad {
   }
 
   /**
-   * Tries members of the hinted groups, then of those that announce the object, then of the neighbours. `rotation` picks the contact to
-   * start with, which spreads the segments of a large object over several uplinks.
+   * Tries members of the hinted groups, then of those that announce the object, then store nodes, then neighbours. `rotation` picks the
+   * contact to start with, which spreads the segments of a large object over several uplinks.
    */
   async search<T>(
     id: ObjectId,
@@ -97,6 +97,7 @@ export class Abroad {
       (await among(await locations.hinted(id))) ??
       (await among(await locations.announced('object', id))) ??
       (await among(await locations.announced('cached', id))) ??
+      (await among(await locations.storeNodes())) ??
       among(locations.nearby())
     );
   }

@@ -49,7 +49,7 @@ export class Copier {
     const storeUnlessHeld = async (id: ObjectId) => {
       const others = this.holdings.of(id).filter(({ peer }) => peer !== call.from);
       const { online, k } = healthOf(others, 1);
-      if (online <= k) await this.#store(id, call.identity);
+      if (online <= k || this.platform.profileRole === 'store') await this.#store(id, call.identity);
     };
     await this.#backups.run(() => {
       if (!this.own.keeps()) return this.#delegate(request, call);

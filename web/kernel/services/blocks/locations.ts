@@ -8,6 +8,7 @@ import { hintedGroupsMax } from '../../protocol/contracts/blocks.ts';
 import { groupsContract, type GroupsView, type Neighbour } from '../../protocol/contracts/groups.ts';
 import { trackerContract, type GroupContacts } from '../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../service.ts';
+import { findStoreNodes } from '../../store-nodes.ts';
 
 const hintsMax = 100_000;
 const cachedGroupsMax = 1_024;
@@ -86,6 +87,13 @@ export class Locations {
         return reply.ok && reply.value.body.online ? reply.value.body.groups : [];
       });
     return (await Promise.all(this.#withBundle(id).map((each) => lookUp(trackerKey(kind, each))))).flat();
+  }
+
+  /** They hold more objects than the tracker lets them announce. */
+  storeNodes(): Promise<GroupContacts[]> {
+    return once(this.#lookups, 'store nodes', async () =>
+      (await findStoreNodes(this.bus)).map(({ group, peer }) => ({ group, contacts: [peer] })),
+    );
   }
 
   /** The neighbouring groups that are in reach. */

@@ -44,7 +44,7 @@ export class Releases {
   /** Takes what the plan says about a slot here. @returns the ms after which to look again, if it is too early */
   consider(facts: Facts, release: Release | undefined): number | undefined {
     const now = this.platform.clock.now();
-    if (release === undefined) {
+    if (release === undefined || this.platform.profileRole === 'store') {
       this.#needless.delete(facts.id);
       return undefined;
     }

@@ -54,6 +54,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const { clock, storage } = platform;
   /** Others can look for a store by name only if it outlives the page and this tab speaks for it. */
   const ownStore = storage.durable && platform.profileRole !== 'second' ? storage.store : null;
+  const isStoreNode = platform.profileRole === 'store';
 
   let running = false;
   let cancels: Cancel[] = [];
@@ -81,7 +82,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   };
   const store = new SliceStore(platform, publishSoon);
   const neighbours = new Neighbours(context, clock, publishSoon);
-  const own = { store: () => ownStore, keeps: () => donating && ownStore !== null };
+  const own = { store: () => ownStore, keeps: () => (donating || isStoreNode) && ownStore !== null };
   const placer = new Placer(platform, context, store, neighbours, own);
   const holdings = new Holdings(platform, context, store, () => neighbours.members(), own.store);
   const admission = createAdmission(platform, self, store, own);
@@ -98,7 +99,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const isForeign = (id: ObjectId) =>
     locations.neighbours().length > 0 && holdings.of(id).length === 0 && store.facts(id)?.by !== self.identity;
   const repair = new Repair(platform, context, store, neighbours, holdings, gather, placer, own.store, publishSoon, lied, isForeign);
-  store.spare = spareBy((id) => holdings.of(id), ownStore);
+  // A store node is there for the time when all other holders are gone, so their copies never replace its own.
+  if (!isStoreNode) store.spare = spareBy((id) => holdings.of(id), ownStore);
 
   const sweep = () => {
     cancelSweep = clock.after(sweepEveryMs, sweep);
@@ -407,7 +409,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         holdings.start();
         repair.start();
         announcer.start();
-        handover.start();
+        if (!isStoreNode) handover.start();
         publishSoon();
       };
       const begun = loaded.then(begin);

@@ -1,5 +1,5 @@
-// Copies a job's data to where it survives the loss of a group: code, input and unbundled results to the standbys, and bundles to the
-// submitter's browser while it has room.
+// Copies a job's data to where it survives the loss of a group: code, input and unbundled results to the standbys, bundles to the
+// submitter's browser while it has room, and everything to the store nodes.
 import { backOffMs } from '../../lib/back-off.ts';
 import type { GroupId, ObjectId } from '../../lib/ids.ts';
 import { slowLineMsMax } from '../../limits.ts';
@@ -10,13 +10,15 @@ import type { JobLog } from './job-log.ts';
 
 const copiesAtOnce = 4;
 /** A standby cannot take over without the job's data, so its retries outlast a long partition. A bundle has two other holders. */
-const attemptsMax = { standby: 12, bundle: 3 };
+const attemptsMax = { standby: 12, submitter: 3, storeNode: Infinity };
 const retryMs = 2_000;
+/** A store node waits for room, or for a holder to come back, until the job expires. */
+const storeRetryMsMax = 120_000;
 
 interface Copy {
   readonly id: ObjectId;
   readonly groups: GroupId[];
-  readonly isBundle: boolean;
+  readonly role: keyof typeof attemptsMax;
   attempts: number;
 }
 
@@ -47,14 +49,22 @@ export class DataBackup {
       if (shard === undefined || shard.groups.length === 1) ids.push(result);
     }
     this.#resultRow = this.log.size;
-    for (const id of ids) this.#enqueue({ id, groups, isBundle: false, attempts: 0 });
+    for (const id of ids) this.#enqueue({ id, groups, role: 'standby', attempts: 0 });
+  }
+
+  asStoreNode(): void {
+    const homes = [...this.log.fold.homes];
+    const copy = (id: ObjectId, groups: GroupId[]) => this.#enqueue({ id, groups, role: 'storeNode', attempts: 0 });
+    for (const id of this.log.inputs()) if (!this.#inputs.has(id) && this.#inputs.add(id)) copy(id, homes);
+    for (const { event } of this.log.computed(this.#resultRow)) copy(event.body.result, event.body.shard?.groups ?? homes);
+    this.#resultRow = this.log.size;
   }
 
   asSubmitter(): void {
     if (this.log.fold.leases.version === 0) return;
     for (const { event } of this.log.computed(this.#bundleRow)) {
       const { result: id, shard } = event.body;
-      if (shard !== undefined) this.#enqueue({ id, groups: shard.groups, isBundle: true, attempts: 0 });
+      if (shard !== undefined) this.#enqueue({ id, groups: shard.groups, role: 'submitter', attempts: 0 });
     }
     this.#bundleRow = this.log.size;
   }
@@ -76,13 +86,13 @@ export class DataBackup {
   async #drain(): Promise<void> {
     this.#running++;
     for (let copy = this.#queue.shift(); copy !== undefined && !this.log.fold.settings.cancelled; copy = this.#queue.shift()) {
-      const { id, groups } = copy;
+      const { id, groups, role } = copy;
       const options = { timeoutMs: slowLineMsMax };
-      const copied = await (copy.isBundle
+      const copied = await (role !== 'standby'
         ? this.bus.ask(blocksContract, 'copies', 'create', { id, groups, owner: this.bus.self.identity }, options)
         : this.bus.ask(blocksContract, 'backups', 'create', { ids: [id], groups }, options));
-      if (!copied.ok && ++copy.attempts < attemptsMax[copy.isBundle ? 'bundle' : 'standby'])
-        this.#retries.set(copy, this.clock.now() + backOffMs(copy.attempts, retryMs));
+      if (!copied.ok && ++copy.attempts < attemptsMax[role])
+        this.#retries.set(copy, this.clock.now() + backOffMs(copy.attempts, retryMs, role === 'storeNode' ? storeRetryMsMax : Infinity));
     }
     this.#running--;
   }

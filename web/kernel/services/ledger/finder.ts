@@ -7,6 +7,7 @@ import { foundJobsMax, ledgerContract } from '../../protocol/contracts/ledger.ts
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { SignedJob } from '../../protocol/job-manifest.ts';
 import type { ServiceContext } from '../../service.ts';
+import { storeNodeKey } from '../../store-nodes.ts';
 import type { Book } from './book.ts';
 import { jobKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from './job-log.ts';
@@ -38,6 +39,8 @@ export class Finder {
 
   start(): void {
     this.#running = true;
+    if (this.roles.isStoreNode)
+      void this.context.ask(trackerContract, 'keys', 'replace', { owner: 'store node', keys: [storeNodeKey], shared: false });
     for (const log of this.book.logs()) this.changed(log);
   }
 
@@ -55,7 +58,8 @@ export class Finder {
       const logs = this.#served();
       this.#announced = new Set(logs.map(({ id }) => id));
       const keys = [...new Set(logs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobKey(id)]))];
-      void this.context.ask(trackerContract, 'keys', 'replace', { owner: 'ledger', keys, shared: true });
+      // A store node serves jobs that the rest of its group does not.
+      void this.context.ask(trackerContract, 'keys', 'replace', { owner: 'ledger', keys, shared: !this.roles.isStoreNode });
     });
   }
 
@@ -69,7 +73,9 @@ export class Finder {
   async #find(job: JobId): Promise<JobLog> {
     const known = this.book.get(job);
     if (known !== undefined && this.roles.isHome(known)) return known;
-    const announcers = await this.groups.announcers(jobKey(job));
+    const named = await this.groups.announcers(jobKey(job));
+    // A store node may have more jobs than the tracker lets it announce.
+    const announcers = named.length > 0 ? named : await this.groups.announcers(storeNodeKey);
     const log =
       known ?? (await Promise.any(this.#withNeighbours(announcers).map((group) => this.#fetch(job, group))).catch(() => undefined));
     if (log === undefined) throw new FaultError('not-found', 'No group that is online has that job.');

@@ -6,6 +6,7 @@ import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../service.ts';
+import type { StoreNode } from '../../store-nodes.ts';
 import type { AntiEntropy } from './anti-entropy.ts';
 import type { Book } from './book.ts';
 import type { Piece } from './event-table.ts';
@@ -34,6 +35,11 @@ export class GroupSync {
   /** False if no member of the group answered and took the job. */
   async sync(log: JobLog, group: GroupId): Promise<boolean> {
     return (await this.caller.call(group, (peer) => this.#exchange(log, group, peer))).ok;
+  }
+
+  /** The same with one particular peer. */
+  async syncWith(log: JobLog, { group, peer }: StoreNode): Promise<boolean> {
+    return (await this.#exchange(log, group, peer)).ok;
   }
 
   /** Other groups that have announced `key`. */

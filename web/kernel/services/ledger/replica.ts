@@ -2,7 +2,7 @@
 //
 //   home      pushes to its standbys, replaces those that are silent, and looks for a rival home after a partition
 //   standby   polls the home, and takes over after a timeout that grows with its rank
-//   follower  polls the home, and takes over after all standbys
+//   follower  polls the home, and takes over after all standbys; a store node follows every job
 import { backOffMs } from '../../lib/back-off.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
@@ -166,8 +166,9 @@ export class Replica {
     const { context, roles, writer } = this.host;
     const { fold, manifest } = this.log;
     const [home, ...standbys] = fold.homes as [GroupId, ...GroupId[]];
+    const followerRank = roles.isStoreNode ? standbys.length + 1 : standbysMax + 1;
     const rank =
-      roles.standbyRank(this.log) ?? (isShardable(manifest) || manifest.submitter === context.self.identity ? standbysMax + 1 : Infinity);
+      roles.standbyRank(this.log) ?? (isShardable(manifest) || manifest.submitter === context.self.identity ? followerRank : Infinity);
     if (this.#silentMs(home) < rank * takeoverAfterMs) return;
     // A reader that merely cannot reach the home leaves the decision to the standbys.
     if (rank > standbysMax && this.#now - this.#standbyHeardAt < standbyLostMs) return;

@@ -8,6 +8,7 @@ import type { Election } from './election.ts';
 import type { JobLog } from './job-log.ts';
 import type { Relations } from './relations.ts';
 import { Replica, type ReplicaHost } from './replica.ts';
+import { StoreFeed } from './store-feed.ts';
 
 const tickMs = 500;
 const replicasAtFullPace = 20;
@@ -18,17 +19,21 @@ export class Replication {
   #handover: { readonly heir: GroupId; readonly sent: WeakMap<JobLog, number>; busy: boolean } | undefined;
   #timer: Cancel | undefined;
   #running = false;
+  readonly #feed: StoreFeed;
 
   constructor(
     private readonly host: ReplicaHost,
     private readonly book: Book,
     private readonly election: Election,
     private readonly relations: Relations,
-  ) {}
+  ) {
+    this.#feed = new StoreFeed(host.context, host.context.platform.clock, host.groups);
+  }
 
   start(): void {
     this.#running = true;
-    for (const log of this.book.logs()) if (!log.ended) this.changed(log);
+    // A store node may have been stopped before it had all results of an ended job.
+    for (const log of this.book.logs()) if (!log.ended || this.host.roles.isStoreNode) this.changed(log);
   }
 
   stop(): void {
@@ -78,10 +83,12 @@ export class Replication {
       const isKept = this.book.get(log.id) === log && log.denial === undefined;
       entry.replica = isKept && this.#isResponsible(log) ? (entry.replica ?? new Replica(this.host, log)) : undefined;
       entry.replica?.tick(Math.max(1, replicas / replicasAtFullPace));
-      if (entry.replica !== undefined && roles.standbyRank(log) !== undefined) entry.backup.asStandby();
+      if (isKept && roles.isStoreNode) entry.backup.asStoreNode();
+      else if (entry.replica !== undefined && roles.standbyRank(log) !== undefined) entry.backup.asStandby();
       if (isKept && log.manifest.submitter === context.self.identity) entry.backup.asSubmitter();
       if (isKept) entry.backup.retryDue();
-      if (!isKept || (entry.backup.isIdle && (entry.replica?.isSettled ?? log.ended))) this.#active.delete(log);
+      const isFed = !isKept || !roles.isHome(log) || !this.election.isLeader(log) || this.#feed.tick(log);
+      if (!isKept || (isFed && entry.backup.isIdle && (entry.replica?.isSettled ?? log.ended))) this.#active.delete(log);
     }
     const relations = this.relations.takeChanged();
     if (relations !== undefined) context.publish('relations', { relations });

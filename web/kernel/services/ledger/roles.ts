@@ -9,7 +9,10 @@ export class Roles {
   view: GroupsView | undefined;
   readonly #followed = new WeakSet<JobLog>();
 
-  constructor(private readonly self: Self) {}
+  constructor(
+    private readonly self: Self,
+    readonly isStoreNode = false,
+  ) {}
 
   /** A kernel without the groups service answers for everything. */
   answersFor(group: GroupId): boolean {
@@ -31,9 +34,9 @@ export class Roles {
     this.#followed.add(log);
   }
 
-  /** Whether somebody in this tab cares about the job. */
+  /** Whether somebody in this tab cares about the job. A store node follows every job. */
   isFollowed(log: JobLog): boolean {
-    return log.manifest.submitter === this.self.identity || this.#followed.has(log);
+    return this.isStoreNode || log.manifest.submitter === this.self.identity || this.#followed.has(log);
   }
 
   /** Nobody keeps this copy up to date. A group that only computes shards of a job has just its manifest and settings. */

@@ -56,7 +56,7 @@ const pushWaitMs = 2_000;
 export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) => {
   const { platform, self } = context;
   const members = new Members(self, platform.clock);
-  const roles = new Roles(self);
+  const roles = new Roles(self, platform.profileRole === 'store');
   const election = new Election(context, members);
   const book: Book = new Book(platform, self.network, {
     changed: (log, decided, endedNow) => {
@@ -361,7 +361,13 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         return { jobs: finder.latestOf(submitter) };
       },
     },
-    replicas: { update: async ({ job }) => ({ groups: await replication.syncHomes(await logOf(job)) }) },
+    replicas: {
+      update: async ({ job }) => ({ groups: await replication.syncHomes(await logOf(job)) }),
+      create: async ({ job, ...store }) => {
+        if (!(await groups.syncWith(await logOf(job), store))) throw new FaultError('unreachable', 'That peer did not take the job.');
+        return {};
+      },
+    },
     aliases: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
     forks: {
       query: async ({ job, actors }, call) => ({ actors: answerForkedActors(await logOf(job, call), actors) }),

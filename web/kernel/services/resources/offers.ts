@@ -1,13 +1,14 @@
 // What this tab tells the group about itself.
 import type { Running } from '../../protocol/contracts/executor.ts';
 import type { ResourceState } from '../../protocol/contracts/resources.ts';
-import type { Offer } from '../../protocol/offer.ts';
+import { storeNodeReason, type Offer } from '../../protocol/offer.ts';
 
 export interface OfferFacts {
   readonly resources: ResourceState;
   readonly memoryMiB: number | null;
   /** Whether the store outlives the page. */
   readonly durable: boolean;
+  readonly isStoreNode: boolean;
   /** In this network's store. */
   readonly keptBytes: number;
   /** 0 if the browser does not say. */
@@ -23,6 +24,7 @@ export function offerOf({
   resources,
   memoryMiB,
   durable,
+  isStoreNode,
   keptBytes,
   quotaBytes,
   running,
@@ -32,9 +34,10 @@ export function offerOf({
   const usedMiB = Math.round(keptBytes / mebibyte);
   const quotaMiB = quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
   const allowedMiB = durable ? Math.min(resources.limits.storageMiB, quotaMiB) : 0;
+  const consents = isStoreNode || (resources.donating && mayTravel(resources));
   return {
     state: resources.state,
-    reason: resources.reason.code,
+    reason: isStoreNode ? storeNodeReason : resources.reason.code,
     machine: { cores: resources.coresOfMachine, memoryMiB },
     sandbox: {
       workersAllowed: resources.workersAllowed,
@@ -45,7 +48,7 @@ export function offerOf({
       ...(stretchSeconds === undefined ? {} : { stretchSeconds: rounded(stretchSeconds) }),
     },
     // Keeping other people's data needs no idle machine, only the person's consent and some room.
-    storage: { keeps: resources.donating && durable && usedMiB < allowedMiB && mayTravel(resources), usedMiB, allowedMiB },
+    storage: { keeps: consents && durable && usedMiB < allowedMiB, usedMiB, allowedMiB },
   };
 }
 

@@ -333,11 +333,12 @@ class Resources implements Service<typeof resourcesContract> {
   }
 
   #offer(): Offer {
-    const { clock, machine, storage } = this.context.platform;
+    const { clock, machine, storage, profileRole } = this.context.platform;
     return offerOf({
       resources: this.#published ?? this.#decideNow().state,
       memoryMiB: machine.memoryMiB,
       durable: storage.durable,
+      isStoreNode: profileRole === 'store',
       keptBytes: this.#keptBytes,
       quotaBytes: this.#quotaBytes,
       running: this.#running,
