@@ -9,3 +9,6 @@ export const configFolder = (env: Environment): string =>
 
 export const cacheFolder = (env: Environment): string =>
   join(env['XDG_CACHE_HOME'] || env['LOCALAPPDATA'] || join(homedir(), '.cache'), 'lull');
+
+export const dataFolder = (env: Environment): string =>
+  join(env['XDG_DATA_HOME'] || env['LOCALAPPDATA'] || join(homedir(), '.local', 'share'), 'lull');

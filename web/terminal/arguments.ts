@@ -8,6 +8,7 @@ import { gateway } from './commands/gateway.ts';
 import { jobCommands } from './commands/jobs.ts';
 import { prepare } from './commands/prepare.ts';
 import { operator, start } from './commands/site.ts';
+import { store } from './commands/store.ts';
 import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
 import { version } from './version.ts';
@@ -16,7 +17,7 @@ import { expandWildcards } from './wildcards.ts';
 const sections = {
   Jobs: [map, run, ...jobCommands, usage, prepare],
   Apps: appCommands,
-  Services: [start, donors, gateway, operator],
+  Services: [start, store, donors, gateway, operator],
 };
 const definitions = Object.values(sections).flat();
 

@@ -4,11 +4,16 @@ import { builtFile } from '../node/built-files.ts';
 import type { ServeCommand } from './commands/site.ts';
 import { calledOff, exitCodes, type Surroundings } from './surroundings.ts';
 
-export async function keepSite({ port, lan }: ServeCommand, { env, signal }: Surroundings): Promise<number> {
+export async function keepSite({ port, lan, store }: ServeCommand, around: Surroundings): Promise<number> {
+  const { env, signal } = around;
   const environment = { ...env, ...(port !== undefined && { PORT: port }) };
   const server = await serve({ environment, lan }, builtFile('.')).catch((error: Error) => console.error(error.message));
   if (server === undefined) return exitCodes.failed;
-  await calledOff(signal);
-  await server.close();
+  try {
+    if (store === undefined) await calledOff(signal);
+    else await (await import('./keep-store.ts')).keepStore({ ...store, url: server.url }, around);
+  } finally {
+    await server.close();
+  }
   return exitCodes.fine;
 }

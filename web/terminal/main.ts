@@ -71,6 +71,8 @@ async function carryOut(command: Command, around: Surroundings): Promise<number 
       return around.stdout.write(command.text);
     case 'start':
       return (await import('./keep-site.ts')).keepSite(command, around);
+    case 'store':
+      return (await import('./keep-store.ts')).keepStore(command, around);
     case 'donors':
       return (await import('./keep-donors.ts')).keepDonors(command, around);
     case 'gateway':

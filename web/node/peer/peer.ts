@@ -39,6 +39,8 @@ export interface PeerOptions {
   readonly identity: string;
   /** Default: memory. The peer does not close it. */
   readonly storage?: Storage;
+  /** 'store' keeps the data of every group. */
+  readonly role?: 'speaker' | 'store';
 }
 
 export interface Peer {
@@ -64,7 +66,7 @@ const report: Platform['report'] = (level, message, detail) => {
 };
 
 /** `lull.ready` tells when it has joined a group, or why it could not start. */
-export async function startPeer({ address, site, identity, storage }: PeerOptions): Promise<Peer> {
+export async function startPeer({ address, site, identity, storage, role = 'speaker' }: PeerOptions): Promise<Peer> {
   const access = { url: new URL(address.origin), fetch: siteFetch(address) };
   if (address.certificate !== undefined) trustCertificate(access.url.host, address.certificate);
   if (isOffline()) useLoopback();
@@ -96,7 +98,7 @@ export async function startPeer({ address, site, identity, storage }: PeerOption
     checkIceServer: allowIceServer,
   });
   const store = storage ?? memoryStorage(random, { quotaBytes: Math.min(memoryStorageBytesMax, totalmem() / 4) });
-  void kernel.run(() => start(store, 'speaker'));
+  void kernel.run(() => start(store, role));
   return {
     lull,
     kernel,

@@ -1,10 +1,12 @@
 // `lull start` and `lull operator`, which the server carries out.
 import { UsageError, type CommandDefinition } from './definition.ts';
+import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';
 
 export interface ServeCommand {
   readonly kind: 'start';
   readonly port: string | undefined;
   readonly lan: boolean;
+  readonly store: StoreSettings | undefined;
 }
 
 export const start: CommandDefinition<ServeCommand> = {
@@ -14,16 +16,19 @@ export const start: CommandDefinition<ServeCommand> = {
   details: `Other settings are environment variables: HOST, TLS_CERT, TLS_KEY, ICE_SERVERS, STUN_PORT, STUN_PUBLIC_PORT, TURN_SERVERS, TURN_SECRET, \
 TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, SITE_DIRECTORY, REDIS_URL, REGION, RATES, GROUP_PEERS_MAX, SOCKETS_MAX and \
 SOCKETS_PER_ADDRESS_MAX.`,
-  examples: ['lull start --port 8080', 'lull start --lan'],
+  examples: ['lull start --port 8080', 'lull start --lan', 'lull start --store --quota 50000'],
   flags: {
     Site: {
       '--port <n>': 'Default: PORT, or 8787.',
       '--lan': 'Serve the local network over HTTPS with a self-signed certificate, and print the address as a QR code.',
     },
+    Store: { '--store': "Also keep the public network's jobs, files and results on disk, as lull store does.", ...storeFlags },
   },
-  parse({ words, flags }) {
+  parse({ words, flags, ignore }) {
     if (words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}": lull start takes only options.`);
-    return { kind: 'start', port: flags.last('port'), lan: flags.has('lan') };
+    if (!flags.has('store')) ignore(['directory', 'quota'], 'without --store');
+    const store = flags.has('store') ? storeSettingsOf(flags) : undefined;
+    return { kind: 'start', port: flags.last('port'), lan: flags.has('lan'), store };
   },
 };
 

@@ -1,0 +1,107 @@
+// `lull store`: jobs, files and results outlast the time when no tab is open.
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { test } from '@playwright/test';
+import { collect, committed, expect, openCluster, submitRange, waitingCode } from './harness/cluster.ts';
+import { freePort } from './harness/ports.ts';
+import { donate, Profile } from './harness/profile.ts';
+
+const program = fileURLToPath(new URL('../dist/terminal/main.js', import.meta.url));
+const children: ChildProcess[] = [];
+let folder: string;
+
+test.beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'lull-store-'));
+});
+
+test.afterEach(async () => {
+  for (const child of children.splice(0)) child.kill('SIGKILL');
+  await rm(folder, { recursive: true, maxRetries: 3 });
+});
+
+function lull(...args: string[]) {
+  const child = spawn(process.execPath, [program, ...args, '--directory', folder]);
+  children.push(child);
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  const exitCode = once(child, 'close').then(([code]) => code as number | null);
+  return {
+    exitCode,
+    async says(pattern: RegExp): Promise<string> {
+      await expect.poll(() => output, { timeout: 30_000 }).toMatch(pattern);
+      return pattern.exec(output)![0];
+    },
+    end(signal: NodeJS.Signals) {
+      child.kill(signal);
+      return exitCode;
+    },
+  };
+}
+
+const joined = /The store .+ keeps/;
+
+test("a store keeps another group's job, file and results through SIGKILL and a restart of the site", async () => {
+  test.setTimeout(180_000);
+  const opened = await openCluster({ GROUP_PEERS_MAX: '1' }, 'shared');
+  const { cluster } = opened;
+  try {
+    await cluster.server.kill();
+    const first = lull('store', '--url', cluster.server.url);
+    await first.says(/Waiting for the site/);
+    await cluster.server.restart();
+    const name = await first.says(joined);
+
+    const second = lull('store', '--url', cluster.server.url);
+    expect(await second.exitCode).toBe(2);
+    await second.says(/another store \(process \d+\) is using it/);
+
+    const submitter = await cluster.join();
+    const text = 'kept overnight\n'.repeat(200_000);
+    const file = await submitter.page.evaluate((content) => globalThis.lull.put(new Blob([content]), { name: 'notes.txt' }), text);
+    const job = await submitRange(submitter.page, 'Overnight', waitingCode(1), 20);
+    expect(await submitter.page.evaluate((id) => globalThis.lull.job(id)?.closable, job)).toBe(true);
+    await submitter.profile.close();
+    await first.end('SIGKILL');
+    const restarted = lull('store', '--url', cluster.server.url);
+    expect(await restarted.says(joined)).toBe(name);
+
+    const donor = await cluster.join();
+    await donate(donor.page);
+    // The donor does not open the job before it has computed it: a tab that follows a job could take it over by itself.
+    await donor.page.waitForFunction(() => globalThis.lull.metrics().given.items >= 20, undefined, { timeout: 90_000 });
+    await donor.page.evaluate((id) => globalThis.lull.find(id).then(() => undefined), job);
+    await committed(donor.page, job, 20);
+    await donor.profile.close();
+    await cluster.server.kill();
+    await cluster.server.restart();
+
+    const { page } = await cluster.join();
+    await expect(() => page.evaluate((id) => globalThis.lull.find(id).then(() => undefined), job)).toPass({ timeout: 45_000 });
+    const { results } = await collect(page, job);
+    expect(results.map((result) => 'value' in result && result.value)).toEqual(Array.from({ length: 20 }, (_, item) => 2 * item));
+    expect(await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file)).toBe(text);
+    expect(await restarted.end('SIGTERM')).toBe(0);
+  } finally {
+    await opened.close();
+  }
+});
+
+test('lull start --store serves a site whose Network page shows the store', async () => {
+  const port = await freePort();
+  const site = lull('start', '--store', '--port', String(port), '--quota', '64');
+  await site.says(/keeps up to 64 MiB/);
+  const profile = await Profile.open({ browser: 'shared' });
+  try {
+    const page = await profile.tab(`http://localhost:${port}/network`);
+    await page.getByRole('row').filter({ hasText: 'storing' }).getByRole('button').click();
+    await expect(page.getByText('It keeps jobs, files and results for every group, and computes nothing.')).toBeVisible();
+    await expect(page.getByText(/of 64 Mi?B kept for others/)).toBeVisible();
+  } finally {
+    await profile.close();
+  }
+  expect(await site.end('SIGTERM')).toBe(0);
+});

@@ -1,0 +1,43 @@
+// `lull store`, and the flags that it shares with `lull start --store`.
+import { defaultSiteUrl } from '../../node/site.ts';
+import { integerOf, UsageError, type CommandDefinition, type Flags } from './definition.ts';
+import { siteOf, urlFlag } from './site-flags.ts';
+
+export interface StoreSettings {
+  /** Undefined for the default, which depends on the site and the network. */
+  readonly directory: string | undefined;
+  readonly quotaMiB: number;
+}
+
+export interface StoreCommand extends StoreSettings {
+  readonly kind: 'store';
+  readonly url: string;
+}
+
+const quotaMiBDefault = 10_240;
+
+export const storeFlags = {
+  '--directory <folder>': 'Where the data is kept; created if missing. Default: a folder under lull/stores in the data folder.',
+  '--quota <MiB>': `The most to keep of files, inputs and results. Default: ${quotaMiBDefault}.`,
+};
+
+/** @throws UsageError */
+export function storeSettingsOf(flags: Flags): StoreSettings {
+  const directory = flags.last('directory');
+  if (directory === '') throw new UsageError('--directory must name a folder.');
+  return { directory, quotaMiB: integerOf('--quota', flags.last('quota') ?? String(quotaMiBDefault), 1) };
+}
+
+export const store: CommandDefinition<StoreCommand> = {
+  name: 'store',
+  usage: '',
+  summary: "Keep a network's jobs, files and results on disk, until Ctrl-C",
+  details: 'With a store, they outlast the time when no tab is open. It computes nothing, and waits for the site if that is down.',
+  examples: ['lull store', 'lull store --url https://lull.example --directory /srv/lull --quota 50000'],
+  flags: { Store: storeFlags, Site: urlFlag },
+  parse(invocation) {
+    const [word] = invocation.words;
+    if (word !== undefined) throw new UsageError(`Unexpected argument "${word}": lull store takes only options.`);
+    return { kind: 'store', url: siteOf(invocation).url ?? defaultSiteUrl, ...storeSettingsOf(invocation.flags) };
+  },
+};

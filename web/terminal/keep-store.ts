@@ -1,0 +1,57 @@
+// `lull store`: keeps a store node running until a signal comes.
+import { createHash } from 'node:crypto';
+import { join, resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { protocolVersion } from '../kernel/limits.ts';
+import { dataFolder, type Environment } from '../node/folders.ts';
+import { openSite, type OpenedSite } from '../node/open-site.ts';
+import { parseSiteUrl, type SiteAddress } from '../node/site.ts';
+import { LullError } from '../sdk/errors.ts';
+import type { StoreCommand } from './commands/store.ts';
+import { calledOff, sayTo, type Surroundings } from './surroundings.ts';
+
+const retryMs = 2_000;
+
+/** @throws LullError if it cannot be started */
+export async function keepStore({ url, directory, quotaMiB }: Omit<StoreCommand, 'kind'>, around: Surroundings): Promise<void> {
+  const address = parseSiteUrl(url);
+  const folder = resolve(directory ?? defaultFolder(address, around.env));
+  const { StoreNode } = await import('../node/store/store-node.ts').catch((error: Error) => {
+    const [why] = error.message.split('\n');
+    throw new LullError('refused', `A store needs the packages lmdb and node-datachannel, and one of them does not load here: ${why}`);
+  });
+  const store = new StoreNode(folder, sayTo(around));
+  try {
+    const opened = await waitForSite(address, around);
+    if (opened === undefined) return;
+    if (opened.site.protocol !== protocolVersion) throw new LullError('refused', `${address.origin} runs another version of Lull.`);
+    const name = await store.join(opened, quotaMiB);
+    console.log(`The store ${name} keeps up to ${quotaMiB} MiB for ${address.origin} in ${folder}`);
+    await calledOff(around.signal);
+  } finally {
+    await store.close();
+  }
+}
+
+/** Each network has its own, so that a private one's data is never served to another. */
+function defaultFolder({ origin, networkKey }: SiteAddress, env: Environment): string {
+  const network = networkKey === null ? '' : `-${createHash('sha256').update(networkKey).digest('hex').slice(0, 12)}`;
+  return join(dataFolder(env), 'stores', new URL(origin).host.replaceAll(/[^\w.]/g, '-') + network);
+}
+
+/** Undefined if a signal comes first. */
+async function waitForSite(address: SiteAddress, around: Surroundings): Promise<OpenedSite | undefined> {
+  const { env, signal } = around;
+  let said = '';
+  while (!signal.aborted) {
+    try {
+      return await openSite(address, env, signal);
+    } catch (error) {
+      if (!(error instanceof LullError)) throw error;
+      if (error.message !== said && !signal.aborted) sayTo(around)(`${error.message} Waiting for the site.`);
+      said = error.message;
+    }
+    await pause(retryMs, undefined, { signal }).catch(() => undefined);
+  }
+  return undefined;
+}
