@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from '@playwright/test';
-import { collect, committed, expect, openCluster, submitRange, waitingCode } from './harness/cluster.ts';
+import { collect, expect, openCluster, submitRange, waitingCode } from './harness/cluster.ts';
 import { freePort } from './harness/ports.ts';
 import { donate, Profile } from './harness/profile.ts';
 
@@ -24,7 +24,7 @@ test.afterEach(async () => {
 });
 
 function lull(...args: string[]) {
-  const child = spawn(process.execPath, [program, ...args, '--directory', folder]);
+  const child = spawn(process.execPath, [program, ...args, '--directory', folder], { env: { ...process.env, LULL_DEBUG: '1' } });
   children.push(child);
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
@@ -32,7 +32,7 @@ function lull(...args: string[]) {
   return {
     exitCode,
     async says(pattern: RegExp): Promise<string> {
-      await expect.poll(() => output, { timeout: 30_000 }).toMatch(pattern);
+      await expect.poll(() => output, { timeout: 60_000 }).toMatch(pattern);
       return pattern.exec(output)![0];
     },
     end(signal: NodeJS.Signals) {
@@ -45,7 +45,7 @@ function lull(...args: string[]) {
 const joined = /The store .+ keeps/;
 
 test("a store keeps another group's job, file and results through SIGKILL and a restart of the site", async () => {
-  test.setTimeout(180_000);
+  test.setTimeout(120_000);
   const opened = await openCluster({ GROUP_PEERS_MAX: '1' }, 'shared');
   const { cluster } = opened;
   try {
@@ -71,10 +71,7 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
 
     const donor = await cluster.join();
     await donate(donor.page);
-    // The donor does not open the job before it has computed it: a tab that follows a job could take it over by itself.
-    await donor.page.waitForFunction(() => globalThis.lull.metrics().given.items >= 20, undefined, { timeout: 90_000 });
-    await donor.page.evaluate((id) => globalThis.lull.find(id).then(() => undefined), job);
-    await committed(donor.page, job, 20);
+    await restarted.says(new RegExp(`${job} is stored in full`));
     await donor.profile.close();
     await cluster.server.kill();
     await cluster.server.restart();

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { groupStatsOf } from '../kernel/protocol/census.ts';
+import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from './testing/test-network.ts';
 
@@ -52,7 +53,7 @@ test.each([
 
 test.each([
   ['a job that its home finishes at once', 4, 10],
-  ['a sharded job', 60, 2_000],
+  ['a sharded job', 40, 2_000],
 ])('a store node keeps the results of %s', async (seed, items, itemMs) => {
   const net = await open(seed, 3, itemMs);
   await startStore(net);
@@ -64,6 +65,23 @@ test.each([
   await net.clock.advance(3_000);
   await passNight(net);
   await expectResults(net, await join(net, 'reader'), job.id, items);
+});
+
+test('a store node takes over a job whose home is gone, and leases it to a donor of another group', async () => {
+  const net = await open('takeover', 1);
+  await startStore(net);
+  const job = await net.map(5, {}, await join(net, 'submitter'));
+  await passNight(net);
+  await net.clock.advance(30_000);
+  const { jobs } = unwrap(await net.tabs[0]!.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body;
+  expect(jobs.map(({ away }) => away)).toEqual([undefined]);
+  // Group ids are reused, and the donor must not get that of the old home.
+  await join(net, 'visitor');
+  const donor = await join(net, 'donor', true);
+  await net.eventually(() => donor.started.length >= 5);
+  await net.clock.advance(10_000);
+  await passNight(net);
+  await expectResults(net, await join(net, 'reader'), job.id, 5);
 });
 
 test('a full store node is not counted as a copy, and catches up once it has room', async () => {

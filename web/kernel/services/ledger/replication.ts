@@ -45,6 +45,8 @@ export class Replication {
 
   changed(log: JobLog): void {
     if (!this.#active.has(log)) this.#active.set(log, { backup: new DataBackup(this.host.context, this.host.context.platform.clock, log) });
+    // At once, because the only holder of a result may be about to leave.
+    if (this.#running && this.host.roles.isStoreNode && log.denial === undefined) this.#active.get(log)!.backup.asStoreNode();
     this.#schedule();
   }
 
@@ -88,7 +90,9 @@ export class Replication {
       if (isKept && log.manifest.submitter === context.self.identity) entry.backup.asSubmitter();
       if (isKept) entry.backup.retryDue();
       const isFed = !isKept || !roles.isHome(log) || !this.election.isLeader(log) || this.#feed.tick(log);
-      if (!isKept || (isFed && entry.backup.isIdle && (entry.replica?.isSettled ?? log.ended))) this.#active.delete(log);
+      const isSettled = isFed && entry.backup.isIdle && (entry.replica?.isSettled ?? log.ended);
+      if (!isKept || isSettled) this.#active.delete(log);
+      if (isKept && isSettled && roles.isStoreNode) context.platform.report('info', `The ended job ${log.id} is stored in full.`);
     }
     const relations = this.relations.takeChanged();
     if (relations !== undefined) context.publish('relations', { relations });
