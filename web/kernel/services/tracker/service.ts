@@ -11,8 +11,9 @@ import { contactsMax, groupsContract, type GroupsView, type Neighbour } from '..
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { statusJobsMax, trackerContract, type GroupContacts } from '../../protocol/contracts/tracker.ts';
-import type { TrackerFrame } from '../../protocol/tracker.ts';
+import type { TrackerFrame, TrackerResult } from '../../protocol/tracker.ts';
 import type { ServiceFactory } from '../../service.ts';
+import { storeNodeKey } from '../../store-nodes.ts';
 import { AnnouncedKeys } from './announced-keys.ts';
 import { TrackerClient } from './client.ts';
 
@@ -22,6 +23,7 @@ const quotaRetryMs = 60_000;
 /** After an outage other tabs need up to this long to reconnect, so an empty result proves nothing yet. */
 export const recoveryMs = 20_000;
 const cachedGroupsMax = 1_024;
+const storeNodesCachedMs = 2_000;
 
 const successorKey = (group: GroupId) => `group ${group}`;
 
@@ -43,6 +45,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   let syncedAt = -Infinity;
   let hadOutage = false;
   let recoveredAt = -Infinity;
+  let storeNodes: { readonly until: number; readonly result: Promise<TrackerResult> } | undefined;
   /** What the tracker knows of this tab on the current connection. */
   const newSession = () => ({ elected: false, demand: null as string | null, stats: '' });
   let session = newSession();
@@ -87,6 +90,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     for (const cancel of timers.values()) cancel();
     timers.clear();
     session = newSession();
+    storeNodes = undefined;
     keys.reset();
     hadOutage ||= !online;
     if (hadOutage) recoveredAt = clock.now() + recoveryMs;
@@ -118,6 +122,14 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
       syncSoon();
     }
     view = next;
+  };
+
+  /** Every submit and upload asks for the store nodes, which would use up the tracker's request rate. */
+  const lookUp = (key: string): Promise<TrackerResult> => {
+    const query = () => client.query({ kind: 'lookup', key: hash(key) });
+    if (key !== storeNodeKey) return query();
+    if (clock.now() >= (storeNodes?.until ?? -Infinity)) storeNodes = { until: clock.now() + storeNodesCachedMs, result: query() };
+    return storeNodes!.result;
   };
 
   const isConclusive = (groups: readonly GroupContacts[]) => groups.length > 0 || clock.now() >= recoveredAt;
@@ -155,7 +167,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
       },
       groups: {
         lookup: async ({ key }) => {
-          const { groups } = await client.query({ kind: 'lookup', key: hash(key) });
+          const { groups } = await lookUp(key);
           if (groups === undefined || !isConclusive(groups)) return { groups: liveNeighbours().map(contactsOf), online: false };
           for (const found of groups) cache(found.group, found);
           return { groups, online: true };
