@@ -77,7 +77,11 @@ const rooms: readonly {
 }[] = [
   { room: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
   { room: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
-  { room: 'platform', files: /^web\/kernel\/(platform|service|group-caller|outdated-tab|store-nodes)\.ts$/, uses: ['lib', 'protocol'] },
+  {
+    room: 'platform',
+    files: /^web\/kernel\/(platform|service|group-caller|outdated-tab|store-nodes|store-copies)\.ts$/,
+    uses: ['lib', 'protocol'],
+  },
   { room: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
   {
     room: 'managers',

@@ -15,6 +15,7 @@ import type { JobManifest } from '../kernel/protocol/job-manifest.ts';
 import { makeUri } from '../kernel/protocol/uri.ts';
 import type { Cancel, Clock, Random, Signer } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
+import { copyObjectToStores } from '../kernel/store-copies.ts';
 import { findStoreNodes } from '../kernel/store-nodes.ts';
 import { createApps } from './apps.ts';
 import { badInput, LullError, throwIfAborted, valueOf } from './errors.ts';
@@ -33,7 +34,6 @@ import { needsStandby } from './replication.ts';
 import { RoomForJobs } from './room-for-jobs.ts';
 import { checkedExpiry } from './argument-checks.ts';
 import { checkSpec } from './spec-checks.ts';
-import { copyFileToStores } from './store-copies.ts';
 import { toManifest } from './to-manifest.ts';
 import { StallMonitor } from './stall-monitor.ts';
 import { heldBack } from './standing.ts';
@@ -411,7 +411,7 @@ export function createLull(host: KernelHost): Lull {
       await host.started;
       return puts.run(async () => {
         const stored = await wholly(() => putObject(bus(), data, host.clock.wall(), options));
-        const isInStore = await copyFileToStores(bus(), host.clock, stored.object, stored.size);
+        const isInStore = await copyObjectToStores(bus(), host.clock, stored.object, stored.size);
         const isCopied = stored.copies === 0 && (isInStore || (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object])));
         if (stored.copies === 0 && !isCopied) pendingCopies.add(idIn(stored));
         return isCopied ? { ...stored, copies: 1 } : stored;

@@ -1,13 +1,11 @@
 // Has another group keep copies of objects, for a tab whose own group has too few donors.
 import { GroupCaller } from '../kernel/group-caller.ts';
-import type { GroupId, ObjectId, PeerId } from '../kernel/lib/ids.ts';
-import { success, type Outcome } from '../kernel/lib/outcome.ts';
+import type { GroupId, ObjectId } from '../kernel/lib/ids.ts';
 import { rankByRendezvous } from '../kernel/lib/rendezvous.ts';
-import { slowLineMsMax } from '../kernel/limits.ts';
-import { blocksContract, objectsPerBackupMax } from '../kernel/protocol/contracts/blocks.ts';
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { trackerContract } from '../kernel/protocol/contracts/tracker.ts';
 import type { Bus } from '../kernel/service.ts';
+import { copyToPeer } from '../kernel/store-copies.ts';
 
 const farGroupsMax = 3;
 
@@ -16,16 +14,6 @@ export async function copyToAnyOf(bus: Bus, groups: readonly GroupId[], objects:
   const caller = new GroupCaller(bus);
   for (const group of groups) if ((await caller.call(group, (peer) => copyToPeer(bus, peer, objects))).ok) return true;
   return false;
-}
-
-/** Succeeds once `peer`, or a member of its group, has all of the objects on disk. */
-export async function copyToPeer(bus: Bus, peer: PeerId, objects: readonly ObjectId[]): Promise<Outcome<void>> {
-  for (let at = 0; at < objects.length; at += objectsPerBackupMax) {
-    const request = { ids: objects.slice(at, at + objectsPerBackupMax), groups: [bus.self.group()] };
-    const kept = await bus.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowLineMsMax });
-    if (!kept.ok) return kept;
-  }
-  return success(undefined);
 }
 
 /** Neighbours that have a donor, or that a new tab has not heard from yet. */

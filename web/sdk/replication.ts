@@ -5,8 +5,8 @@ import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/le
 import { membershipContract, type Member } from '../kernel/protocol/contracts/membership.ts';
 import { isShardable, sharedFilesOf, type JobManifest } from '../kernel/protocol/job-manifest.ts';
 import type { Bus } from '../kernel/service.ts';
+import { copyJobToStores } from '../kernel/store-copies.ts';
 import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
-import { copyJobToStores } from './store-copies.ts';
 
 /** Whether the job would rest on one other browser at most, although other groups could hold it. */
 export async function needsStandby(bus: Bus, manifest: JobManifest): Promise<boolean> {

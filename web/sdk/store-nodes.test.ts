@@ -67,6 +67,17 @@ test.each([
   await expectResults(net, await join(net, 'reader'), job.id, items);
 });
 
+test('a store node has every result that it has heard of, even if the only donor leaves at that moment', async () => {
+  const net = await open('lone donor', 1);
+  const store = await startStore(net);
+  const donor = await join(net, 'donor', true);
+  const job = await net.map(3, {}, donor);
+  const committed = async () => unwrap(await store.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0]?.committed;
+  while ((await committed()) !== 3) await net.clock.advance(1);
+  await passNight(net);
+  await expectResults(net, await join(net, 'reader'), job.id, 3);
+});
+
 test('a store node takes over a job whose home is gone, and leases it to a donor of another group', async () => {
   const net = await open('takeover', 1);
   await startStore(net);

@@ -16,6 +16,7 @@ import { noStorageReason } from '../../protocol/exclusions.ts';
 import { checkingOf, isChecked, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
+import { copyObjectToStores } from '../../store-copies.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { planEvents, type PlannedEvent, type RoundPiece } from './commit-plan.ts';
 import { resultType } from '../../lib/result-type.ts';
@@ -59,6 +60,8 @@ export class Committer {
   team: string | null = null;
   /** A result found no second store in all the time allowed. Until this time, the next ones are not held back for that. */
   #inVainUntil = -Infinity;
+  /** Likewise, when no store node took a result. */
+  #noStoreNodeUntil = -Infinity;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -166,16 +169,24 @@ export class Committer {
     if (stored === undefined) return undefined;
     if (!stored.ok) return 'full';
     const { id, copies } = stored.value.body;
-    return copies > 1 || (await this.#isHeld(id, manifest.submitter)) ? id : 'full';
+    return copies > 1 || (await this.#isHeld(id, manifest.submitter, run.bytes.length)) ? id : 'full';
+  }
+
+  async #copyToStoreNode(object: ObjectId, bytes: number): Promise<boolean> {
+    const { clock } = this.context.platform;
+    if (clock.now() < this.#noStoreNodeUntil) return false;
+    const isCopied = await copyObjectToStores(this.context, clock, object, bytes);
+    if (!isCopied) this.#noStoreNodeUntil = clock.now() + inVainMs;
+    return isCopied;
   }
 
   /**
    * Whether a result may be announced. Everybody who hears of it will count on it, and a single store may leave for good. So where others
-   * keep data, this waits until repair has given a copy to one more of them, or to the submitter. If none of them takes it, one store has
-   * to do. A result that ends with this page, or has been lost, is announced only if nobody else keeps anything, and only if it is still
-   * here.
+   * keep data, this waits until repair has given a copy to one more of them, or to the submitter; a lone donor asks a store node.
+   * If none takes it, one store has to do. A result that ends with this page, or has been lost, is announced only if nobody else keeps
+   * anything, and only if it is still here.
    */
-  async #isHeld(object: ObjectId, submitter: IdentityId): Promise<boolean> {
+  async #isHeld(object: ObjectId, submitter: IdentityId, bytes: number): Promise<boolean> {
     const { platform, self } = this.context;
     const { clock } = platform;
     const until = clock.now() + elsewhereMsMax;
@@ -186,7 +197,8 @@ export class Committer {
       const view = await this.context.ask(membershipContract, 'members', 'query', {});
       const members = view.ok ? view.value.body.members : [];
       const keeps = ({ store, offer }: Member) => store !== null && offer?.storage.keeps === true;
-      if (!members.some((member) => member.identity !== self.identity && keeps(member))) return held >= k || heldHereBytes > 0;
+      if (!members.some((member) => member.identity !== self.identity && keeps(member)))
+        return (await this.#copyToStoreNode(object, bytes)) || held >= k || heldHereBytes > 0;
       const takes = (member: Member) => keeps(member) || (member.store !== null && member.identity === submitter);
       const takers = new Set(members.filter(takes).map(({ identity }) => identity));
       if (held >= k && held >= takers.size) return true;

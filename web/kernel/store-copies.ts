@@ -1,0 +1,46 @@
+// Has the store nodes keep a job or an object, and tells whether one of them has it on disk.
+import type { JobId, ObjectId, PeerId } from './lib/ids.ts';
+import { atMost } from './lib/at-most.ts';
+import { success, type Outcome } from './lib/outcome.ts';
+import { slowLineMsMax } from './limits.ts';
+import type { Clock } from './platform.ts';
+import { blocksContract, objectsPerBackupMax } from './protocol/contracts/blocks.ts';
+import { ledgerContract } from './protocol/contracts/ledger.ts';
+import type { Bus } from './service.ts';
+import { findStoreNodes } from './store-nodes.ts';
+
+/** Anybody can claim to be a store node, so an upload waits only as long as an honest one would need. */
+const waitMsMin = 10_000;
+const bytesPerMsMin = 500;
+
+/** Resolves with the first success. The other attempts go on. */
+const anySucceeds = (attempts: readonly Promise<boolean>[]): Promise<boolean> =>
+  Promise.any(attempts.map(async (attempt) => (await attempt) || Promise.reject(new Error('refused')))).catch(() => false);
+
+/** Succeeds once `peer`, or a member of its group, has all of the objects on disk. */
+export async function copyToPeer(bus: Bus, peer: PeerId, objects: readonly ObjectId[]): Promise<Outcome<void>> {
+  for (let at = 0; at < objects.length; at += objectsPerBackupMax) {
+    const request = { ids: objects.slice(at, at + objectsPerBackupMax), groups: [bus.self.group()] };
+    const kept = await bus.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowLineMsMax });
+    if (!kept.ok) return kept;
+  }
+  return success(undefined);
+}
+
+const copy = async (bus: Bus, peer: PeerId, objects: readonly ObjectId[]) => (await copyToPeer(bus, peer, objects)).ok;
+
+export async function copyJobToStores(bus: Bus, job: JobId, objects: readonly ObjectId[]): Promise<boolean> {
+  const attempts = (await findStoreNodes(bus)).map(async (store) => {
+    const synced = await bus.ask(ledgerContract, 'replicas', 'create', { job, ...store });
+    return synced.ok && copy(bus, store.peer, objects);
+  });
+  return anySucceeds(attempts);
+}
+
+export async function copyObjectToStores(bus: Bus, clock: Clock, object: ObjectId, size: number): Promise<boolean> {
+  const attempts = (await findStoreNodes(bus)).map(({ peer }) => copy(bus, peer, [object]));
+  let isCopied = false;
+  const copying = anySucceeds(attempts).then((succeeded) => void (isCopied = succeeded));
+  await atMost(clock, waitMsMin + size / bytesPerMsMin, copying);
+  return isCopied;
+}
