@@ -10,7 +10,7 @@ test.each([
   ['events in one ledger', limits.eventsPerJobMax],
   ['page loads that write to one ledger', limits.actorsPerJobMax],
   ['events before a job is sharded in any case', limits.directEventsMax],
-  ['objects in one browser', limits.manifestsMax],
+  ['objects in one browser or store', limits.manifestsMax],
 ])('the manual states the limit of %s', (name, value) => {
   const rows = readFileSync(new URL('../../docs/large-jobs.md', import.meta.url), 'utf8').replaceAll(/ +/g, ' ');
   expect(rows).toContain(`| ${name} | ${value.toLocaleString('en').replaceAll(',', ' ')} |`);
