@@ -17,6 +17,7 @@ import { report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
 import { blackout, stoppable } from './stoppable.ts';
+import { terminal } from './terminal.ts';
 import { transfer } from './transfer.ts';
 import { faults } from './faults.ts';
 
@@ -38,6 +39,7 @@ const figures = [
   'stoppable',
   'blackout',
   'apps',
+  'terminal',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
@@ -81,6 +83,10 @@ try {
   await measure('stoppable', stoppable);
   await measure('blackout', () => blackout(server));
   await measure('apps', apps);
+  await measure('terminal', async () => {
+    await donate((await open()).page);
+    await terminal(server.url);
+  });
 } finally {
   await server.stop();
 }
