@@ -50,7 +50,7 @@ export const bufferOf = (call: Call, index: number, bytesMax: number): Uint8Arra
   return bytes;
 };
 
-export function createAdmission({ clock, digest }: Platform, self: Self, store: SliceStore, own: Own) {
+export function createAdmission({ clock, digest }: Platform, self: Self, store: SliceStore, own: Own, onOverShare: () => void) {
   let denied = nothingDenied;
   /** Objects that nobody is to keep, the latest last. */
   const unwanted = new Set<ObjectId>();
@@ -92,6 +92,11 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     if (expires > wall + jobLifeMsMax + expiryLeewayMs) throw new FaultError('refused', 'What is to be stored would be kept for too long.');
   };
 
+  const overShare = (code: 'overloaded' | 'storage', message: string) => {
+    onOverShare();
+    return new FaultError(code, message);
+  };
+
   /** Runs `keep` if the share of `who` has room for these bytes. */
   const within = async <K extends string>(
     shares: Shares<K>,
@@ -101,7 +106,7 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     bytesMax: number,
     keep: () => Promise<void>,
   ) => {
-    if (!shares.hasRoom(who, bytes, bytesMax)) throw new FaultError('overloaded', 'This tab keeps as much of yours as it may.');
+    if (!shares.hasRoom(who, bytes, bytesMax)) throw overShare('overloaded', 'This tab keeps as much of yours as it may.');
     // Charged first, so that many at once cannot pass the limit together. What could not be kept drops out at the next count.
     shares.charge(who, key, bytes);
     await keep();
@@ -177,8 +182,7 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     checkDenied(by, id);
     checkExpiry(expires);
     const share = store.usage().allowedBytes * shareOfOne;
-    if (manifest.size > share)
-      throw new FaultError('storage', 'The object is larger than the share of this store that one person may fill.');
+    if (manifest.size > share) throw overShare('storage', 'The object is larger than the share of this store that one person may fill.');
     await within(manifestShares, payer, id, bytes.length, manifestsBytesMax * shareOfOne, async () =>
       unwrap(await store.keepManifest(id, bytes, manifest)),
     );

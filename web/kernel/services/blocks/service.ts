@@ -57,6 +57,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const isStoreNode = platform.profileRole === 'store';
 
   let running = false;
+  /** Published once, for a store node's operator: what it refuses may be kept nowhere else for long. */
+  let refusal = '';
   let cancels: Cancel[] = [];
   let cancelUsage: Cancel | undefined;
   let cancelSweep: Cancel | undefined;
@@ -74,10 +76,12 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       const { waiting, running: at, doneBytes, bytesPerSecond } = repair.status();
       context.publish('usage', {
         ...store.usage(),
+        ...(refusal !== '' && { problem: refusal }),
         durable: ownStore !== null,
         repair: { waiting, running: at, doneBytes, bytesPerSecond },
         forgers: [...neighbours.lastForgers()],
       });
+      refusal = '';
     });
   };
   const store = new SliceStore(platform, publishSoon);
@@ -85,7 +89,11 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const own = { store: () => ownStore, keeps: () => (donating || isStoreNode) && ownStore !== null };
   const placer = new Placer(platform, context, store, neighbours, own);
   const holdings = new Holdings(platform, context, store, () => neighbours.members(), own.store);
-  const admission = createAdmission(platform, self, store, own);
+  const admission = createAdmission(platform, self, store, own, () => {
+    if (!isStoreNode) return;
+    refusal = 'The store has refused data for lack of room: one person may fill three quarters of it.';
+    publishSoon();
+  });
   const locations = new Locations(clock, context);
   const abroad = new Abroad(platform, context, neighbours, locations);
   const announcer = new Announcer(clock, context, store, holdings);
