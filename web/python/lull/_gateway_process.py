@@ -47,7 +47,11 @@ def start_gateway(site: str, is_named: bool) -> str:
         child = subprocess.Popen(
             [*command, "gateway", "--attached", "--identity", identity],
             # An invite link is a secret, and other users can read command lines.
-            env={**os.environ, "XDG_CONFIG_HOME": str(folder), "LULL_URL": site if is_named else ""},
+            env={
+                **os.environ,
+                "XDG_CONFIG_HOME": str(folder),
+                "LULL_URL": site if is_named else "",
+            },
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             stderr=log,
