@@ -5,10 +5,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { test } from '@playwright/test';
 import { collect, expect, openCluster, submitRange, waitingCode } from './harness/cluster.ts';
 import { freePort } from './harness/ports.ts';
 import { donate, Profile } from './harness/profile.ts';
+import { lull as cli, test } from './harness/shell.ts';
 
 const program = fileURLToPath(new URL('../dist/terminal/main.js', import.meta.url));
 const children: ChildProcess[] = [];
@@ -85,6 +85,29 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
   } finally {
     await opened.close();
   }
+});
+
+test('a store says that it refuses results, and those that leave with their donor are computed again on request', async ({ shell }) => {
+  const port = await freePort();
+  shell.env['LULL_URL'] = `http://localhost:${port}`;
+  const start = (quota: string) => lull('start', '--store', '--port', String(port), '--quota', quota);
+  const small = start('1');
+  await small.says(joined);
+  await shell.write({ 'large.mjs': "export default (n) => (n === 0 ? 'x' : String(n).repeat(1_000_000));" });
+  const id = (await shell.run(cli('map', 'large.mjs', '--range', '0..3', '--detach'))).stdout.trim();
+  const expected = ['x', '1'.repeat(1_000_000), '2'.repeat(1_000_000)].map((text) => `"${text}"\n`).join('');
+  const donor = shell.start(cli('donors', '1'));
+  expect((await shell.run(cli('results', id))).stdout === expected).toBe(true);
+  await small.says(/has refused data/);
+  donor.child.kill();
+  await Promise.all([donor.ended, small.end('SIGTERM')]);
+
+  await start('64').says(joined);
+  const reading = shell.start(cli('results', id));
+  await reading.prints(`lull retry ${id} --unreadable`);
+  expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(/computed again: [23]\./);
+  shell.start(cli('donors', '1'));
+  expect((await reading.ended).stdout === expected).toBe(true);
 });
 
 test('lull start --store serves a site whose Network page shows the store', async () => {

@@ -39,11 +39,11 @@ import { reduceProgram } from './shared-files.ts';
 import { standingOf } from './standing.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from './types.ts';
 import type { Finding } from './usage-types.ts';
+import { unreadableReason } from './unreadable-reason.ts';
 
 const standbyWaitMs = 10_000;
 const refetchAfterMs = 1_000;
 const unwatchedCountMs = 3_000;
-const awaitsHoldersReason = 'Some results cannot be read until the browsers that store them are back online.';
 
 export interface JobHost {
   bus(): Bus;
@@ -127,7 +127,7 @@ export class JobHandle implements Job {
 
   get reason(): string {
     if (this.#tooLate) return 'Input appended here was too late: another tab closed the job meanwhile.';
-    return this.#refusal || this.#summary?.reason || (this.#awaitsHolders ? awaitsHoldersReason : this.#said);
+    return this.#refusal || this.#summary?.reason || (this.#awaitsHolders ? unreadableReason : this.#said);
   }
 
   get open(): boolean {
@@ -364,6 +364,8 @@ export class JobHandle implements Job {
       } else if (outcome === 'failed') again.add(...range);
     }
     const ranges = [...again.spans()].map(([first, end]): [number, number] => [first, end]);
+    if (ranges.length === 0 && indices?.some((index) => index >= items))
+      throw new LullError('not-found', `There is no such item: the job has ${items}, counted from 0.`);
     if (ranges.length === 0)
       throw new LullError('not-found', wanted === undefined ? 'No item has failed.' : 'None of those items has an outcome yet.');
     // The ledger chooses the real number of the round.

@@ -5,6 +5,7 @@ import { hasEnded } from '../kernel/lib/job-ends.ts';
 import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
 import type { NodeNet } from '../node/connect.ts';
 import type { Job } from '../sdk/types.ts';
+import { unreadableReason } from '../sdk/unreadable-reason.ts';
 import { UsageError } from './commands/definition.ts';
 import type { JobCommand } from './commands/jobs.ts';
 import type { StartCommand } from './commands/submit.ts';
@@ -16,6 +17,7 @@ import { OutputError } from './output.ts';
 import type { Program } from './program.ts';
 import { ProgressBar } from './progress-bar.ts';
 import { lineOf, Reading, type Failure, type Piece } from './reading.ts';
+import { retryUnreadable } from './retry-unreadable.ts';
 import { StallWatch } from './stall-watch.ts';
 import { othersIn, statusLine, statusOf } from './status.ts';
 import { inputsOf, jsonParserFor, prepareSubmission, pythonReduceRefusal, type JsonParser, type Submission } from './submission.ts';
@@ -169,7 +171,8 @@ class Terminal {
           await job[command.kind]();
           break;
         case 'retry':
-          await job.retry(command.items);
+          if (command.unreadable) this.#say(`Items that are computed again: ${await retryUnreadable(job)}.`);
+          else await job.retry(command.items);
           break;
         case 'status':
           await this.#write(statusLine(job, this.net));
@@ -328,6 +331,12 @@ class Terminal {
     if (!(await succeedsWithin(drainMsMax, this.#collecting))) this.#say('Not all finished results could be written.');
   }
 
+  #remedyFor(reason: string, job: Job): string {
+    if (reason === unreadableReason) return ` If they are gone for good, run "lull retry ${job.id} --unreadable".`;
+    const isUndelivered = 'detach' in this.command && this.command.detach && !job.closable;
+    return isUndelivered ? ' Nobody else has the job yet: --detach needs a donor or a store ("lull store") with room for it.' : '';
+  }
+
   /** Shows the job's progress, and why it waits, while `work` goes on. */
   async #drawing<T>(job: Job, work: () => Promise<T>): Promise<T> {
     const stalls = new StallWatch();
@@ -340,7 +349,7 @@ class Terminal {
       }
       this.#bar.show(statusOf(job, this.net));
       const stall = this.command.quiet ? undefined : stalls.check(job, performance.now());
-      if (stall !== undefined && stall !== outdatedDonorsReason) this.#say(stall);
+      if (stall !== undefined && stall !== outdatedDonorsReason) this.#say(stall + this.#remedyFor(stall, job));
     };
     draw();
     const timer = setInterval(draw, drawEveryMs);

@@ -22,7 +22,7 @@ const said = {
   'none-free': { there: 'No part of the job is free for it.', many: 'idle, and no part is free' },
   'about-to': { there: 'It is about to take a part.', many: 'about to take a part' },
   'nothing-wanted': { there: 'The job asks for nothing now.', many: 'idle, and nothing is asked for' },
-  'not-known': { there: 'It has not heard of the job yet.', many: 'have not heard of it yet' },
+  'not-known': { there: 'It has not heard of the job yet.', many: 'not aware of the job yet' },
   outdated: { there: 'Its tab runs an older version of Lull and must be reloaded.', many: 'an older version of Lull' },
   starting: { there: 'It has just been opened.', many: 'just opened' },
   silent: { there: 'It has not answered.', many: 'not answering' },

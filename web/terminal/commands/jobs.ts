@@ -13,6 +13,8 @@ export interface JobCommand extends OfSite, OutputOptions {
   readonly partial: boolean;
   /** The items to retry; undefined for all that failed. */
   readonly items: readonly number[] | undefined;
+  /** Retries the items whose results cannot be read instead. */
+  readonly unreadable: boolean;
 }
 
 export interface ListCommand extends OfSite {
@@ -24,18 +26,19 @@ const ofJob = (
   kind: JobCommand['kind'],
   summary: string,
   examples = [`lull ${kind} $JOB`],
-  output?: FlagHelp,
+  groups: Readonly<Record<string, FlagHelp>> = {},
 ): CommandDefinition<JobCommand> => ({
   name: kind,
   usage: kind === 'retry' ? '<id> [item ...]' : '<id>',
   summary,
   examples,
-  flags: { ...(output && { Output: output }), Site: siteFlags },
+  flags: { ...groups, Site: siteFlags },
   parse(invocation) {
     const { words, flags } = invocation;
     const [id = '', ...items] = words;
     if (!isHex64(id) || (items.length > 0 && kind !== 'retry'))
       throw new UsageError(`lull ${kind} needs the id of one job, which has 64 hex digits.`);
+    if (items.length > 0 && flags.has('unreadable')) throw new UsageError('Give either items or --unreadable.');
     return {
       kind,
       id,
@@ -43,6 +46,7 @@ const ofJob = (
       ...outputOf(flags, 'json'),
       reduced: flags.has('reduced'),
       partial: flags.has('partial'),
+      unreadable: flags.has('unreadable'),
       items: items.length === 0 ? undefined : items.map((item) => integerOf('An item', item, 0)),
     };
   },
@@ -69,14 +73,18 @@ export const jobCommands = [
     "Print a job's results in input order, as they arrive",
     ['lull results $JOB --csv > results.csv', 'lull results $JOB --partial'],
     {
-      ...outputFlags,
-      '--partial': 'Print the results that exist now, without waiting for the rest.',
-      '--reduced': "Print only what the job's reduce step makes of all values.",
+      Output: {
+        ...outputFlags,
+        '--partial': 'Print the results that exist now, without waiting for the rest.',
+        '--reduced': "Print only what the job's reduce step makes of all values.",
+      },
     },
   ),
   ofJob('logs', 'Print the warnings and log lines of the finished items'),
   ofJob('pause', 'Pause a job'),
   ofJob('resume', 'Resume a paused job'),
   ofJob('cancel', 'Cancel a job; its results are lost'),
-  ofJob('retry', 'Run the failed items of a job again, or those listed', ['lull retry $JOB', 'lull retry $JOB 0 17']),
+  ofJob('retry', 'Run the failed items of a job again, or those listed', ['lull retry $JOB', 'lull retry $JOB 0 17'], {
+    Items: { '--unreadable': 'Instead, the finished items whose results nobody who is online has.' },
+  }),
 ];
