@@ -94,7 +94,7 @@ test('the current command line works against a site that has not been upgraded',
   expect(await lull('map', 'square.mjs', '--range', '1..4')).toBe('1\n4\n9\n');
   expect(await lull('map', 'ratio.py', '--table', 'rows.csv')).toBe('a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n');
   const id = (await lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--detach')).trim();
-  expect(await lull('results', id)).toBe('Welcome.\n1\n2\n3\n');
+  expect(await lull('results', id, '--stdout')).toBe('Welcome.\n1\n2\n3\n');
   await shell.start('The gateway is at', currentCli, 'gateway');
   expect(await shell.run('python3', 'client.py')).toBe(clientOutput);
 });
