@@ -102,7 +102,7 @@ test("the console of the site's own pages", async () => {
 test('in Node', async () => {
   // Inside the repository, 'lull' resolves to the package itself.
   const file = test.info().outputPath('example.mjs');
-  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity') };
+  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity'), FORCE_COLOR: '0' };
   for (const example of examples.filter(({ language, info }) => language === 'js' && info === 'node')) {
     await writeFile(file, example.code);
     const { stdout } = await promisify(execFile)(process.execPath, [file], { env });
