@@ -40,10 +40,10 @@ const limits = (page: Page, change: object) => page.evaluate((limit) => globalTh
 const free = (page: Page) => expect.poll(() => reasonOf(page), { message: 'nothing holds it back', intervals: [20] }).toBe('');
 
 /** Said on the page in its own words, and by lull.metrics(). */
-async function said(page: Page, code: ReasonCode): Promise<void> {
-  await expect.poll(() => reasonOf(page), { message: code, intervals: [20], timeout: 30_000 }).toBe(code);
+async function said(page: Page, code: ReasonCode, timeout = 30_000): Promise<void> {
+  await expect.poll(() => reasonOf(page), { message: code, intervals: [20], timeout }).toBe(code);
   // The heading says the first of these without its full stop.
-  await expect(page.getByText(reasonHere(code).replace(/\.$/, '')).first()).toBeVisible();
+  await expect(page.getByText(reasonHere(code).replace(/\.$/, '')).first()).toBeVisible({ timeout });
 }
 
 test(
@@ -167,15 +167,18 @@ test('a slow page, the last parts and other programs are named while work runs',
     page.waitForFunction(() => globalThis.lull.metrics().running.some((run) => run.phase === 'running' && run.finished > 0), undefined, {
       timeout: 60_000,
     });
-  await works();
-  await page.evaluate(async () => {
-    for (let frame = 0; frame < 3; frame++) {
-      await new Promise((drawn) => requestAnimationFrame(drawn));
-      const end = performance.now() + 300;
-      while (performance.now() < end);
-    }
-  });
-  await said(page, 'slow-page');
+  // A stall counts only while a worker runs, and the reason lasts about a second, so one attempt can miss it.
+  await expect(async () => {
+    await works();
+    await page.evaluate(async () => {
+      for (let frame = 0; frame < 3; frame++) {
+        await new Promise((drawn) => requestAnimationFrame(drawn));
+        const end = performance.now() + 300;
+        while (performance.now() < end);
+      }
+    });
+    await said(page, 'slow-page', 3_000);
+  }).toPass({ timeout: 45_000 });
   await works();
   await page.getByRole('button', { name: 'Finish current parts, then stop' }).click();
   await said(page, 'finishing');
