@@ -15,7 +15,16 @@ test.each([
   expect(fixedSeedLine(`// A simulation.\n${code}\nexport default () => 1;`)).toBe(code.split('\n')[0]);
 });
 
+test.each(['rng ??= mulberry32(42);', 'if (!rng) rng = seedrandom("x");', 'if (rng === undefined) {\n    rng = new Chance(SEED);\n  }'])(
+  'finds %s inside the function',
+  (code) => {
+    const line = fixedSeedLine(`let rng;\nexport default () => {\n  ${code}\n  return rng();\n};`);
+    expect(line?.trim()).toBe(code.split('\n').slice(0, 2).at(-1)!.trim());
+  },
+);
+
 test.each([
+  'let table;\nexport default (n) => (table ??= primes(1000))[n];',
   'export default (n) => {\n  const rng = mulberry32(42 + n);\n  return rng();\n};',
   'const rng = mulberry32(Math.random() * 2 ** 32);',
   'const seed = 42;',

@@ -18,10 +18,12 @@ from lull._revision import REVISION
 from lull._values.registry import Reduced
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
 from lull_worker.input_files import InputFiles
-from lull_worker.kept_generators import KeptGenerators, Seedings
+from lull_worker.kept_generators import KeptGenerators
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
 from lull_worker.missing_imports import MissingImports
+from lull_worker.one_time_seeds import OneTimeSeeds
+from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
@@ -52,7 +54,6 @@ class Worker:
         self, reduce_foreign: Callable[[Any], Reduced | None], seeded: bool, checked: bool
     ) -> None:
         self._seeded, self._checked = seeded, checked
-        self._seedings = Seedings()
         self._files = InputFiles()
         self.decode_input = InputDecoder(_loader, self._files).decode
         self.decode_untrusted = PeerDecoder(_loader.objects).decode
@@ -66,6 +67,7 @@ class Worker:
         random.seed()
         if is_installed("numpy"):
             importlib.import_module("numpy.random")
+        self._seedings = Seedings()
 
     def prepare(self, module: Any, args: Any) -> None:
         self._files.keep()
@@ -75,6 +77,9 @@ class Worker:
         self._kept_generators = KeptGenerators(
             roots, self.streams.generator_ids, self._seedings, self._seeded or self._checked
         )
+        engine = sys._getframe(1).f_globals
+        self._one_time_seeds = OneTimeSeeds(roots, self.streams.shared_generators, engine)
+        self._seedings.listener = self._one_time_seeds.record
 
     def _is_overridden(self, generator: Any) -> bool:
         """The others already follow from the job's seed, and must keep their numbers."""
@@ -91,6 +96,7 @@ class Worker:
         """Returns the state that the item resumes from."""
         self._files.remove()
         self.streams.begin_item(index)
+        self._one_time_seeds.begin_item()
         self._local_generators = LocalGenerators(self.streams.generator_ids)
         if index == 0 and "numpy" in sys.modules and sys.maxsize < 2**32:
             print(_NUMPY_NOTICE, file=sys.stderr)
@@ -103,9 +109,12 @@ class Worker:
     def end_item(self, index: int) -> None:
         self._local_generators.report_draws()
         self.streams.end_item(index)
+        self._one_time_seeds.end_item()
         self._kept_generators.end_item()
 
     def resume_generators(self) -> None:
         if self._saved_generators is not None:
             self.streams.restore(self._saved_generators)
+            for generator in self.streams.shared_generators:
+                self._one_time_seeds.record(generator, None)
             self._saved_generators = None

@@ -12,15 +12,18 @@ from typing import Any, Callable
 from lull._generators import is_generator
 from lull._modules import is_own_module
 from lull._values.instances import attributes_of
+from lull_worker.seedings import Seedings
 
 # A collection whose first elements lead to no generator is taken to be plain data.
 _SAMPLE = 32
 _NEAREST = 200
+_SNAPSHOT_OBJECTS = 5_000
+_CACHE = type(functools.cache(len))
 _ATOMS = frozenset((int, float, str, bytes, bool, type(None)))
 _COLLECTIONS = (list, tuple, dict)
 _OPAQUE_HOLDERS = (
     *(types.CellType, types.MethodType, types.BuiltinMethodType, types.GeneratorType),
-    *(property, type(functools.cache(len))),
+    *(property, _CACHE),
 )
 
 
@@ -54,6 +57,30 @@ def generators_in(value: Any) -> list[Any]:
     return [one for one in itertools.islice(nearest, _NEAREST) if is_generator(one)]
 
 
+class Snapshot:
+    """A shallow record of the job's variables, which tells later whether items have changed any."""
+
+    def __init__(self, roots: list[Any]) -> None:
+        nearest = _reachable(roots, lambda v: [*_state(v), *_scope(v), *_sample(v)])
+        self._parts = [(one, _parts(one)) for one in itertools.islice(nearest, _SNAPSHOT_OBJECTS)]
+        caches = [one for one, _ in self._parts if type(one) is _CACHE]
+        self.cached_code = {getattr(one.__wrapped__, "__code__", None) for one in caches}
+
+    def has_changed(self) -> bool:
+        for value, (size, children) in self._parts:
+            new_size, new_children = _parts(value)
+            if new_size != size or [*map(id, new_children)] != [*map(id, children)]:
+                return True
+        return False
+
+
+def _parts(value: Any) -> tuple[int, list[Any]]:
+    if type(value) is _CACHE:
+        return value.cache_info().currsize, []
+    size = len(value) if type(value) in (*_COLLECTIONS, set) else 0
+    return size, [*_state(value), *_scope(value), *_sample(value)]
+
+
 def _reachable(start: Iterable[Any], children: Callable[[Any], Iterable[Any]]) -> Iterator[Any]:
     queue, seen = list(start), set()
     for value in queue:
@@ -77,6 +104,9 @@ def _state(value: Any) -> Iterable[Any]:
     """What belongs to this object itself."""
     kind = type(value)
     if kind in _COLLECTIONS or issubclass(kind, (type, types.ModuleType)):
+        return ()
+    # The hook behind `random.seed` leads into the worker's own bookkeeping.
+    if kind is Seedings:
         return ()
     if kind is types.FunctionType:
         defaults = [*(value.__defaults__ or ()), *(value.__kwdefaults__ or {}).values()]

@@ -6,54 +6,21 @@ item: its first item has drawn from it before anyone can know that it will be ke
 
 from __future__ import annotations
 
-import random
 import sys
 import time
 from typing import Any
 
 from lull._generators import generator_state
 from lull_worker.discovery import find_generators
+from lull_worker.seedings import Seedings
 from lull_worker.streams import same_state
 
 _SEARCHED_OBJECTS = 5_000
 # Short items run for this many times the duration of a search before the next one.
 _SEARCH_INTERVAL = 100
-# NumPy gives an unseeded generator 128 bits of entropy.
-_ENTROPY_MIN = 2**96
+# Comparing states is slow, so only this many generators in collections are watched.
+_INDEXED_MAX = 32
 _REMEDY = "Create it outside the function, or anew for each item."
-
-
-class Seedings:
-    """Records by id how the standard library's generators were seeded. Create it only once."""
-
-    def __init__(self) -> None:
-        self.recent: set[int] = set()
-        self._explicit: set[int] = set()
-        seed, setstate = random.Random.seed, random.Random.setstate
-
-        def recording_seed(generator: Any, a: Any = None, version: int = 2) -> None:
-            self._record(id(generator), a is None)
-            seed(generator, a, version)
-
-        def recording_setstate(generator: Any, state: Any) -> None:
-            self._record(id(generator), False)
-            setstate(generator, state)
-
-        type.__setattr__(random.Random, "seed", recording_seed)
-        type.__setattr__(random.Random, "setstate", recording_setstate)
-        # The module's functions were bound to the original methods.
-        default = vars(random)["_inst"]
-        vars(random).update(seed=default.seed, setstate=default.setstate)
-
-    def _record(self, key: int, from_entropy: bool) -> None:
-        self.recent.add(key)
-        (self._explicit.discard if from_entropy else self._explicit.add)(key)
-
-    def is_unseeded(self, generator: Any) -> bool:
-        if isinstance(generator, random.Random):
-            return id(generator) not in self._explicit
-        entropy = getattr(generator._bit_generator._seed_seq, "entropy", None)
-        return isinstance(entropy, int) and entropy >= _ENTROPY_MIN
 
 
 class KeptGenerators:
@@ -66,7 +33,10 @@ class KeptGenerators:
     ) -> None:
         self._roots, self._managed = roots, managed
         self._seedings, self._repeatable = seedings, repeatable
-        self._watched: list[tuple[Any, Any]] = []
+        self._watched: list[tuple[Any, Any, object]] = []
+        # A generator in a collection may belong to one item, so its first use is allowed.
+        self._unused: set[int] = set()
+        self._used: dict[int, Any] = {}
         self._items = 0
         self._next_search = 0.0
         self._has_warned = False
@@ -78,7 +48,11 @@ class KeptGenerators:
         is_power_of_two = self._items & (self._items - 1) == 0
         if start < self._next_search and not is_power_of_two:
             return
-        is_reused = any(self._is_reused(*watched) for watched in self._watched)
+        drawn = {
+            id(one): one for one, *before in self._watched if self._has_continued(one, *before)
+        }
+        is_reused = not drawn.keys() <= self._unused
+        self._used.update(drawn)
         self._search()
         if is_reused:
             self._next_search = 0.0
@@ -88,16 +62,19 @@ class KeptGenerators:
             )
         self._next_search = start + (time.perf_counter() - start + 1e-4) * _SEARCH_INTERVAL
 
-    def _is_reused(self, generator: Any, state: Any) -> bool:
+    def _has_continued(self, generator: Any, state: Any, mark: object) -> bool:
         is_independent = self._seedings.is_unseeded(generator) and not self._repeatable
-        # Reseeding NumPy's RandomState cannot be observed, so the warning has to do.
-        is_legacy = type(generator).__name__ == "RandomState"
-        is_reseeded = is_legacy or id(generator) in self._seedings.recent
+        is_reseeded = self._seedings.is_reseeded(generator, mark)
         return not (is_independent or is_reseeded or same_state(generator_state(generator), state))
 
     def _search(self) -> None:
         shared, indexed = find_generators(self._roots, self._managed, _SEARCHED_OBJECTS)
-        self._watched = [(generator, generator_state(generator)) for generator in shared]
+        indexed = indexed[:_INDEXED_MAX]
+        self._used = {id(one): one for one in indexed if id(one) in self._used}
+        self._unused = {id(one) for one in indexed} - self._used.keys()
+        self._watched = [
+            (one, generator_state(one), self._seedings.mark(one)) for one in (*shared, *indexed)
+        ]
         self._seedings.recent.clear()
         # A worker may get only one item, and then never sees the generator used again.
         if (shared or indexed) and not self._has_warned:

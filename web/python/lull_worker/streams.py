@@ -40,7 +40,7 @@ class Streams:
             seed_generator(defaults[name], default_seeds[name])
         shared, indexed = find_generators(roots, ignored={id(one) for one in defaults.values()})
         self.replaces_captured = bool(shared)
-        shared = [*defaults.values(), *shared]
+        self.shared_generators = shared = [*defaults.values(), *shared]
         self._shared = [
             (one, _base_seed(one, None if is_overridden(one) else salt)) for one in shared
         ]

@@ -169,9 +169,17 @@ def test_a_numpy_generator_that_items_keep(scientific, script):
     assert len(set(lull.map(keeping(script, "numpy.random.default_rng()"), range(6)))) == 6
 
 
-def test_a_kept_random_state_may_be_reseeded_so_it_only_warns(scientific, script, capfd):
-    assert len(lull.map(keeping(script, "numpy.random.RandomState(42)"), range(6))) == 6
-    assert "outlives the item that created it" in capfd.readouterr().err
+def test_a_kept_random_state_is_refused_unless_items_reseed_it(scientific, script):
+    create = "numpy.random.RandomState(42)"
+    assert_later_items_are_refused(keeping(script, create))
+    assert_like_loop(keeping(script, create, body="rng().seed(x); return rng().randn()"), range(6))
+
+
+def test_kept_generators_in_a_collection_are_refused_from_their_second_use(network, script):
+    create = "{name: random.Random(name) for name in 'ab'}"
+    function = keeping(script, create, body="return rng()['a'].random()")
+    *_, last = lull.map(function, range(4), return_exceptions=True)
+    assert "generator that an earlier item created" in str(last)
 
 
 def test_a_kept_generator_gets_a_notice_from_its_first_item(network, script, capsys):
@@ -195,3 +203,67 @@ def test_an_unseeded_kept_generator_is_refused_only_with_a_seed(network, script)
 )
 def test_a_kept_generator_for_each_item_draws_what_a_loop_draws(network, script, create, body):
     assert_like_loop(keeping(script, create, body=body), range(6))
+
+
+SEEDED_ONCE = {
+    "flag": "done = False\ndef setup():\n global done\n if not done: seed(42); done = True",
+    "early return": "done = False\ndef setup():\n global done\n if done: return\n"
+    " done = True\n seed(42)",
+    "cache": "@functools.cache\ndef setup(): seed(42)",
+    "attribute": "def setup():\n if not hasattr(setup, 'done'): setup.done = seed(42)",
+    "class": "class S:\n done = False\ndef setup():\n if not S.done: S.done = True; seed(42)",
+    "property": "class S:\n @functools.cached_property\n def done(self): seed(42)\n"
+    "s = S()\ndef setup(): s.done",
+}
+GENERATORS = {
+    "default": "from random import seed, random as draw",
+    "own": "own = random.Random()\nseed, draw = own.seed, own.random",
+    "numpy": "from numpy.random import seed, rand as draw",
+}
+
+
+@pytest.fixture(params=GENERATORS)
+def seeding(request, network, script):
+    if request.param == "numpy":
+        request.getfixturevalue("scientific")
+    return lambda code: script(f"import functools, random\n{GENERATORS[request.param]}\n{code}").fn
+
+
+@pytest.mark.parametrize("how", SEEDED_ONCE)
+def test_a_seed_that_is_set_once_is_refused(seeding, how, capfd):
+    function = seeding(SEEDED_ONCE[how] + "\ndef fn(x): setup(); return draw()")
+    _, *later = lull.map(function, range(4), return_exceptions=True)
+    assert all("only an earlier item seeded" in str(error) for error in later)
+    assert "seeded only on first use" in capfd.readouterr().err
+
+
+def test_a_module_that_seeds_when_an_item_imports_it_is_refused(network, tmp_path):
+    (tmp_path / "setup_rng.py").write_text("import random\nrandom.seed(42)")
+    code = "import random\ndef run(x):\n import setup_rng\n return random.random()"
+    with pytest.raises(lull.ItemError, match="only an earlier item seeded"):
+        lull.map(code, range(3), shared=[tmp_path / "setup_rng.py"])
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "@functools.cache\ndef data(): seed(0); return draw()\ndef fn(x): return x + data()",
+        "@functools.cache\ndef data(x): seed(x); return draw()\ndef fn(x): return data(x // 2)",
+        SEEDED_ONCE["flag"] + "\ndef fn(x): setup(); seed(x); return draw()",
+    ],
+)
+def test_a_seed_for_cached_data_draws_what_a_loop_draws(seeding, code):
+    assert_like_loop(seeding(code), range(6))
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "def fn(x):\n if x % 2 == 0: seed(x)\n return draw()",
+        "@functools.cache\ndef model(): return 1\ndef fn(x): seed(x); return model() * draw()",
+        SEEDED_ONCE["flag"].replace("42", "") + "\ndef fn(x): setup(); return draw()",
+    ],
+)
+def test_seeds_that_do_not_repeat_pass_without_a_notice(seeding, code, capfd):
+    assert len(set(lull.map(seeding(code), range(6)))) == 6
+    assert "first use" not in capfd.readouterr().err

@@ -1,0 +1,91 @@
+"""Observes how generators are seeded, which their state does not show."""
+
+from __future__ import annotations
+
+import functools
+import random
+import sys
+from types import FrameType
+from typing import Any, Callable
+
+# NumPy gives an unseeded generator 128 bits of entropy.
+_ENTROPY_MIN = 2**96
+
+
+class Seedings:
+    """Hooks into the standard library's generators and NumPy's default one. Create it only once.
+
+    `listener` gets the generator, and the calling frame if that chose the seed.
+    """
+
+    def __init__(self) -> None:
+        self.recent: set[int] = set()
+        self.listener: Callable[[Any, FrameType | None], None] | None = None
+        self._explicit: set[int] = set()
+        self._hook_standard_library()
+        if "numpy.random" in sys.modules:
+            self._hook_numpy(sys.modules["numpy.random"])
+
+    def _hook_standard_library(self) -> None:
+        seed, setstate = random.Random.seed, random.Random.setstate
+
+        def recording_seed(generator: Any, a: Any = None, version: int = 2) -> None:
+            self._record(generator, a is not None, None if a is None else sys._getframe(1))
+            seed(generator, a, version)
+
+        def recording_setstate(generator: Any, state: Any) -> None:
+            self._record(generator, True, None)
+            setstate(generator, state)
+
+        type.__setattr__(random.Random, "seed", recording_seed)
+        type.__setattr__(random.Random, "setstate", recording_setstate)
+        # The module's functions were bound to the original methods.
+        default = vars(random)["_inst"]
+        vars(random).update(seed=default.seed, setstate=default.setstate)
+
+    def _hook_numpy(self, module: Any) -> None:
+        original_seed, original_set_state = module.seed, module.set_state
+
+        @functools.wraps(original_seed)
+        def recording_seed(seed: Any = None) -> None:
+            caller = None if seed is None else sys._getframe(1)
+            self._record(module.mtrand._rand, seed is not None, caller)
+            original_seed(seed)
+
+        @functools.wraps(original_set_state)
+        def recording_set_state(state: Any) -> None:
+            self._record(module.mtrand._rand, True, None)
+            original_set_state(state)
+
+        for holder in (module, module.mtrand):
+            vars(holder).update(seed=recording_seed, set_state=recording_set_state)
+
+    def _record(self, generator: Any, is_explicit: bool, caller: FrameType | None) -> None:
+        self.recent.add(id(generator))
+        (self._explicit.add if is_explicit else self._explicit.discard)(id(generator))
+        if self.listener is not None:
+            self.listener(generator, caller)
+
+    def is_unseeded(self, generator: Any) -> bool:
+        if isinstance(generator, random.Random):
+            return id(generator) not in self._explicit
+        entropy = getattr(generator._bit_generator._seed_seq, "entropy", None)
+        return isinstance(entropy, int) and entropy >= _ENTROPY_MIN
+
+    @staticmethod
+    def mark(generator: Any) -> object:
+        """NumPy's RandomState cannot be hooked, but reseeding it drops its seed sequence."""
+        if not isinstance(generator, random.Random) and hasattr(generator, "get_state"):
+            bits = generator._bit_generator
+            if bits._seed_seq is None:
+                state = generator.get_state(legacy=False)
+                bits.__init__(0)
+                generator.set_state(state)
+            return bits._seed_seq
+        return None
+
+    def is_reseeded(self, generator: Any, mark: object) -> bool:
+        """Since `mark` was made and `recent` cleared."""
+        if mark is None:
+            return id(generator) in self.recent
+        return generator._bit_generator._seed_seq is not mark
