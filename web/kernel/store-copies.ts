@@ -1,7 +1,7 @@
 // Has the store nodes keep a job or an object, and tells whether one of them has it on disk.
 import type { JobId, ObjectId, PeerId } from './lib/ids.ts';
 import { atMost } from './lib/at-most.ts';
-import { success, type Outcome } from './lib/outcome.ts';
+import { success, type Fault, type Outcome } from './lib/outcome.ts';
 import { slowLineMsMax } from './limits.ts';
 import type { Clock } from './platform.ts';
 import { blocksContract, objectsPerBackupMax } from './protocol/contracts/blocks.ts';
@@ -37,10 +37,21 @@ export async function copyJobToStores(bus: Bus, job: JobId, objects: readonly Ob
   return anySucceeds(attempts);
 }
 
-export async function copyObjectToStores(bus: Bus, clock: Clock, object: ObjectId, size: number): Promise<boolean> {
-  const attempts = (await findStoreNodes(bus)).map(({ peer }) => copy(bus, peer, [object]));
-  let isCopied = false;
-  const copying = anySucceeds(attempts).then((succeeded) => void (isCopied = succeeded));
-  await atMost(clock, waitMsMin + size / bytesPerMsMin, copying);
-  return isCopied;
+/** 'full' if none has taken it, and one had no room. */
+export async function copyObjectToStores(bus: Bus, clock: Clock, object: ObjectId, size: number): Promise<'copied' | 'full' | 'none'> {
+  let status: 'copied' | 'full' | 'none' = 'none';
+  const attempts = (await findStoreNodes(bus)).map(async ({ peer }) => {
+    const kept = await copyToPeer(bus, peer, [object]);
+    if (kept.ok) status = 'copied';
+    else if (status === 'none' && isOutOfRoom(kept.fault)) status = 'full';
+    return kept.ok;
+  });
+  await atMost(
+    clock,
+    waitMsMin + size / bytesPerMsMin,
+    anySucceeds(attempts).then(() => undefined),
+  );
+  return status;
 }
+
+export const isOutOfRoom = ({ code }: Fault): boolean => code === 'storage' || code === 'overloaded';

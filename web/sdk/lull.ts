@@ -411,7 +411,7 @@ export function createLull(host: KernelHost): Lull {
       await host.started;
       return puts.run(async () => {
         const stored = await wholly(() => putObject(bus(), data, host.clock.wall(), options));
-        const isInStore = await copyObjectToStores(bus(), host.clock, stored.object, stored.size);
+        const isInStore = (await copyObjectToStores(bus(), host.clock, stored.object, stored.size)) === 'copied';
         const isCopied = stored.copies === 0 && (isInStore || (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object])));
         if (stored.copies === 0 && !isCopied) pendingCopies.add(idIn(stored));
         return isCopied ? { ...stored, copies: 1 } : stored;

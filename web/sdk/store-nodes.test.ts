@@ -3,6 +3,7 @@ import { unwrap } from '../kernel/lib/outcome.ts';
 import { groupStatsOf } from '../kernel/protocol/census.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
+import { noStorageReason } from '../kernel/protocol/exclusions.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from './testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
@@ -110,6 +111,25 @@ test('a full store node is not counted as a copy, and catches up once it has roo
   await expectResults(net, donor, job.id, 5);
   expect(await (await net.settle(donor.lull.get(file))).text()).toBe(text);
 });
+
+test.each(['room', 'a second donor'])(
+  'a lone donor announces no result that a full store node refuses, until there is %s',
+  async (relief) => {
+    const net = await open('backpressure', 8);
+    const store = await startStore(net);
+    const submitter = await join(net, 'submitter');
+    const { id } = await net.map(5, {}, submitter);
+    await net.kill([submitter]);
+    await net.setLimits([store], { storageMiB: 0 });
+    await join(net, 'donor', true);
+    const job = await net.settle((await join(net, 'reader')).lull.find(id));
+    await net.eventually(() => job.reason === noStorageReason);
+    await net.clock.advance(120_000);
+    expect([job.reason, job.progress.committed]).toEqual([noStorageReason, 0]);
+    await (relief === 'room' ? net.setLimits([store], { storageMiB: 100 }) : join(net, 'second', true));
+    expect(await net.settle(job.values())).toEqual(tripled(5));
+  },
+);
 
 test('a store node that starts later gets the jobs that are waiting, and is no donor', async () => {
   const net = await open('later', 1);

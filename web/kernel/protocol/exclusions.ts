@@ -31,7 +31,7 @@ const said = {
 export type ExclusionCode = keyof typeof said;
 
 export const noStorageReason =
-  'Waiting for storage: no donor has room for the results. The job continues when a donor joins or raises its storage limit.';
+  'Waiting for storage: there is no room to keep the results. The job continues when a donor joins, or a storage limit or quota is raised.';
 
 export const noDonorRunningReason = 'No donor is running the job.';
 export const noDonorReason = 'Waiting for a donor to join.';

@@ -16,7 +16,7 @@ import { noStorageReason } from '../../protocol/exclusions.ts';
 import { checkingOf, isChecked, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
-import { copyObjectToStores } from '../../store-copies.ts';
+import { copyObjectToStores, isOutOfRoom } from '../../store-copies.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { planEvents, type PlannedEvent, type RoundPiece } from './commit-plan.ts';
 import { resultType } from '../../lib/result-type.ts';
@@ -68,6 +68,7 @@ export class Committer {
     private readonly resting: Resting,
     /** Whether results of this job are still of use. */
     private readonly isWanted: (job: JobId) => boolean,
+    private readonly isSharded: (job: JobId) => boolean,
   ) {}
 
   /** Stores a result blob, and announces what of it lies in `pieces`. False if that was not possible; then only time is lost. */
@@ -135,7 +136,7 @@ export class Committer {
 
   /** While the stores are full, the result waits in memory and no more of its job is claimed: computing it again would not help. */
   async #storeWhenPossible(job: JobId, manifest: JobManifest, run: FinishedRun): Promise<ObjectId | undefined> {
-    let stored = await this.#store(manifest, run);
+    let stored = await this.#store(job, manifest, run);
     if (stored !== 'full') return stored;
     const { platform } = this.context;
     platform.report('warning', 'A result is waiting for storage: no store has room for it.');
@@ -143,13 +144,13 @@ export class Committer {
       const pauseMs = backOffMs(tries, retryAfterMs, fullRetryMsMax + run.bytes.length / storeBytesPerMs);
       this.resting.leaveFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageReason);
       await new Promise<void>((resolve) => void platform.clock.after(pauseMs, resolve));
-      if (this.isWanted(job)) stored = await this.#store(manifest, run);
+      if (this.isWanted(job)) stored = await this.#store(job, manifest, run);
     }
     this.resting.end(job);
     return stored === 'full' ? undefined : stored;
   }
 
-  async #store(manifest: JobManifest, run: FinishedRun): Promise<ObjectId | 'full' | undefined> {
+  async #store(job: JobId, manifest: JobManifest, run: FinishedRun): Promise<ObjectId | 'full' | undefined> {
     const step = run.bytes.length > segmentsPerPut * segmentBytes ? segmentBytesMax : segmentBytes;
     const buffers: Uint8Array[] = [];
     for (let at = 0; at < run.bytes.length; at += step) buffers.push(run.bytes.subarray(at, at + step));
@@ -163,30 +164,29 @@ export class Committer {
     const timeoutMs = storeTimeoutMs + run.bytes.length / storeBytesPerMs;
     const stored = await this.#insist(async () => {
       const reply = await this.context.ask(blocksContract, 'objects', 'insert', request, { buffers, timeoutMs });
-      const isFull = !reply.ok && (reply.fault.code === 'storage' || reply.fault.code === 'overloaded');
-      return reply.ok || isFull ? success(reply) : reply;
+      return reply.ok || isOutOfRoom(reply.fault) ? success(reply) : reply;
     });
     if (stored === undefined) return undefined;
     if (!stored.ok) return 'full';
     const { id, copies } = stored.value.body;
-    return copies > 1 || (await this.#isHeld(id, manifest.submitter, run.bytes.length)) ? id : 'full';
+    return copies > 1 || (await this.#isHeld(job, id, manifest.submitter, run.bytes.length)) ? id : 'full';
   }
 
-  async #copyToStoreNode(object: ObjectId, bytes: number): Promise<boolean> {
+  async #copyToStoreNode(object: ObjectId, bytes: number, waitsForRoom: boolean): Promise<'copied' | 'full' | 'none'> {
     const { clock } = this.context.platform;
-    if (clock.now() < this.#noStoreNodeUntil) return false;
-    const isCopied = await copyObjectToStores(this.context, clock, object, bytes);
-    if (!isCopied) this.#noStoreNodeUntil = clock.now() + inVainMs;
-    return isCopied;
+    if (clock.now() < this.#noStoreNodeUntil) return 'none';
+    const status = await copyObjectToStores(this.context, clock, object, bytes);
+    if (status === 'none') this.#noStoreNodeUntil = clock.now() + inVainMs;
+    return status === 'full' && !waitsForRoom ? 'none' : status;
   }
 
   /**
    * Whether a result may be announced. Everybody who hears of it will count on it, and a single store may leave for good. So where others
-   * keep data, this waits until repair has given a copy to one more of them, or to the submitter; a lone donor asks a store node.
-   * If none takes it, one store has to do. A result that ends with this page, or has been lost, is announced only if nobody else keeps
+   * keep data, this waits until repair has given a copy to one more of them, or to the submitter; a lone donor asks a store node,
+   * and waits if that is full. If none takes it, one store has to do. A result that ends with this page, or has been lost, is announced only if nobody else keeps
    * anything, and only if it is still here.
    */
-  async #isHeld(object: ObjectId, submitter: IdentityId, bytes: number): Promise<boolean> {
+  async #isHeld(job: JobId, object: ObjectId, submitter: IdentityId, bytes: number): Promise<boolean> {
     const { platform, self } = this.context;
     const { clock } = platform;
     const until = clock.now() + elsewhereMsMax;
@@ -197,8 +197,12 @@ export class Committer {
       const view = await this.context.ask(membershipContract, 'members', 'query', {});
       const members = view.ok ? view.value.body.members : [];
       const keeps = ({ store, offer }: Member) => store !== null && offer?.storage.keeps === true;
-      if (!members.some((member) => member.identity !== self.identity && keeps(member)))
-        return (await this.#copyToStoreNode(object, bytes)) || held >= k || heldHereBytes > 0;
+      if (!members.some((member) => member.identity !== self.identity && keeps(member))) {
+        // A submitter who is here reads the result, and a shard's results get their second copy when it is delivered.
+        const isUnattended = !this.isSharded(job) && !members.some(({ identity }) => identity === submitter);
+        const status = await this.#copyToStoreNode(object, bytes, isUnattended);
+        return status === 'none' ? held >= k || heldHereBytes > 0 : status === 'copied';
+      }
       const takes = (member: Member) => keeps(member) || (member.store !== null && member.identity === submitter);
       const takers = new Set(members.filter(takes).map(({ identity }) => identity));
       if (held >= k && held >= takers.size) return true;

@@ -93,7 +93,12 @@ export class Worker {
     private readonly words: Pick<Words, 'allocated'>,
   ) {
     this.#resting = new Resting(context.platform.clock);
-    this.#committer = new Committer(context, this.#resting, (id) => this.#running && this.#jobs.has(id) && !this.#hasEnded(id));
+    this.#committer = new Committer(
+      context,
+      this.#resting,
+      (id) => this.#running && this.#jobs.has(id) && !this.#hasEnded(id),
+      (id) => this.#jobs.get(id)?.sharding !== undefined,
+    );
     this.#checking = new Checking(context, this.#committer, {
       mayRun: (id) => this.#allowed() > 0 && this.#jobs.has(id) && isOpen(this.#jobs.get(id)!) && !this.declines(id),
       ran: (job, { ended, workerMs }) => {
