@@ -87,7 +87,7 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
   }
 });
 
-test('a store says that it refuses results, and those that leave with their donor are computed again on request', async ({ shell }) => {
+test('a store says that it refuses results, which come back with their donor or are computed again on request', async ({ shell }) => {
   const port = await freePort();
   shell.env['LULL_URL'] = `http://localhost:${port}`;
   const start = (quota: string) => lull('start', '--store', '--port', String(port), '--quota', quota);
@@ -102,10 +102,19 @@ test('a store says that it refuses results, and those that leave with their dono
   donor.child.kill();
   await Promise.all([donor.ended, small.end('SIGTERM')]);
 
+  const restarted = start('1');
+  await restarted.says(joined);
+  const returned = shell.start(cli('donors', '1', '--jobs', 'followed'));
+  expect((await shell.run(cli('results', id))).stdout === expected).toBe(true);
+  returned.child.kill();
+  await Promise.all([returned.ended, restarted.end('SIGTERM')]);
+  expect(returned.output.stdout.split('\n')[0]).toBe(donor.output.stdout.split('\n')[0]);
+
   await start('64').says(joined);
   const reading = shell.start(cli('results', id));
   await reading.prints(`lull retry ${id} --unreadable`);
   expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(/computed again: [23]\./);
+  // The same profile again, without the limit of its last run.
   shell.start(cli('donors', '1'));
   expect((await reading.ended).stdout === expected).toBe(true);
 });

@@ -1,24 +1,37 @@
 // `lull donors`: keeps headless donors open until a signal comes.
+import { resolve } from 'node:path';
 import { Donor } from '../node/chromium/donor.ts';
+import { networkFolder, networkName } from '../node/folders.ts';
 import { openSite } from '../node/open-site.ts';
 import { parseSiteUrl } from '../node/site.ts';
 import type { DonorsCommand } from './commands/donors.ts';
-import { calledOff, type Surroundings } from './surroundings.ts';
+import { calledOff, sayTo, type Surroundings } from './surroundings.ts';
 
 /** @throws LullError if one cannot be started */
-export async function keepDonors({ count, limits, url }: DonorsCommand, { env, signal }: Surroundings): Promise<void> {
+export async function keepDonors({ count, limits, url, directory }: DonorsCommand, around: Surroundings): Promise<void> {
+  const { env, signal } = around;
   const { address } = await openSite(parseSiteUrl(url), env, signal);
+  const parent = directory === undefined ? networkFolder('donors', address, env) : resolve(directory, networkName(address));
+  const locked = await import('../node/chromium/donor-folders.ts')
+    .then(({ lockDonorFolders }) => lockDonorFolders(parent, count))
+    .catch((error: Error) => {
+      const [why] = error.message.split('\n');
+      sayTo(around)(`Cannot use ${parent}: ${why}. Results that only these donors hold will end with them; see --directory.`);
+      return undefined;
+    });
   const donors: Donor[] = [];
   try {
     while (donors.length < count && !signal.aborted) {
-      donors.push(await Donor.start(address, limits));
+      donors.push(await Donor.start(address, limits, locked?.folders[donors.length]));
       console.log(`donor ${donors.length} of ${count}: ${donors.at(-1)!.name}`);
     }
     if (!signal.aborted) console.log('All are donating. Ctrl-C ends them.');
     await calledOff(signal);
+    if (locked !== undefined) sayTo(around)(`The data that they hold stays in ${parent}, and is served again at their next start.`);
   } finally {
     const onWait = () => console.log('Handing over unfinished work. Another Ctrl-C ends at once.');
     await Promise.allSettled(donors.map((donor) => donor.handOver(onWait)));
     await Promise.allSettled(donors.map((donor) => donor.close()));
+    locked?.unlock();
   }
 }

@@ -1,9 +1,8 @@
 // `lull store`: keeps a store node running until a signal comes.
-import { createHash } from 'node:crypto';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { protocolVersion } from '../kernel/limits.ts';
-import { dataFolder, type Environment } from '../node/folders.ts';
+import { networkFolder } from '../node/folders.ts';
 import { openSite, type OpenedSite } from '../node/open-site.ts';
 import { parseSiteUrl, type SiteAddress } from '../node/site.ts';
 import { LullError } from '../sdk/errors.ts';
@@ -15,7 +14,7 @@ const retryMs = 2_000;
 /** @throws LullError if it cannot be started */
 export async function keepStore({ url, directory, quotaMiB }: Omit<StoreCommand, 'kind'>, around: Surroundings): Promise<void> {
   const address = parseSiteUrl(url);
-  const folder = resolve(directory ?? defaultFolder(address, around.env));
+  const folder = resolve(directory ?? networkFolder('stores', address, around.env));
   const { StoreNode } = await import('../node/store/store-node.ts').catch((error: Error) => {
     const [why] = error.message.split('\n');
     throw new LullError('refused', `A store needs the packages lmdb and node-datachannel, and one of them does not load here: ${why}`);
@@ -31,12 +30,6 @@ export async function keepStore({ url, directory, quotaMiB }: Omit<StoreCommand,
   } finally {
     await store.close();
   }
-}
-
-/** Each network has its own, so that a private one's data is never served to another. */
-function defaultFolder({ origin, networkKey }: SiteAddress, env: Environment): string {
-  const network = networkKey === null ? '' : `-${createHash('sha256').update(networkKey).digest('hex').slice(0, 12)}`;
-  return join(dataFolder(env), 'stores', new URL(origin).host.replaceAll(/[^\w.]/g, '-') + network);
 }
 
 /** Undefined if a signal comes first. */

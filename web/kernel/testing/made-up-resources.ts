@@ -1,6 +1,7 @@
 // What resources would publish, for tests of those who listen to it: an idle donor, but for what the test says.
 import type { Limits, ResourceState } from '../protocol/contracts/resources.ts';
-import { defaultLimits, silentMachine } from '../services/resources/decide.ts';
+import { defaultLimits } from '../protocol/default-limits.ts';
+import { silentMachine } from '../services/resources/decide.ts';
 
 export interface ResourceChanges extends Partial<Omit<ResourceState, 'limits'>> {
   readonly limits?: Partial<Limits>;

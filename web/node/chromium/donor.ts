@@ -1,5 +1,6 @@
 // A donor in a headless Chromium of its own.
 import type { Page } from 'playwright-core';
+import { defaultLimits } from '../../kernel/protocol/default-limits.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Limits } from '../../sdk/types.ts';
 import { linkOf, type SiteAddress } from '../site.ts';
@@ -14,13 +15,13 @@ export class Donor {
     readonly name: string,
   ) {}
 
-  /** @throws LullError 'unreachable' */
-  static async start(address: SiteAddress, limits: Partial<Limits>): Promise<Donor> {
+  /** Without a `folder`, its identity and data end with it. @throws LullError 'unreachable' */
+  static async start(address: SiteAddress, limits: Partial<Limits>, folder?: string): Promise<Donor> {
     let profile: Profile | undefined;
     try {
-      profile = await Profile.open({ extraArgs: argsFor(address), leavesSignals: true });
+      profile = await Profile.open({ extraArgs: argsFor(address), leavesSignals: true, folder });
       const page = address.networkKey === null ? await profile.tab(address.origin) : await followInvite(profile, linkOf(address));
-      await donate(page, limits);
+      await donate(page, { ...(await initialLimits(page)), ...limits });
       return new Donor(profile, page, await page.evaluate(() => globalThis.lull.self.name));
     } catch (error) {
       await profile?.close();
@@ -43,4 +44,10 @@ export class Donor {
   close(): Promise<void> {
     return this.profile.close();
   }
+}
+
+/** A profile remembers limits, but those of an earlier run must not apply to this one. */
+async function initialLimits(page: Page): Promise<Limits> {
+  const memoryGiB = await page.evaluate(() => (navigator as { deviceMemory?: number }).deviceMemory);
+  return { ...defaultLimits(1, memoryGiB === undefined ? null : memoryGiB * 1_024), idleAfterSeconds: 0, whenBusy: 'ignore' };
 }

@@ -58,6 +58,8 @@ export type BrowserKind = 'own' | 'shared';
 export interface ProfileOptions {
   /** 'own' where nothing is said. */
   readonly browser?: BrowserKind;
+  /** A folder that outlasts the browser, in place of a temporary one. For a browser of its own. */
+  readonly folder?: string | undefined;
   readonly colorScheme?: 'light' | 'dark';
   readonly viewport?: { readonly width: number; readonly height: number };
   readonly extraArgs?: readonly string[];
@@ -85,7 +87,7 @@ export class Profile {
         throw new Error('arguments, a processor and settings are for a browser of its own');
       return new Profile(undefined, options, await (await sharedBrowser()).newContext(contextOptions(options)));
     }
-    const folder = await mkdtemp(join(tmpdir(), 'lull-profile-'));
+    const folder = options.folder ?? (await mkdtemp(join(tmpdir(), 'lull-profile-')));
     if (options.forbidsSiteData === true) {
       await mkdir(join(folder, 'Default'));
       await writeFile(join(folder, 'Default/Preferences'), '{"profile":{"default_content_setting_values":{"cookies":2}}}');
@@ -139,7 +141,8 @@ export class Profile {
 
   async close(): Promise<void> {
     await this.context.close().catch(() => undefined);
-    if (this.folder !== undefined) await rm(this.folder, { recursive: true, force: true, maxRetries: 5 });
+    if (this.folder !== undefined && this.options.folder === undefined)
+      await rm(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 }
 

@@ -7,7 +7,7 @@ import { open, type RootDatabase } from 'lmdb';
 import { storeId, type StoreId } from '../../kernel/lib/ids.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Storage, Table, WriteOp } from '../../kernel/platform.ts';
-import { lockFolder } from './folder-lock.ts';
+import { lockFolder } from '../folder-lock.ts';
 
 /** LMDB reports a write that was cut short as an I/O error, so a full disk is recognised by its free space. */
 const fullBelowBytes = 4 * 1024 * 1024;
@@ -28,7 +28,8 @@ const keyOf = (table: Table, key: string) => Buffer.from(`${table}/${key}`);
 /** `onWriteFailure` hears why a write failed. @throws Error if the folder cannot be used, or another process is using it */
 export function openLmdbStorage(folder: string, onWriteFailure: (message: string) => void = () => undefined): Storage {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const unlock = lockFolder(folder);
+  const { unlock, holder } = lockFolder(folder);
+  if (unlock === undefined) throw new Error(`another store (process ${holder}) is using it`);
   try {
     return new LmdbStorage(join(folder, 'data.mdb'), unlock, onWriteFailure);
   } catch (error) {

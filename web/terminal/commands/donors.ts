@@ -9,6 +9,7 @@ export interface DonorsCommand {
   readonly kind: 'donors';
   readonly url: string;
   readonly count: number;
+  readonly directory: string | undefined;
   /** Of each. */
   readonly limits: Partial<Limits>;
 }
@@ -22,7 +23,11 @@ export const donors: CommandDefinition<DonorsCommand> = {
   summary: 'Donate this machine in headless browsers, until Ctrl-C',
   details: 'Starts three donors unless you give a count. Each has its own identity and limits, and one core by default.',
   examples: ['lull donors 1 --cores 8 --memory 4096', 'lull donors 1 --url https://lull.example --share-of-time 50'],
-  flags: { 'Limits of each donor': flagHelpOf(donorLimits), Site: urlFlag },
+  flags: {
+    'Limits of each donor': flagHelpOf(donorLimits),
+    Site: urlFlag,
+    Data: { '--directory <folder>': 'Where donors keep their identities and data between runs. Default: lull/donors in the data folder.' },
+  },
   parse(invocation) {
     const [count = '3', more] = invocation.words;
     if (more !== undefined) throw new UsageError(`Unexpected argument "${more}": lull donors takes only a count.`);
@@ -30,6 +35,7 @@ export const donors: CommandDefinition<DonorsCommand> = {
       kind: 'donors',
       url: siteOf(invocation).url ?? defaultSiteUrl,
       count: integerOf('The number of donors', count, 1, donorsMax),
+      directory: invocation.flags.last('directory') || undefined,
       limits: optionsIn(donorLimits, invocation.flags),
     };
   },

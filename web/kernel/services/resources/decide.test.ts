@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { jobId } from '../../lib/ids.ts';
 import type { MachineSignals } from '../../protocol/contracts/resources.ts';
 import { clearMsMin, pressedMs } from './constraints.ts';
-import { decide, defaultLimits, freshMemory, silentMachine, type Facts, type Memory } from './decide.ts';
+import { defaultLimits } from '../../protocol/default-limits.ts';
+import { decide, freshMemory, silentMachine, type Facts, type Memory } from './decide.ts';
 
 const limits = defaultLimits(4, 8_192);
 const facts = (change: Partial<Facts> = {}): Facts => ({

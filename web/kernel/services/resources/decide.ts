@@ -6,7 +6,7 @@
 //
 // A single input stops everything, and work starts again only after the whole quiet time, so that a moment's pause does not set workers
 // going. Between two starts there is at least one quiet time, whatever the signals do.
-import { workerMiB, type Limits, type MachineSignals, type Reason, type ResourceState } from '../../protocol/contracts/resources.ts';
+import { workerMiB, type MachineSignals, type Reason, type ResourceState } from '../../protocol/contracts/resources.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { reasonHere, sparesThePerson, type ReasonCode } from '../../protocol/reasons.ts';
 import { look, noHolds, type ConstraintFacts, type Held, type Holds } from './constraints.ts';
@@ -63,28 +63,6 @@ export interface Decision {
   readonly state: ResourceState;
   /** When to decide again if nothing happens; null if only an event can change it. */
   readonly againInMs: number | null;
-}
-
-const memoryUnknownMiB = 4_096;
-
-export function defaultLimits(coresOfMachine: number, memoryMiB: number | null): Limits {
-  return {
-    cores: Math.max(1, coresOfMachine - 1),
-    coresInUse: 0,
-    shareOfTime: 100,
-    idleAfterSeconds: 15,
-    memoryMiB: Math.max(512, Math.floor((memoryMiB ?? memoryUnknownMiB) / 4)),
-    storageMiB: 1_024,
-    uploadMiBPerDay: 10_240,
-    downloadMiBPerDay: 10_240,
-    onBattery: false,
-    onMetered: false,
-    whenBusy: 'yield',
-    schedule: [],
-    jobs: 'all',
-    follow: [],
-    never: [],
-  };
 }
 
 export const silentMachine: MachineSignals = {

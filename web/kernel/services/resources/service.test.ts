@@ -16,7 +16,7 @@ import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { defaultLimits } from './decide.ts';
+import { defaultLimits } from '../../protocol/default-limits.ts';
 import { resourcesService } from './service.ts';
 
 interface TabOptions {

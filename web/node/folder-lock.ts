@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { open } from 'lmdb';
 
-/** Returns the function that unlocks. @throws Error if another process holds the lock */
-export function lockFolder(folder: string): () => void {
+/** The function that unlocks, or else the id of the process that holds the lock. */
+export function lockFolder(folder: string): { readonly unlock?: () => void; readonly holder?: number } {
   // A database of its own, because an open reader keeps LMDB from reusing pages.
   const database = open({ path: join(folder, 'owner.mdb'), overlappingSync: false });
   database.readerCheck();
@@ -13,8 +13,8 @@ export function lockFolder(folder: string): () => void {
     void database.close();
   };
   const pids = [...database.readerList().matchAll(/^\s*(\d+)\s/gm)].map(([, pid]) => Number(pid));
-  const other = pids.find((pid) => pid !== process.pid);
-  if (other === undefined) return unlock;
+  const holder = pids.find((pid) => pid !== process.pid);
+  if (holder === undefined) return { unlock };
   unlock();
-  throw new Error(`another store (process ${other}) is using it`);
+  return { holder };
 }
