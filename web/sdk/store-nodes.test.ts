@@ -115,19 +115,21 @@ test('a full store node is not counted as a copy, and catches up once it has roo
 test.each(['room', 'a second donor'])(
   'a lone donor announces no result that a full store node refuses, until there is %s',
   async (relief) => {
-    const net = await open('backpressure', 8);
+    const script = (index: number) => ({ ms: 100, value: String(index).padEnd(100_000) });
+    const net = await TestNetwork.open('backpressure', { groups: 0, size: 8, script });
     const store = await startStore(net);
     const submitter = await join(net, 'submitter');
-    const { id } = await net.map(5, {}, submitter);
+    const { id } = await net.map(20, {}, submitter);
     await net.kill([submitter]);
-    await net.setLimits([store], { storageMiB: 0 });
+    await net.setLimits([store], { storageMiB: 1 });
     await join(net, 'donor', true);
     const job = await net.settle((await join(net, 'reader')).lull.find(id));
     await net.eventually(() => job.reason === noStorageReason);
     await net.clock.advance(120_000);
-    expect([job.reason, job.progress.committed]).toEqual([noStorageReason, 0]);
+    expect(job.reason).toBe(noStorageReason);
+    expect(job.progress.committed).toBeLessThanOrEqual(10);
     await (relief === 'room' ? net.setLimits([store], { storageMiB: 100 }) : join(net, 'second', true));
-    expect(await net.settle(job.values())).toEqual(tripled(5));
+    expect((await net.settle(job.values())).map(Number)).toEqual([...Array(20).keys()]);
   },
 );
 

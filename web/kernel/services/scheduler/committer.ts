@@ -14,6 +14,7 @@ import { membershipContract, type Member } from '../../protocol/contracts/member
 import type { EventBody } from '../../protocol/event.ts';
 import { noStorageReason } from '../../protocol/exclusions.ts';
 import { checkingOf, isChecked, type JobManifest } from '../../protocol/job-manifest.ts';
+import { isStoreNode } from '../../protocol/offer.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
 import { copyObjectToStores, isOutOfRoom } from '../../store-copies.ts';
@@ -197,7 +198,7 @@ export class Committer {
       const view = await this.context.ask(membershipContract, 'members', 'query', {});
       const members = view.ok ? view.value.body.members : [];
       const keeps = ({ store, offer }: Member) => store !== null && offer?.storage.keeps === true;
-      if (!members.some((member) => member.identity !== self.identity && keeps(member))) {
+      if (!members.some((member) => member.identity !== self.identity && keeps(member) && !isStoreNode(member.offer))) {
         // A submitter who is here reads the result, and a shard's results get their second copy when it is delivered.
         const isUnattended = !this.isSharded(job) && !members.some(({ identity }) => identity === submitter);
         const status = await this.#copyToStoreNode(object, bytes, isUnattended);
