@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { cpus } from 'node:os';
 import type { Page } from '@playwright/test';
 import { reasonCodes, reasonHere, reasonThere, type ReasonCode } from '../web/kernel/protocol/reasons.ts';
-import { busyCode, expect, submitRange, test } from './harness/cluster.ts';
+import { busyCode, expect, submitRange, test, waitingCode } from './harness/cluster.ts';
 import { hideableTab } from './harness/hideable.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 import type { Metrics } from '../web/sdk/types.ts';
@@ -161,7 +161,14 @@ test(
 test('a slow page, the last parts and other programs are named while work runs', { tag: '@alone' }, async ({ cluster }) => {
   const { page } = await politeDonor(cluster);
   // One core also beside the person: else the way to the button would stop all there is to finish.
-  await donate(page, { cores: 1, coresInUse: 1, idleAfterSeconds: 0.3, whenBusy: 'yield' });
+  await donate(page, { cores: 1, coresInUse: 1, idleAfterSeconds: 0.3 });
+  await submitRange(page, 'The last part', waitingCode(8_000), 1);
+  await page.waitForFunction(() => globalThis.lull.metrics().running.some((run) => run.phase === 'running'));
+  await page.getByRole('button', { name: 'Finish current parts, then stop' }).click();
+  await said(page, 'finishing');
+  await expect.poll(() => reasonOf(page), { timeout: 30_000 }).toBe('not-donating');
+
+  await donate(page, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'yield' });
   const job = await submitRange(page, 'In the way', busyCode(10), 1_000_000);
   const works = () =>
     page.waitForFunction(() => globalThis.lull.metrics().running.some((run) => run.phase === 'running' && run.finished > 0), undefined, {
@@ -179,11 +186,6 @@ test('a slow page, the last parts and other programs are named while work runs',
     });
     await said(page, 'slow-page', 3_000);
   }).toPass({ timeout: 45_000 });
-  await works();
-  await page.getByRole('button', { name: 'Finish current parts, then stop' }).click();
-  await said(page, 'finishing');
-  await expect.poll(() => reasonOf(page), { timeout: 30_000 }).toBe('not-donating');
-  await donate(page, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'yield' });
   await works();
   const others: ChildProcess[] = [];
   try {
