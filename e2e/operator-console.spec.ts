@@ -51,8 +51,12 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await look('reports');
     });
 
+    const counter = 'export const onCall = (_, state) => (state.calls = (state.calls ?? 0) + 1);';
+    const host = () => user.evaluate((code) => globalThis.lull.host(code, { name: 'Mine' }).then(() => 'hosted', String), counter);
+    const callMine = () => user.evaluate(() => globalThis.lull.app(globalThis.lull.apps()[0]!.id).call(0).catch(String));
+    const problemOfMine = () => user.evaluate(() => globalThis.lull.apps()[0]!.problem);
+
     await test.step('hosting needs a credential', async () => {
-      const host = () => user.evaluate(() => globalThis.lull.host(() => 1, { name: 'Mine' }).then(() => 'hosted', String));
       await press('Access');
       await press('Restrict');
       await page.getByLabel('How to get a credential').fill('Ask in room 4.');
@@ -63,8 +67,32 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await expect.poll(host).toBe('hosted');
       await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeVisible();
       await look('access');
+    });
+
+    await test.step('without the credential the app is suspended, and goes on once its code is approved', async () => {
+      await expect.poll(callMine).toBe(1);
       await page.getByRole('button', { name: 'Revoke' }).click();
       await press('Revoke it');
+      await expect.poll(problemOfMine).toContain('Suspended');
+      expect(await callMine()).toContain('Suspended');
+      await press('Code');
+      await page.getByLabel('Hash of the code').fill(await host());
+      await page.getByLabel('Note').fill('A counter');
+      await press('Approve');
+      await expect.poll(callMine).toBe(2);
+    });
+
+    await test.step('a minimum version forces its upgrade', async () => {
+      const id = await user.evaluate(() => globalThis.lull.apps()[0]!.id);
+      await page.getByLabel('App', { exact: true }).fill(id);
+      await page.getByLabel('Minimum version').fill('2');
+      await press('Require');
+      await expect.poll(problemOfMine).toContain('requires version 2');
+      expect(await callMine()).toContain('requires version 2');
+      await look('code');
+      await user.evaluate(([app, code]) => globalThis.lull.app(app).upgrade(code), [id, counter] as const);
+      await expect.poll(callMine).toBe(3);
+      await user.evaluate((app) => globalThis.lull.app(app).end(), id);
       await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeHidden();
     });
 

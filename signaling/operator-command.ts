@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nameOf } from '../web/kernel/lib/names.ts';
+import { noteCharsMax, withApproval, withMinimumVersion, withoutApproval, type CodePolicy } from '../web/kernel/protocol/code-policy.ts';
 import {
   deniedKinds,
   reportReasons,
@@ -11,7 +12,7 @@ import {
   type DenyEntry,
   type DenyList,
 } from '../web/kernel/protocol/deny-list.ts';
-import { denyListKind } from '../web/kernel/protocol/operator-lists.ts';
+import { codePolicyKind, denyListKind, type ListKind, type Versioned } from '../web/kernel/protocol/operator-lists.ts';
 import {
   closeList,
   openList,
@@ -28,11 +29,15 @@ import {
 
 export const usage = `lull operator <command>, with OPERATOR_DIRECTORY set:
 
-  key                               makes the key that signs the deny list
+  key                               makes the key that signs the lists
   reports                           what donors have reported, the most reported first
   list                              what is denied now
   deny job|code|identity <id> <why> denies it: everybody concerned reads the reason
   allow <id>                        takes it off the list
+  policy                            approved code, and the minimum versions of apps
+  approve <hash> [note]             lets anybody run this JavaScript without a credential
+  unapprove <hash>                  withdraws the approval
+  min-version <app> <version>       the app takes no calls below this version; 1 lifts that
 
 The page /operator of the site does the same with operator.key, and also manages apps and credentials.`;
 
@@ -46,23 +51,47 @@ export interface Surroundings {
 /** @throws Error whose message is for a person */
 export async function operatorCommand(args: readonly string[], { directory, say, now }: Surroundings): Promise<void> {
   const [command = '', ...rest] = args;
-  if (!['key', 'reports', 'list', 'deny', 'allow'].includes(command)) throw new Error(usage);
+  if (!['key', 'reports', 'list', 'deny', 'allow', 'policy', 'approve', 'unapprove', 'min-version'].includes(command))
+    throw new Error(usage);
   if (directory === undefined || directory === '')
     throw new Error(`OPERATOR_DIRECTORY is not set: where the key, the list and the reports are.`);
+  const changeList = async (entriesOf: (entries: readonly DenyEntry[]) => DenyEntry[]) =>
+    showList(await change(denyListKind, directory, now, ({ entries }) => ({ entries: entriesOf(entries) })), say);
+  const changePolicy = async (changesOf: (policy: CodePolicy) => Partial<CodePolicy>) =>
+    showPolicy(await change(codePolicyKind, directory, now, changesOf), say);
   switch (command) {
     case 'key':
       return makeKey(directory, say);
     case 'reports':
       return showReports(directory, say);
     case 'list':
-      return showList(await listIn(directory), say);
+      return showList(await listIn(denyListKind, directory), say);
+    case 'policy':
+      return showPolicy(await listIn(codePolicyKind, directory), say);
+    case 'approve': {
+      const [hash, note] = [idIn(rest[0]), rest.slice(1).join(' ').trim()];
+      if (note.length > noteCharsMax) throw new Error(`A note has at most ${noteCharsMax} characters.`);
+      return changePolicy((policy) => withApproval(policy, hash, note));
+    }
+    case 'unapprove': {
+      const hash = idIn(rest[0]);
+      return changePolicy((policy) => {
+        if (!policy.approved.some((entry) => entry.hash === hash)) throw new Error('That code is not approved.');
+        return withoutApproval(policy, hash);
+      });
+    }
+    case 'min-version': {
+      const [app, version = ''] = [idIn(rest[0]), rest[1]];
+      if (!/^[1-9]\d{0,8}$/.test(version)) throw new Error('A version is a whole number from 1 on.');
+      return changePolicy((policy) => withMinimumVersion(policy, app, Number(version)));
+    }
     case 'deny': {
       const entry = entryOf(rest);
-      return change(directory, now, say, (entries) => [...entries.filter(({ id }) => id !== entry.id), entry]);
+      return changeList((entries) => [...entries.filter(({ id }) => id !== entry.id), entry]);
     }
     default: {
       const id = idIn(rest[0]);
-      return change(directory, now, say, (entries) => {
+      return changeList((entries) => {
         const left = entries.filter((entry) => entry.id !== id);
         if (left.length === entries.length) throw new Error('That is not on the list.');
         return left;
@@ -87,28 +116,28 @@ async function makeKey(directory: string, say: Surroundings['say']): Promise<voi
   );
 }
 
-async function listIn(directory: string): Promise<DenyList> {
-  const text = await textOf(join(directory, denyListKind.file));
-  if (text === undefined) return denyListKind.empty;
-  const opened = openList(denyListKind, text, await publicKeyIn(directory));
+async function listIn<List extends Versioned>(kind: ListKind<List>, directory: string): Promise<List> {
+  const text = await textOf(join(directory, kind.file));
+  if (text === undefined) return kind.empty;
+  const opened = openList(kind, text, await publicKeyIn(directory));
   if ('problem' in opened) throw new Error(opened.problem);
   return opened.list;
 }
 
-async function change(
+async function change<List extends Versioned>(
+  kind: ListKind<List>,
   directory: string,
   now: Surroundings['now'],
-  say: Surroundings['say'],
-  entriesOf: (entries: readonly DenyEntry[]) => DenyEntry[],
-): Promise<void> {
+  changesOf: (list: List) => Partial<List>,
+): Promise<List> {
   const seed = await textOf(join(directory, secretFile));
   if (seed === undefined) throw new Error(`There is no ${secretFile} in ${directory}, and only that signs a list.`);
   const key = signingKey(seedOf(seed));
   if (key.identity !== (await publicKeyIn(directory))) throw new Error(`${secretFile} and ${publicFile} are of different keys.`);
-  const before = await listIn(directory);
-  const list: DenyList = { v: 1, version: before.version + 1, signedAt: now(), entries: entriesOf(before.entries) };
-  await writeWhole(join(directory, denyListKind.file), closeList(list, key));
-  showList(list, say);
+  const before = await listIn(kind, directory);
+  const list = { ...before, ...changesOf(before), version: before.version + 1, signedAt: now() };
+  await writeWhole(join(directory, kind.file), closeList(kind, list, key));
+  return list;
 }
 
 function entryOf([what, id, ...reason]: readonly string[]): DenyEntry {
@@ -134,11 +163,17 @@ function showList({ version, signedAt, entries }: DenyList, say: Surroundings['s
   for (const { what, id, reason } of entries) say(`${what.padEnd(8)} ${id}  ${plain(reason)}`);
 }
 
+function showPolicy({ approved, minimumVersions }: CodePolicy, say: Surroundings['say']): void {
+  if (approved.length + minimumVersions.length === 0) say('No code is approved, and no app has a minimum version.');
+  for (const { hash, note } of approved) say(`approved    ${hash}  ${plain(note)}`.trim());
+  for (const { app, version } of minimumVersions) say(`min-version ${app}  ${version}`);
+}
+
 async function showReports(directory: string, say: Surroundings['say']): Promise<void> {
   const text = (await textOf(join(directory, reportsFile))) ?? '';
   const reports = text.split('\n').flatMap((line) => openReport(line) ?? []);
   if (reports.length === 0) return say('Nobody has reported anything.');
-  const denied = new Set((await listIn(directory)).entries.map(({ id }) => id));
+  const denied = new Set((await listIn(denyListKind, directory)).entries.map(({ id }) => id));
   for (const of of reportsByJob(reports)) {
     const { job, name, submitter, codeHash } = of[0]!;
     const mark = denied.has(job) || denied.has(codeHash) || denied.has(submitter) ? ' (denied)' : '';

@@ -1,11 +1,11 @@
 // Where tabs deal with the operator of the site. They fetch the signed lists and hand in reports, which are only written to a file.
 //
-//   GET /deny-list.json, /access-list.json   the signed list, or null
+//   GET /deny-list.json and the other lists  the signed list, or null
 //   POST /reports                            204 taken (or here already) · 400, 403 never · 429, 503 later
 //
 // For the operator's console, which signs each request (403 otherwise):
 //
-//   PUT /deny-list.json, /access-list.json   204 taken · 409 not the next version · 400, 413, 503
+//   PUT /deny-list.json and the other lists  204 taken · 409 not the next version · 400, 413, 503
 //   GET /reports                             one signed report a line
 import { appendFile, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';

@@ -4,16 +4,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { identityId, isHex64, type IdentityId } from '../web/kernel/lib/ids.ts';
 import { bytesOfHex, hexOf } from '../web/kernel/lib/bytes.ts';
-import {
-  denyListStatement,
-  parseSignedText,
-  readDenyList,
-  readReport,
-  reportStatement,
-  signedText,
-  type DenyList,
-  type Report,
-} from '../web/kernel/protocol/deny-list.ts';
+import { parseSignedText, readReport, reportStatement, signedText, type Report } from '../web/kernel/protocol/deny-list.ts';
 import type { ListKind, Versioned } from '../web/kernel/protocol/operator-lists.ts';
 import { encodeWire } from '../web/kernel/lib/wire-codec.ts';
 import { denyListBytesMax } from '../web/kernel/limits.ts';
@@ -72,11 +63,11 @@ export function openList<List extends Versioned>(
 }
 
 /** Signs a list. @throws Error whose message is one line for a person, if the list is too large */
-export function closeList(list: DenyList, key: SigningKey): string {
+export function closeList<List extends Versioned>(kind: ListKind<List>, list: List, key: SigningKey): string {
   const bytes = encodeWire(list);
-  if (bytes.length > denyListBytesMax || readDenyList(bytes) === undefined)
+  if (bytes.length > denyListBytesMax || kind.read(bytes) === undefined)
     throw new Error('The list is longer than tabs take: allow again what is long gone.');
-  return `${signedText({ bytes, signature: key.sign(denyListStatement(bytes)) })}\n`;
+  return `${signedText({ bytes, signature: key.sign(kind.statement(bytes)) })}\n`;
 }
 
 /** The report in a line of JSON; undefined if it is malformed or its reporter did not sign it. */

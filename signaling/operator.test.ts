@@ -56,6 +56,19 @@ function reportBy(who: number, changes: Record<string, unknown> = {}, signer = w
 }
 
 describe('the operator by hand', () => {
+  test('approves code and sets minimum versions, in a list that older tabs never read', async () => {
+    await operator('key');
+    await operator('approve', code, 'The', 'poll');
+    await operator('min-version', `https://lull.example/apps/${job}`, '3');
+    expect((await operator('policy')).split('\n')).toEqual([`approved    ${code}  The poll`, `min-version ${job}  3`]);
+    expect(await operator('list')).toBe('Nothing was ever denied.');
+    for (const version of ['', '0', '1.5', 'two']) await expect(operator('min-version', job, version)).rejects.toThrow('whole number');
+    await expect(operator('approve', code, 'x'.repeat(101))).rejects.toThrow('at most 100');
+    await expect(operator('unapprove', job)).rejects.toThrow('not approved');
+    await operator('unapprove', code);
+    expect(await operator('min-version', job, '1')).toContain('No code is approved');
+  });
+
   test('makes one key, whose secret nobody else may read, and signs lists with it, each one version on', async () => {
     expect(await operator('key')).toContain(`The public key is ${await publicKeyIn(directory)}.`);
     expect((await stat(join(directory, 'operator.key'))).mode & 0o077).toBe(0);

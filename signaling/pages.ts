@@ -67,6 +67,7 @@ export class Pages {
     switch (path) {
       case '/deny-list.json':
       case '/access-list.json':
+      case '/code-policy.json':
         void (operator?.lists.get(path)?.text() ?? Promise.resolve('null')).then((list) =>
           this.#text(request, response, 200, `${list}\n`, 'application/json; charset=utf-8'),
         );

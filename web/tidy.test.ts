@@ -261,7 +261,7 @@ const recorded = {
   version: 1,
   hashes: {
     apps: '57ec17ef7095adcc',
-    abuse: 'a3b4f32f71d6bb1f',
+    abuse: 'b3ecb11e4fc16cc5',
     blocks: '7fdc24a27dcf7091',
     directory: 'b6fb30d74ef16752',
     executor: '4ff37233669519d5',

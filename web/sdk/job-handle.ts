@@ -315,7 +315,9 @@ export class JobHandle implements Job {
   }
   async resume(): Promise<void> {
     await this.#set({ paused: false });
-    await this.#until(({ state }) => state !== 'paused');
+    // A job that is paused for a reason was suspended by the operator, and stays so.
+    await this.#until(({ state, reason }) => state !== 'paused' || reason !== '');
+    if (this.state === 'paused') throw new LullError('refused', this.reason);
   }
   async cancel(): Promise<void> {
     await this.#set({ cancelled: true });

@@ -158,7 +158,7 @@ class Terminal {
             throw new UsageError(`${pythonReduceRefusal} Leave out --reduced, or open the job on the site.`);
           if (command.partial) this.#waiting.abort();
           else if (job.state === 'paused')
-            this.#say(`The job is paused: "lull resume ${job.id}" lets it go on, and --partial prints what is finished.`);
+            this.#say(job.reason || `The job is paused: "lull resume ${job.id}" lets it go on, and --partial prints what is finished.`);
           return this.#collect(job);
         case 'logs':
           await this.#printLogs(job);

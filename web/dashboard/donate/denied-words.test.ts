@@ -10,6 +10,7 @@ const state = (changes: Partial<DeniedState> = {}): DeniedState => ({
   signedAt: Date.UTC(2026, 0, 1, 12),
   entries: [],
   access: null,
+  policy: null,
   refused: [],
   reportsWaiting: 0,
   ...changes,

@@ -30,7 +30,7 @@ export function Actions({ job, mine }: { job: Job; mine: boolean }) {
             Pause
           </button>
         ) : null}
-        {open && job.state === 'paused' ? (
+        {open && job.state === 'paused' && job.reason === '' ? (
           <button type="button" className="btn ghost" disabled={busy} onClick={() => run(() => job.resume())}>
             Resume
           </button>

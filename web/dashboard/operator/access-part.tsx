@@ -67,8 +67,8 @@ function Rules({ list, change }: Props) {
           onNo={close}
         >
           <p>
-            Tabs also delete the {asked === 'host' ? 'apps' : 'jobs and results'} they already hold for people without one, so give out
-            credentials first, also to this browser’s own identity.
+            Existing {asked === 'host' ? 'apps' : 'jobs'} of people without one are suspended, this browser’s own too. Nothing is deleted:
+            they go on once you give a credential or open the site again.
           </p>
           <Field
             label="How to get a credential"
@@ -148,7 +148,7 @@ function Credentials({ list, change }: Props) {
           yes={() => change((before) => ({ credentials: others(before, revoking) })).then(close)}
           onNo={close}
         >
-          <p>Tabs stop the jobs and apps that needed it, and delete their data.</p>
+          <p>The jobs and apps that needed it are suspended. Their data is kept.</p>
         </Confirm>
       )}
     </section>

@@ -8,13 +8,14 @@ import { Heading } from '../shell/router.tsx';
 import { UsageSums } from '../usage/statement.tsx';
 import { AccessPart } from './access-part.tsx';
 import { AppsPart } from './apps-part.tsx';
+import { PolicyPart } from './policy-part.tsx';
 import { ReportsPart } from './reports-part.tsx';
 import type { OperatorSession } from './source.ts';
 
 /** Outlasts a look at another page of the site, but not a reload. */
 const useUnlocked = create<{ readonly session: OperatorSession | null }>(() => ({ session: null }));
 
-const parts = ['Reports', 'Apps', 'Access'] as const;
+const parts = ['Reports', 'Apps', 'Access', 'Code'] as const;
 const keyFileBytesMax = 1_024;
 
 export function OperatorPage() {
@@ -62,6 +63,7 @@ export function OperatorPage() {
       {part === 'Reports' ? <ReportsPart session={session} entries={denied.entries} /> : null}
       {part === 'Apps' ? <AppsPart session={session} denied={denied} /> : null}
       {part === 'Access' ? <AccessPart session={session} access={denied.access} /> : null}
+      {part === 'Code' ? <PolicyPart session={session} policy={denied.policy} /> : null}
       <UsageSums />
     </>
   );

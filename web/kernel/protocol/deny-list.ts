@@ -4,7 +4,6 @@ import * as v from 'valibot';
 import { bytesOfHex, hexOf } from '../lib/bytes.ts';
 import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
 import { denyEntriesMax, denyListBytesMax, reportBytesMax } from '../limits.ts';
-import { whyNotAllowed, type Access } from './access-list.ts';
 import { amount, bytes, hashSchema, identityIdSchema, jobIdSchema, listOf, positive, text } from './schemas.ts';
 
 export const deniedKinds = ['job', 'code', 'identity'] as const;
@@ -117,25 +116,22 @@ interface Work {
   readonly submitter: string;
 }
 
-/** What the operator does not allow: the entries of the deny list, and the work of those who lack a credential. */
+/** The entries of the deny list. */
 export class Denied {
   readonly #reasons: ReadonlyMap<string, string>;
 
-  constructor(
-    entries: readonly DenyEntry[],
-    private readonly access: Access = { operator: null, access: null },
-  ) {
+  constructor(entries: readonly DenyEntry[]) {
     this.#reasons = new Map(entries.map(({ what, id, reason }) => [`${what} ${id}`, reason]));
   }
 
   /** Why this job is denied, as a sentence for whoever reads its page; undefined if it is not. */
   whyJob(job: Work): string | undefined {
-    return this.#listed(job, 'job') ?? whyNotAllowed(this.access, job.submitter, 'submit');
+    return this.#listed(job, 'job');
   }
 
   /** An app is denied by an entry of the kind 'job' with its id. */
   whyApp(app: Work): string | undefined {
-    return this.#listed(app, 'app') ?? whyNotAllowed(this.access, app.submitter, 'host');
+    return this.#listed(app, 'app');
   }
 
   whyIdentity(identity: string): string | undefined {

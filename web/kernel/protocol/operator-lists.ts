@@ -1,7 +1,8 @@
-// The lists that the operator signs. Tabs, the server and the console handle both in the same way.
+// The lists that the operator signs. Tabs, the server and the console handle all of them in the same way.
 import * as v from 'valibot';
 import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
 import { accessListSchema, type AccessList } from './access-list.ts';
+import { codePolicySchema, type CodePolicy } from './code-policy.ts';
 import { denyListStatement, readDenyList, type DenyList } from './deny-list.ts';
 
 export interface Versioned {
@@ -14,7 +15,7 @@ export interface ListKind<List extends Versioned = Versioned> {
   /** Its name in the operator's directory, and its path on the site. */
   readonly file: string;
   /** Its name in the abuse service's contract and in a tab's store. */
-  readonly resource: 'list' | 'access';
+  readonly resource: 'list' | 'access' | 'policy';
   /** What holds before the first one is signed. */
   readonly empty: List;
   /** What the operator's key signs. */
@@ -44,7 +45,19 @@ export const accessListKind: ListKind<AccessList> = {
   },
 };
 
-export const listKinds: readonly ListKind[] = [denyListKind, accessListKind];
+export const codePolicyKind: ListKind<CodePolicy> = {
+  name: 'code policy',
+  file: 'code-policy.json',
+  resource: 'policy',
+  empty: { v: 1, version: 0, signedAt: 0, approved: [], minimumVersions: [] },
+  statement: (list) => encodeWire(['lull code policy v1', list]),
+  read(list) {
+    const parsed = v.safeParse(codePolicySchema, decodeWire(list));
+    return parsed.success ? parsed.output : undefined;
+  },
+};
+
+export const listKinds: readonly ListKind[] = [denyListKind, accessListKind, codePolicyKind];
 
 /** The console proves each request with this header: the time, a space, and its signature over `requestStatement` in hex. */
 export const proofHeader = 'lull-operator';

@@ -4,7 +4,8 @@ import { failure, success } from '../lib/outcome.ts';
 import type { OperatorDesk } from '../platform.ts';
 import { denyListStatement, readReport, type DenyEntry, type Report, type SignedDenyList } from '../protocol/deny-list.ts';
 import type { AccessList } from '../protocol/access-list.ts';
-import { accessListKind, type ListKind } from '../protocol/operator-lists.ts';
+import type { CodePolicy } from '../protocol/code-policy.ts';
+import { accessListKind, codePolicyKind, type ListKind } from '../protocol/operator-lists.ts';
 import { testSigner } from './test-crypto.ts';
 
 const signer = testSigner('the operator');
@@ -21,11 +22,17 @@ export async function signedAccess(list: Partial<AccessList>, by = signer): Prom
   return { bytes, signature: await by.sign(accessListKind.statement(bytes)) };
 }
 
+export async function signedPolicy(list: Partial<CodePolicy>): Promise<SignedDenyList> {
+  const bytes = encodeWire({ ...codePolicyKind.empty, ...list });
+  return { bytes, signature: await signer.sign(codePolicyKind.statement(bytes)) };
+}
+
 export class MadeUpDesk implements OperatorDesk {
   readonly key = operatorKey;
   /** What the server hands out. */
   list: SignedDenyList | null = null;
   access: SignedDenyList | null = null;
+  policy: SignedDenyList | null = null;
   /** The server cannot be reached. */
   away = false;
   readonly reports: Report[] = [];

@@ -1,6 +1,7 @@
 // What the site's operator has denied, and what this person reports to the operator.
 import * as v from 'valibot';
 import { accessListSchema } from '../access-list.ts';
+import { codePolicySchema } from '../code-policy.ts';
 import { contract, operation } from '../contract.ts';
 import { denyEntriesMax } from '../../limits.ts';
 import { denyEntrySchema, reportReasonSchema, reportWordsMax, signedDenyListSchema } from '../deny-list.ts';
@@ -27,6 +28,8 @@ export const deniedSchema = v.strictObject({
   entries: listOf(denyEntrySchema, denyEntriesMax),
   /** null while the operator has signed none: everybody may submit and host. */
   access: v.nullable(accessListSchema),
+  /** null while the operator has signed none. */
+  policy: v.nullable(codePolicySchema),
   /** The latest last. */
   refused: listOf(refusedListSchema, refusedListsMax),
   /** Reports that could not be handed in yet. */
@@ -46,7 +49,8 @@ export const abuseContract = contract({
   resources: {
     list: signedList,
     access: signedList,
-    /** Fetches both lists from the server now: the operator has just changed one. */
+    policy: signedList,
+    /** Fetches all lists from the server now: the operator has just changed one. */
     lists: { update: operation('local', empty, empty) },
     reports: {
       /**

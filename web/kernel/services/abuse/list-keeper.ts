@@ -1,4 +1,4 @@
-// The deny list or access list that counts in this tab: the newest one that the operator has signed. It is kept over restarts.
+// The version of one of the operator's lists that counts in this tab: the newest one that the operator has signed. It is kept over restarts.
 import * as v from 'valibot';
 import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';

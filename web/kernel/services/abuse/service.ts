@@ -1,4 +1,4 @@
-// Keeps the operator's deny list and access list, and sends donors' reports to the operator. A list comes from the server or from other
+// Keeps the operator's signed lists, and sends donors' reports to the operator. A list comes from the server or from other
 // tabs, and is believed only because it is signed. The ledger, blocks, apps and the kernel enforce them.
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
@@ -11,7 +11,7 @@ import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { neverMax, resourcesContract } from '../../protocol/contracts/resources.ts';
 import { reportStatement, type Report, type SignedDenyList } from '../../protocol/deny-list.ts';
-import { accessListKind, denyListKind, type ListKind, type Versioned } from '../../protocol/operator-lists.ts';
+import { accessListKind, codePolicyKind, denyListKind, type ListKind, type Versioned } from '../../protocol/operator-lists.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
 import { Gossip } from './gossip.ts';
 import { ListKeeper } from './list-keeper.ts';
@@ -31,7 +31,8 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
   const outbox = operator === undefined ? undefined : new Outbox(context.platform, operator, () => publish());
   const denyList = follow(denyListKind);
   const accessList = follow(accessListKind);
-  const lists = [denyList, accessList];
+  const codePolicy = follow(codePolicyKind);
+  const lists = [denyList, accessList, codePolicy];
 
   /** Keeps one list up to date, from the server and from other tabs. */
   function follow<List extends Versioned>(kind: ListKind<List>) {
@@ -67,6 +68,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
     signedAt: denyList.keeper?.list?.signedAt ?? 0,
     entries: denyList.keeper?.list?.entries ?? [],
     access: accessList.keeper?.list ?? null,
+    policy: codePolicy.keeper?.list ?? null,
     refused: [...(denyList.keeper?.refused ?? [])],
     reportsWaiting: outbox?.waiting ?? 0,
   });
@@ -74,7 +76,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
   function publish(): void {
     if (!running) return;
     const now = state();
-    const stamp = `${now.version} ${now.access?.version ?? 0} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
+    const stamp = `${lists.map(({ keeper }) => keeper?.version).join()} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
     if (stamp === published) return;
     published = stamp;
     context.publish('denied', now);
@@ -93,6 +95,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
     handlers: {
       list: denyList.handlers,
       access: accessList.handlers,
+      policy: codePolicy.handlers,
       lists: { update: () => fetchLists().then(() => ({})) },
       reports: {
         create: async ({ job, reason, words, submitter: theirs }) => {

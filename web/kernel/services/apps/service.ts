@@ -14,13 +14,13 @@ import { appsContract, appsMax } from '../../protocol/contracts/apps.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
-import { Denied, nothingDenied } from '../../protocol/deny-list.ts';
 import { WithBuffers, type Call, type ServiceFactory } from '../../service.ts';
 import { batchBytesMax, Caller } from './caller.ts';
 import { Cores } from './cores.ts';
 import { Keeper, type KeeperNeeds } from './keeper.ts';
 import { hasEnded, membersOf, opened, replacedState, revised, toldOf, type KnownApp } from './known.ts';
 import { AppObjects } from './objects.ts';
+import { OperatorRules } from './operator-rules.ts';
 import { Owner } from './owner.ts';
 import { olderMember, Primaries, type Redirect } from './primaries.ts';
 import { Registry } from './registry.ts';
@@ -40,19 +40,23 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   const promised = new Set<AppId>();
   const cancels: Cancel[] = [];
   let resources: ResourceState | undefined;
-  let denied = nothingDenied;
   let looking: Cancel | undefined;
   let findOwnAt = -Infinity;
 
-  const whyDenied = ({ id, manifest: { codeHash, owner } }: KnownApp) => denied.whyApp({ id, codeHash, submitter: owner });
+  const rules = new OperatorRules();
+  const whyDenied = (app: KnownApp) => rules.whyNotRun(app);
 
-  const hindrance: KeeperNeeds['hindrance'] = ({ id, manifest: { owner } }) => {
+  const hindrance: KeeperNeeds['hindrance'] = (app) => {
+    const {
+      id,
+      manifest: { owner },
+    } = app;
     if (resources === undefined) return 'busy';
     const { donating, finishing, workersAllowed, anyway, limits } = resources;
     const isWelcome =
       owner === self.identity || (!limits.never.includes(owner) && (limits.jobs === 'all' || limits.follow.includes(owner)));
     if (!donating || finishing || !isWelcome || limits.never.includes(id)) return 'leaving';
-    return workersAllowed === 0 || anyway?.alone === true ? 'busy' : undefined;
+    return workersAllowed === 0 || anyway?.alone === true || whyDenied(app) !== undefined ? 'busy' : undefined;
   };
 
   const cores = new Cores(clock);
@@ -72,7 +76,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   };
   const registry: Registry = new Registry(context, onLearned, () => changed());
   const primaries = new Primaries(clock, registry);
-  const owner = new Owner(context, registry, primaries, whyDenied);
+  const owner = new Owner(context, registry, primaries, (app) => rules.whyNotHosted(app));
 
   const changed = () => {
     primaries.changed();
@@ -84,7 +88,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         standing: app.standing,
         here: kept.has(app.id),
         answered: kept.get(app.id)?.replica.answeredHere ?? 0,
-        problem: whyDenied(app) ?? registry.problemOf(app),
+        problem: rules.whyNotCalled(app) ?? registry.problemOf(app),
       })),
     });
   };
@@ -115,7 +119,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     const { awaited } = primaries;
     for (const app of registry.all) if (awaited.has(app.id)) void registry.refresh(app);
     for (const [id, keeper] of kept)
-      if (registry.get(id) === undefined || whyDenied(keeper.app) !== undefined || keeper.isSpare) giveUp(id);
+      if (registry.get(id) === undefined || rules.whyDenied(keeper.app) !== undefined || keeper.isSpare) giveUp(id);
       else keeper.look();
   };
 
@@ -124,7 +128,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     const keeper = kept.get(id);
     if (keeper?.isHopeless) throw new FaultError('refused', keeper.problem);
     const primary = keeper?.replica.log.primary ?? registry.get(id)?.standing?.primary ?? null;
-    return { primary: primary === self.peer ? null : primary, why: keeper?.problem ?? '' };
+    return { primary: primary === self.peer ? null : primary, why: keeper === undefined ? '' : (whyDenied(keeper.app) ?? keeper.problem) };
   };
 
   const keptForOwner = (id: AppId, { identity }: Call): Keeper | undefined => {
@@ -132,6 +136,11 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     if (keeper !== undefined && keeper.app.manifest.owner !== identity)
       throw new FaultError('refused', 'Only the owner of an app may do that.');
     return keeper;
+  };
+
+  const whyNotCalled = (id: AppId) => {
+    const known = registry.get(id);
+    return known && rules.whyNotCalled(known);
   };
 
   const checkCalls = async (app: AppId, calls: Calls) => {
@@ -215,8 +224,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       },
       calls: {
         create: async ({ app, call, pass }, { buffers }) => {
-          const known = registry.get(app);
-          const denial = known && whyDenied(known);
+          const denial = whyNotCalled(app);
           if (denial !== undefined) throw new FaultError('refused', denial);
           const caller = callers.get(app) ?? new Caller(app, context, registry, primaries);
           callers.set(app, caller);
@@ -228,6 +236,9 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
           await checkCalls(app, calls);
           if (pass !== undefined && !(await signer.verify(pass.key, passStatement(app, calls.identity), pass.signature)))
             throw new FaultError('refused', 'That pass was made for somebody else.');
+          // Not a refusal, which would promise that no earlier attempt of these calls was applied.
+          const why = whyNotCalled(app);
+          if (why !== undefined) return { answers: null, primary: null, why };
           const answers = await kept.get(app)?.replica.submit(calls, pass?.key);
           if (answers instanceof FaultError) throw answers;
           if (answers === undefined) return { answers: null, ...redirect(app) };
@@ -278,7 +289,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
           registry.abroad = neighbours.filter(({ up }) => up).map(({ members }) => members.map(({ peer }) => peer));
         }),
         context.watch(abuseContract, 'denied', (state) => {
-          denied = new Denied(state.entries, state);
+          rules.update(state);
           changed();
         }),
         context.watch(resourcesContract, 'state', (state) => {

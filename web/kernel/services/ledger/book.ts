@@ -19,6 +19,7 @@ import type { SignedEvent } from '../../protocol/event.ts';
 import type { SignedJob } from '../../protocol/job-manifest.ts';
 import { tooManyKept, tooManyUnderWay } from '../../protocol/next-job.ts';
 import { nothingDenied, type Denied } from '../../protocol/deny-list.ts';
+import { noRestrictions, type Restrictions } from '../../protocol/restrictions.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { expiredWhy, isOver, refusalOfEvent, refusalOfJob } from './checks.ts';
 import type { Piece } from './event-table.ts';
@@ -78,6 +79,7 @@ export class Book {
   #bytes = 0;
   #changes = 0;
   #denied: Denied = nothingDenied;
+  #restrictions = noRestrictions;
   #tidying = false;
 
   constructor(
@@ -381,6 +383,21 @@ export class Book {
     return gone;
   }
 
+  get restrictions(): Restrictions {
+    return this.#restrictions;
+  }
+
+  /** Suspends the jobs that these restrictions hold back, and resumes the others. */
+  restrict(restrictions: Restrictions): void {
+    this.#restrictions = restrictions;
+    for (const log of this.logs()) {
+      const why = restrictions.whySuspended('submit', log.manifest.submitter, log.manifest);
+      if (why === log.suspension) continue;
+      this.#track(log, () => (log.suspension = why));
+      this.listener.changed(log, [], false);
+    }
+  }
+
   /** Drops them from memory at once, so that nobody finds half of one, and then from disk. */
   async #dropAll(which: readonly JobLog[]): Promise<void> {
     const gone = which.filter((log) => this.#logs.get(log.id) === log);
@@ -414,6 +431,7 @@ export class Book {
 
   #hold(job: OpenedJob): JobLog {
     const log = new JobLog(job, this.platform.clock.wall());
+    log.suspension = this.#restrictions.whySuspended('submit', job.manifest.submitter, job.manifest);
     this.#track(log, () => void this.#logs.set(job.id, log));
     this.#sorted = undefined;
     this.#jobsOf.set(job.manifest.submitter, (this.#jobsOf.get(job.manifest.submitter) ?? 0) + 1);

@@ -51,6 +51,8 @@ export class JobLog {
    * events say.
    */
   denial: string | undefined;
+  /** Why the operator's restrictions keep it from running. It is stored and replicated as usual, and counts as paused. */
+  suspension: string | undefined;
   /** Counts changes. */
   version = 0;
   readonly #table = new EventTable();

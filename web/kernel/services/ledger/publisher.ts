@@ -103,13 +103,14 @@ export class Publisher {
 function summaryOf(log: JobLog, nowMs: number): JobSummary {
   const { fold } = log;
   const failure = log.denial ?? (fold.ended ? undefined : log.limitReached);
+  const suspension = log.ended ? undefined : log.suspension;
   const quotaReason =
     !log.ended && log.hasExhaustedDonor ? "A donor has used up its share of the job's ledger, so others must finish it." : '';
   return {
     id: log.id,
     manifest: log.manifest,
-    state: failure === undefined ? fold.state : 'failed',
-    reason: failure ?? (fold.reason || quotaReason),
+    state: failure !== undefined ? 'failed' : suspension !== undefined ? 'paused' : fold.state,
+    reason: failure ?? suspension ?? (fold.reason || quotaReason),
     items: fold.items,
     open: fold.open,
     batches: fold.batches.length,

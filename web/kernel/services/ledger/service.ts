@@ -20,6 +20,7 @@ import {
 import { checksPerAnswerMax, peopleMax } from '../../protocol/votes.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { Denied } from '../../protocol/deny-list.ts';
+import { Restrictions } from '../../protocol/restrictions.ts';
 import type { VectorClock } from '../../protocol/event.ts';
 import type { SignedJob } from '../../protocol/job-manifest.ts';
 import type { Call, Handlers, ServiceFactory } from '../../service.ts';
@@ -163,7 +164,10 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     replication.start();
     finder.start();
     unwatch = [
-      context.watch(abuseContract, 'denied', (state) => void deny(new Denied(state.entries, state))),
+      context.watch(abuseContract, 'denied', (state) => {
+        book.restrict(new Restrictions(state));
+        void deny(new Denied(state.entries));
+      }),
       context.watch(membershipContract, 'view', (view) => {
         for (const member of members.replace(view.members)) antiEntropy.meet(member.peer);
       }),
@@ -209,7 +213,8 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       create: async ({ manifest }) => {
         await read();
         if (manifest.submitter !== self.identity) throw new FaultError('refused', 'A job is signed by the identity that submits it.');
-        const refusal = refusalOfJob(manifest, self.network, platform.clock.wall());
+        const refusal =
+          refusalOfJob(manifest, self.network, platform.clock.wall()) ?? book.restrictions.whyRefused('submit', self.identity, manifest);
         if (refusal !== undefined) throw new FaultError('refused', refusal);
         const tooMany = book.refusalOfNext(self.identity);
         if (tooMany !== undefined) throw new FaultError('overloaded', tooMany);

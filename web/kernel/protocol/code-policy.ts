@@ -1,0 +1,43 @@
+// Which code the operator has approved, and the lowest version at which an app may take calls. It is a signed list of its own because older
+// tabs refuse the other two lists if they have unknown fields.
+import * as v from 'valibot';
+import { denyEntriesMax } from '../limits.ts';
+import type { SharedFile } from './job-manifest.ts';
+import { amount, hashSchema, listOf, positive, text } from './schemas.ts';
+
+export const noteCharsMax = 100;
+
+export const codePolicySchema = v.strictObject({
+  v: v.literal(1),
+  version: positive,
+  signedAt: amount,
+  /** Code that needs no credential. */
+  approved: listOf(v.strictObject({ hash: hashSchema, note: text(noteCharsMax) }), denyEntriesMax),
+  minimumVersions: listOf(v.strictObject({ app: hashSchema, version: positive }), denyEntriesMax),
+});
+export type CodePolicy = v.InferOutput<typeof codePolicySchema>;
+
+/** What the manifest of a job or an app says about its code. */
+export interface Code {
+  readonly codeHash: string;
+  readonly runtime: string;
+  readonly shared?: readonly Pick<SharedFile, 'role'>[] | undefined;
+  readonly comparator?: string | undefined;
+}
+
+/** Whether the hash covers all that donors execute. It does not cover compiled programs, wheels, pickled input or a comparator. */
+export const isApprovable = ({ runtime, shared = [], comparator }: Code): boolean =>
+  runtime === 'js' && comparator === undefined && shared.every(({ role }) => role === 'data');
+
+export const withoutApproval = ({ approved }: CodePolicy, hash: string): Pick<CodePolicy, 'approved'> => ({
+  approved: approved.filter((entry) => entry.hash !== hash),
+});
+
+export const withApproval = (policy: CodePolicy, hash: string, note: string): Pick<CodePolicy, 'approved'> => ({
+  approved: [...withoutApproval(policy, hash).approved, { hash, note }],
+});
+
+/** Every app begins at version 1, so that removes the requirement. */
+export const withMinimumVersion = ({ minimumVersions }: CodePolicy, app: string, version: number): Pick<CodePolicy, 'minimumVersions'> => ({
+  minimumVersions: [...minimumVersions.filter((entry) => entry.app !== app), ...(version > 1 ? [{ app, version }] : [])],
+});

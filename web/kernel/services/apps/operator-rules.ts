@@ -1,0 +1,34 @@
+// What the operator's lists mean for an app. Each answer is a sentence, or undefined where the rule does not apply.
+import type { DeniedState } from '../../protocol/contracts/abuse.ts';
+import { Denied, nothingDenied } from '../../protocol/deny-list.ts';
+import { noRestrictions, Restrictions } from '../../protocol/restrictions.ts';
+import type { KnownApp } from './known.ts';
+
+export class OperatorRules {
+  #denied = nothingDenied;
+  #restrictions = noRestrictions;
+
+  update(state: DeniedState): void {
+    this.#denied = new Denied(state.entries);
+    this.#restrictions = new Restrictions(state);
+  }
+
+  /** Members delete their copies. */
+  whyDenied({ id, manifest: { codeHash, owner } }: KnownApp): string | undefined {
+    return this.#denied.whyApp({ id, codeHash, submitter: owner });
+  }
+
+  whyNotHosted(app: KnownApp): string | undefined {
+    return this.whyDenied(app) ?? this.#restrictions.whyRefused('host', app.manifest.owner, app.manifest);
+  }
+
+  /** Members keep the log of a suspended app, without a sandbox. */
+  whyNotRun(app: KnownApp): string | undefined {
+    return this.whyDenied(app) ?? this.#restrictions.whySuspended('host', app.manifest.owner, app.manifest);
+  }
+
+  /** An outdated version may still run, because an upgrade needs it to hand over its state. */
+  whyNotCalled(app: KnownApp): string | undefined {
+    return this.whyNotRun(app) ?? this.#restrictions.whyOutdated(app.id, app.manifest.version ?? 1);
+  }
+}
