@@ -78,6 +78,11 @@ test('an item goes on elsewhere when its submitter says so', async ({ cluster })
   const { value, begun } = await resultOf(submitter!, job);
   expect(value).toBe(uninterrupted(steps));
   expect(begun).toHaveLength(2);
+  const usageAt = ({ page }: Peer) => page.evaluate((of) => globalThis.lull.usage({ of }), job);
+  const taken = await usageAt(submitter!);
+  expect(taken.rows).toHaveLength(2);
+  expect(taken.total.cpuMs).toBeGreaterThan(0.95 * steps * stepMs);
+  await expect.poll(() => usageAt(first!)).toEqual(taken);
 });
 
 test('an item survives the browsers that compute it', async ({ cluster }) => {

@@ -81,6 +81,15 @@ test('givers and taker have the same statement of a compiled program, and can sa
   expect(await readFile(await download.path(), 'utf8')).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
 });
 
+test('givers and taker have the same statement after a cancel', async () => {
+  const of = await submitRange(taker, 'Cancelled', 'export default () => new Promise((done) => setTimeout(done, 50));', 5_000);
+  await committed(taker, of, 20);
+  await taker.evaluate((id) => globalThis.lull.job(id)!.cancel(), of);
+  const taken = await usageAt(taker, { of });
+  expect(taken.total.calls).toBeGreaterThanOrEqual(20);
+  for (const giver of givers) await expect.poll(() => usageAt(giver, { of }), { timeout: 30_000 }).toEqual(taken);
+});
+
 test("Python's memory is measured, and its files are not", async () => {
   const { total } = await taker.evaluate(async () => {
     const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], { runtime: 'python' });

@@ -19,6 +19,7 @@ import { queueContract } from './kernel/protocol/contracts/queue.ts';
 import { resourcesContract } from './kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from './kernel/protocol/contracts/scheduler.ts';
 import { trackerContract } from './kernel/protocol/contracts/tracker.ts';
+import { usageContract } from './kernel/protocol/contracts/usage.ts';
 import type { Contract } from './kernel/protocol/contract.ts';
 import * as denyList from './kernel/protocol/deny-list.ts';
 import * as event from './kernel/protocol/event.ts';
@@ -278,6 +279,7 @@ const recorded = {
     resources: '774f5484fac3f9ac',
     scheduler: '53a4949b014cc815',
     signed: '2ca08ee0939aa739',
+    usage: 'c431cf4aac7c0c58',
   },
 };
 
@@ -300,6 +302,7 @@ test('what is on the wire has not changed without its version', () => {
     appsContract,
     resourcesContract,
     schedulerContract,
+    usageContract,
   ])
     parts[contract.name] = remoteOf(contract);
   const hashes = Object.fromEntries(

@@ -40,6 +40,7 @@ import { standingOf } from './standing.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from './types.ts';
 import type { Finding } from './usage-types.ts';
 import { unreadableReason } from './unreadable-reason.ts';
+import { settleUsage } from './usage.ts';
 
 const standbyWaitMs = 10_000;
 const refetchAfterMs = 1_000;
@@ -322,6 +323,7 @@ export class JobHandle implements Job {
   async cancel(): Promise<void> {
     await this.#set({ cancelled: true });
     await this.#until(({ state }) => state === 'cancelled');
+    await settleUsage(this.host.bus(), this.#id());
   }
   async move(index: number): Promise<boolean> {
     checkIndices([index]);

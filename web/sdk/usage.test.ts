@@ -1,14 +1,18 @@
 // Statements and findings, over whole kernels.
 import { expect, test } from 'vitest';
 import { bytesOfHex } from '../kernel/lib/bytes.ts';
+import type { JobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { teamFragment, teamMarkOf } from '../kernel/lib/team.ts';
 import { encodeValue } from '../kernel/lib/value-codec.ts';
-import { encodeWire } from '../kernel/lib/wire-codec.ts';
+import { decodeWire, encodeWire } from '../kernel/lib/wire-codec.ts';
 import { leaseMs } from '../kernel/limits.ts';
+import { executorContract } from '../kernel/protocol/contracts/executor.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
+import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
+import { usageContract, type Statement } from '../kernel/protocol/contracts/usage.ts';
 import { readEvent } from '../kernel/services/ledger/signed.ts';
 import { testDigest } from '../kernel/testing/test-crypto.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../kernel/testing/test-group.ts';
@@ -117,6 +121,78 @@ test('statements outlive their jobs, also cancelled ones, without anybody having
   const back = await later.start('taker', { storage: () => taker.storage });
   await later.clock.until(async () => (await later.summary(back, job)) === undefined, 120_000, 'the expiry');
   expect((await later.clock.finish(usageOf(back.kernel.bus, null, {}))).total).toMatchObject({ calls: 7, unmetered: 0 });
+});
+
+test('each donor of an item that moved is credited, also by a newcomer who saw only its last checkpoint', async () => {
+  const group = new TestGroup({ seed: 'moved', script: () => ({ steps: 30, stepMs: 1_000, seed: 7 }) });
+  const taker = await group.start('taker');
+  const donors: TestPeer[] = [];
+  let job: JobId | undefined;
+  for (const [name, ms] of [
+    ['ann', 5_500],
+    ['bob', 7_500],
+    ['cat', 9_500],
+    ['dan', 20_000],
+  ] as const) {
+    const donor = await group.start(name);
+    await group.joined([taker, ...donors, donor], 0);
+    await group.donate(donor);
+    job ??= await group.submit(taker, 1, [[0, 1]], true, { v: 2, checkpoints: true, itemMs: 600_000 });
+    const isRunning = async () => unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running.length > 0;
+    await group.clock.until(isRunning, 30_000, `${name} at work`);
+    await group.clock.advance(ms);
+    await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }));
+    await group.clock.advance(1_000);
+    donors.push(donor);
+  }
+  await group.ended(taker, job!, 10_000);
+  const usage = (peer: TestPeer, options: UsageOptions) => group.clock.finish(usageOf(peer.kernel.bus, null, { of: job!, ...options }));
+  const { rows, total } = await usage(taker, {});
+  const taken = donors.map(({ kernel }) => rows.find(({ id }) => id === kernel.self.identity)!);
+  expect(taken.map(({ cpuMs, calls }) => [Math.round(cpuMs! / 1_000), calls])).toEqual([
+    [5, 0],
+    [7, 0],
+    [9, 0],
+    [9, 1],
+  ]);
+  expect(total.calls).toBe(1);
+  for (const [i, donor] of donors.entries()) expect((await usage(donor, { giver: donor.kernel.self.identity })).rows).toEqual([taken[i]]);
+});
+
+test("after a cancel everybody has the taker's statement, and only the taker can sign it", async () => {
+  const { group, taker, ann, bob, usage, run } = await groupOf('cancel');
+  const other = await run(1);
+  const of = await group.submit(taker, 200);
+  await group.clock.advance(10_000);
+  const cancel = (job: JobId) =>
+    group.clock.finish(
+      taker.kernel.bus.ask(ledgerContract, 'events', 'create', { job, body: { kind: 'setting', version: 1, cancelled: true } }),
+    );
+  // Bob leaves with an early statement, and Ann goes on.
+  const early = await usage(bob, { of });
+  await group.crash(bob);
+  await group.clock.advance(20_000);
+  for (const job of [of, other]) await cancel(job);
+  await group.clock.advance(2_000);
+  const taken = await usage(taker, { of });
+  expect(taken.total.calls).toBeGreaterThan(early.total.calls!);
+  await group.crash(taker);
+  const back = await group.start('bob');
+  await group.joined([back, ann], 1);
+  await group.ended(back, of, 30_000);
+  await group.clock.advance(11_000);
+  for (const giver of [ann, back]) expect(await usage(giver, { of })).toEqual(taken);
+
+  const { bus } = back.kernel;
+  const { peer } = ann.kernel.self;
+  const { body, buffers } = unwrap(await group.clock.finish(bus.ask(usageContract, 'finals', 'get', { job: of }, { peer })));
+  const send = (job: JobId, bytes: Uint8Array) =>
+    group.clock.finish(bus.ask(usageContract, 'finals', 'insert', { job, ...body.signed! }, { peer, buffers: [bytes] }));
+  const statement = decodeWire(buffers[0]!) as Statement;
+  const inflated = encodeWire({ ...statement, lines: [...statement.lines, ...statement.lines] });
+  expect(await send(of, inflated)).toMatchObject({ fault: { message: expect.stringContaining('not signed') } });
+  expect(await send(other, buffers[0]!)).toMatchObject({ fault: { message: expect.stringContaining('not of this job') } });
+  expect(await usage(ann, { of })).toEqual(taken);
 });
 
 test('a slow donor is named, and the job does not wait for its last part', async () => {

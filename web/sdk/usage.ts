@@ -16,6 +16,7 @@ import { badInput, LullError, valueOf } from './errors.ts';
 import type { Amounts, Usage, UsageOptions, UsageRow } from './usage-types.ts';
 
 const timeoutMs = 120_000;
+const settleMsMax = 2_000;
 const hourMs = 3_600_000;
 
 const optionsSchema = v.strictObject({
@@ -65,6 +66,11 @@ export async function usageOf(bus: Bus, rates: Rates | null, options: UsageOptio
   const { files, pending } = read?.ok ? read.value.body : { files: [], pending: 0 };
   const mostFirst = files.toSorted((a, b) => b.readBytes + b.writtenBytes - a.readBytes - a.writtenBytes);
   return { ...usage, files: mostFirst, complete: complete && pending === 0 };
+}
+
+/** Gives the final statement of a job that was just cancelled a moment to reach its donors: the caller may be about to exit. */
+export async function settleUsage(bus: Bus, of: string): Promise<void> {
+  await bus.ask(usageContract, 'statements', 'query', { of }, { timeoutMs: settleMsMax });
 }
 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {

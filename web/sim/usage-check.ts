@@ -2,7 +2,7 @@
 import type { JobId } from '../kernel/lib/ids.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../kernel/protocol/contracts/ledger.ts';
-import { usageContract } from '../kernel/protocol/contracts/usage.ts';
+import { usageContract, type Statement } from '../kernel/protocol/contracts/usage.ts';
 import type { UsageLine } from '../kernel/protocol/usage.ts';
 import type { Bus } from '../kernel/service.ts';
 import { spansOf, type SimJob } from './work.ts';
@@ -28,17 +28,25 @@ export async function checkUsage(world: World, jobs: readonly SimJob[]): Promise
 
 async function difference(job: JobId, taker: Bus, givers: readonly Bus[]): Promise<string | undefined> {
   const known = await taker.ask(ledgerContract, 'jobs', 'query', {});
-  // A cancel drops the events, so each tab has only what had reached it by then.
-  if (known.ok && known.value.body.jobs.some(({ id, state }) => id === job && state === 'cancelled')) return undefined;
-  const [debits = [], ...credits] = await Promise.all([taker, ...givers].map((bus) => linesAt(bus, job)));
+  const [taken, ...given] = await Promise.all([taker, ...givers].map((bus) => statementAt(bus, job)));
+  const debits = taken?.lines ?? [];
+  // A submitter that crashed as it cancelled has signed no final statement.
+  if (known.ok && known.value.body.jobs.some(({ id, state }) => id === job && state === 'cancelled'))
+    return taken?.final ? mismatch(debits, givers, given) : undefined;
   const spans = (await spansOf(taker, job)) ?? [];
   const decided = spans.reduce((sum, { range, checked }) => sum + (range[1] - range[0]) * (1 + (checked?.others.length ?? 0)), 0);
   const counted = debits.reduce((sum, { used }) => sum + used.calls!, 0);
   if (counted !== decided) return `${counted} items are counted, and ${decided} decided`;
   const unmetered = debits.reduce((sum, { used }) => sum + used.unmetered!, 0);
   if (unmetered > 0 && unmetered > (await lostVotes(taker, spans))) return `${unmetered} items are not metered`;
+  return mismatch(debits, givers, given);
+}
+
+function mismatch(debits: readonly UsageLine[], givers: readonly Bus[], given: readonly (Statement | undefined)[]): string | undefined {
   for (const [i, { self }] of givers.entries()) {
-    const [gave, took] = [credits[i]!, debits].map((lines) => JSON.stringify(lines.filter(({ giver }) => giver === self.identity)));
+    const [gave, took] = [given[i]?.lines ?? [], debits].map((lines) =>
+      JSON.stringify(lines.filter(({ giver }) => giver === self.identity)),
+    );
     if (gave !== took) return `a giver has ${gave}, and the taker ${took}`;
   }
   return undefined;
@@ -53,7 +61,7 @@ async function lostVotes(bus: Bus, spans: readonly DecidedSpan[]): Promise<numbe
   return items;
 }
 
-async function linesAt(bus: Bus, of: JobId): Promise<UsageLine[]> {
+async function statementAt(bus: Bus, of: JobId): Promise<Statement | undefined> {
   const reply = await bus.ask(usageContract, 'statements', 'query', { of, party: bus.self.identity }, { timeoutMs: 30_000 });
-  return reply.ok ? reply.value.body.statements.flatMap(({ lines }) => lines) : [];
+  return reply.ok ? reply.value.body.statements[0] : undefined;
 }

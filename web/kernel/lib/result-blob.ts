@@ -41,10 +41,14 @@ const head = v.strictObject({
 
 /** Older tabs refuse a head with new fields. So the files that were used are a log line, in JSON, of an item that no job has. */
 const filesIndex = Number.MAX_SAFE_INTEGER;
+/** Likewise the receipts of earlier donors (protocol/stretch-receipts.ts). */
+const receiptsIndex = filesIndex - 1;
 
 /** A packed run of three: the head, tookMs as little-endian floats, and the packed values. */
-export function encodeResultBlob(blob: ResultBlob, files: readonly FileUse[] = []): Uint8Array<ArrayBuffer> {
-  const logs = files.length === 0 ? blob.logs : [...blob.logs, { index: filesIndex, text: JSON.stringify(files) }];
+export function encodeResultBlob(blob: ResultBlob, files: readonly FileUse[] = [], receipts = ''): Uint8Array<ArrayBuffer> {
+  const logs = [...blob.logs];
+  if (files.length > 0) logs.push({ index: filesIndex, text: JSON.stringify(files) });
+  if (receipts !== '') logs.push({ index: receiptsIndex, text: receipts });
   const took = new Uint8Array(blob.tookMs.buffer, blob.tookMs.byteOffset, blob.tookMs.byteLength);
   const ends = blob.values.ends;
   const values = concatBytes([
@@ -68,13 +72,24 @@ export function decodeResultBlob(bytes: Uint8Array): ResultBlob | undefined {
   return { first, errors, logs, values, tookMs: new Float32Array(took.buffer) };
 }
 
-/** The files that a part has used, from the first bytes of its blob. None if the head is not all in them. */
-export function filesInBlob(start: Uint8Array): FileUse[] {
+/** From the first bytes of a blob. Undefined if the head is not all in them. */
+function trailerIn(start: Uint8Array, at: number): string | undefined {
   try {
     // The head stands behind the count and the three ends of the packed run.
     const headBytes = new DataView(start.buffer, start.byteOffset, start.byteLength).getUint32(4, true);
     const { logs = [] } = v.parse(head, decodeWire(start.subarray(16, 16 + headBytes)));
-    return filesIn(JSON.parse(logs.findLast(({ index }) => index === filesIndex)?.text ?? '[]'));
+    return logs.findLast(({ index }) => index === at)?.text;
+  } catch {
+    return undefined;
+  }
+}
+
+export const receiptsInBlob = (start: Uint8Array): string => trailerIn(start, receiptsIndex) ?? '';
+
+/** The files that a part has used. */
+export function filesInBlob(start: Uint8Array): FileUse[] {
+  try {
+    return filesIn(JSON.parse(trailerIn(start, filesIndex) ?? '[]'));
   } catch {
     return [];
   }

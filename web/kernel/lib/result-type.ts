@@ -6,7 +6,7 @@ const plain = 'application/x-lull-results';
 const prefix = `${plain};u=`;
 /** The limit of an object's type. */
 const typeCharsMax = 100;
-/** In base 36, between dots, and empty if not measured. New ones go at the end. */
+/** In base 36, between dots, and empty if not measured. Then comes a 1 if the object has receipts; new fields go behind that. */
 const order: readonly Resource[] = [
   'calls',
   'inputBytes',
@@ -22,9 +22,12 @@ const order: readonly Resource[] = [
 
 export const isResultType = (type: string) => type === plain || type.startsWith(`${plain};`);
 
-export function resultType(used: Used | undefined): string {
+export function resultType(used: Used | undefined, hasReceipts = false): string {
   if (used === undefined) return plain;
-  const type = prefix + order.map((resource) => (used[resource] === undefined ? '' : Math.round(used[resource]).toString(36))).join('.');
+  const type =
+    prefix +
+    order.map((resource) => (used[resource] === undefined ? '' : Math.round(used[resource]).toString(36))).join('.') +
+    (hasReceipts ? '.1' : '');
   return type.length <= typeCharsMax ? type : plain;
 }
 
@@ -34,3 +37,5 @@ export function usedInType(type: string): Used | undefined {
   if (!type.startsWith(prefix) || !fields.every((field) => /^[0-9a-z]{0,10}$/.test(field))) return undefined;
   return Object.fromEntries(order.flatMap((resource, i) => (fields[i] ? [[resource, Number.parseInt(fields[i], 36)]] : [])));
 }
+
+export const typeHasReceipts = (type: string): boolean => type.startsWith(prefix) && type.split('.')[order.length] === '1';

@@ -21,6 +21,7 @@ import {
   recordIdSchema,
   text,
 } from '../schemas.ts';
+import { receiptsSchema } from '../stretch-receipts.ts';
 import { usedSchema } from '../usage.ts';
 
 export const runningSchema = v.strictObject({
@@ -56,6 +57,7 @@ const resultBlobs = listOf(
     data: bufferIndex,
     tookMs: amount,
     used: v.optional(usedSchema),
+    hasReceipts: v.optional(v.boolean()),
   }),
   1_024,
 );
@@ -148,7 +150,13 @@ export const executorContract = contract({
           /** What the items can go on from, of each the furthest first. */
           saved: v.optional(
             listOf(
-              v.strictObject({ item: natural, step: natural, objects: listOf(objectIdSchema, statePiecesMax), journey: text(2_000) }),
+              v.strictObject({
+                item: natural,
+                step: natural,
+                objects: listOf(objectIdSchema, statePiecesMax),
+                journey: text(2_000),
+                receipts: v.optional(receiptsSchema),
+              }),
               checkpointsPerAnswerMax,
             ),
           ),

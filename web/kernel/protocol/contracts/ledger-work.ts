@@ -38,6 +38,7 @@ export const computedPartSchema = v.strictObject({
   by: identityIdSchema,
   at: amount,
   range: rangeSchema,
+  round: natural,
   /** Not all of it was computed: items failed, or its author has only checked intervals. */
   partial: v.boolean(),
   result: objectIdSchema,

@@ -152,8 +152,8 @@ export const queueContract = contract({
       insert: operation('member', checkpointSchema, empty),
       /** What a member has of these items. */
       query: operation('member', itemsOfJob, checkpoints),
-      /** What all members have of them: of each item the furthest first. */
-      lookup: operation('local', itemsOfJob, checkpoints),
+      /** What all members have of them: of each item the furthest first. `ends`: the last one of each donor's stretch. */
+      lookup: operation('local', itemsOfJob, v.strictObject({ ...checkpoints.entries, ends: checkpoints.entries.checkpoints })),
     },
     /** In a job checked by intervals: the checkpoints that lead to this one, in order. Of one member, and of all. */
     trails: { query: operation('member', checkpointSchema, checkpoints), lookup: operation('local', checkpointSchema, checkpoints) },

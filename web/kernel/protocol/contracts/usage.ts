@@ -1,7 +1,7 @@
-// What jobs and apps have used, and what stands out in it. Every tab works this out for itself, so nothing here crosses the network.
+// What jobs and apps have used, and what stands out in it. Every tab works this out for itself, but for the final statement of a cancelled job.
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
-import { amount, empty, hashSchema, identityIdSchema, jobIdSchema, natural, rangeSchema } from '../schemas.ts';
+import { amount, bufferIndex, bytes, empty, hashSchema, identityIdSchema, jobIdSchema, natural, rangeSchema } from '../schemas.ts';
 import { usageLineSchema } from '../usage.ts';
 import { findingsSchema } from '../votes.ts';
 import { contributorSchema, teamGiftSchema } from './ledger.ts';
@@ -15,6 +15,8 @@ export const statementSchema = v.object({
   pending: natural,
   /** Items that are missing from `lines` because their bundles have not been read; at least 1 while the job's ledger is incomplete. */
   unread: v.optional(natural),
+  /** Of a cancelled job: it is the one that its submitter has signed. */
+  final: v.optional(v.literal(true)),
 });
 export type Statement = v.InferOutput<typeof statementSchema>;
 
@@ -35,6 +37,8 @@ const findingSchema = v.strictObject({
 export type Finding = v.InferOutput<typeof findingSchema>;
 
 const ofJob = v.strictObject({ job: jobIdSchema });
+/** `data`: the encoded statement. */
+const signedStatementSchema = v.strictObject({ data: bufferIndex, signature: bytes(64) });
 const fileSchema = v.strictObject({ path: v.string(), opened: amount, readBytes: amount, writtenBytes: amount });
 
 const contributionsSchema = v.strictObject({
@@ -55,6 +59,16 @@ export const usageContract = contract({
         'local',
         v.strictObject({ of: v.optional(hashSchema), party: v.optional(identityIdSchema) }),
         v.strictObject({ statements: v.array(statementSchema) }),
+      ),
+    },
+    /** The final statement of a cancelled job. Older tabs answer 'unknown-uri', and keep the statement that they had. */
+    finals: {
+      insert: operation('member', v.strictObject({ ...ofJob.entries, ...signedStatementSchema.entries }), empty),
+      /** Null if the member has none, or the one with the signature `held`. */
+      get: operation(
+        'member',
+        v.strictObject({ ...ofJob.entries, held: v.optional(bytes(64)) }),
+        v.strictObject({ signed: v.nullable(signedStatementSchema) }),
       ),
     },
     /** The files that a job has used. This reads results, which statements do not. */

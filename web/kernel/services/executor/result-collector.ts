@@ -5,6 +5,8 @@ import type { EventId } from '../../lib/ids.ts';
 import { encodeResultBlob, type ItemError, type ItemLog } from '../../lib/result-blob.ts';
 import { logBytesPerPartMax } from '../../limits.ts';
 import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox.ts';
+import type { Checkpoint } from '../../protocol/checkpoint.ts';
+import { encodeReceipts } from '../../protocol/stretch-receipts.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { FileUses } from '../../lib/metered.ts';
 import { addUsed, type Used } from '../../lib/used.ts';
@@ -22,6 +24,7 @@ export interface CollectedBlob {
   readonly failed: readonly Range[];
   readonly tookMs: number;
   readonly used: Used;
+  readonly hasReceipts: boolean;
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
@@ -43,6 +46,8 @@ export class ResultCollector {
   items = 0;
   /** Bytes of all results so far. */
   bytes = 0;
+
+  constructor(private readonly receipts: () => ReadonlyMap<number, readonly Checkpoint[]> = () => new Map()) {}
 
   /** What is added from now on was read from this batch. */
   begin(batch: EventId | null): void {
@@ -139,13 +144,20 @@ export class ResultCollector {
     const values = { ends, bytes: concatBytes(this.#results.map((results) => results.bytes)) };
     const logs = this.#logs.filter(({ index }) => index >= this.#first && index < this.#next);
     this.#logs = this.#logs.filter(({ index }) => index < this.#first || index >= this.#next);
+    const receipts = [...this.receipts().values()].flat().filter((one) => one.item >= this.#first && one.item < this.#next);
+    const hasReceipts = receipts.length > 0;
     this.#done.push({
       range: [this.#first, this.#next],
       batch: this.#batch,
       failed: rangesOf(this.#errors),
       tookMs: took.reduce((sum, ms) => sum + ms, 0),
       used: { ...this.#used, calls: count, outputBytes: base },
-      bytes: encodeResultBlob({ first: this.#first, values, tookMs: took, errors: this.#errors, logs }, this.#files.take()),
+      hasReceipts,
+      bytes: encodeResultBlob(
+        { first: this.#first, values, tookMs: took, errors: this.#errors, logs },
+        this.#files.take(),
+        hasReceipts ? encodeReceipts(receipts) : '',
+      ),
     });
     this.#used = {};
     this.#results = [];

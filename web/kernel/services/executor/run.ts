@@ -83,7 +83,7 @@ type SpanEnd =
   | { readonly type: 'dead'; readonly cause: Cause; readonly message: string };
 
 export class Run {
-  readonly #collector = new ResultCollector();
+  readonly #collector = new ResultCollector(() => this.#states.receipts);
   readonly #startedAt: number;
   /** The first item that is not run. */
   #end: number;

@@ -327,8 +327,9 @@ const namedState = (saved: SavedHere | undefined, first: number) =>
 
 /** As they are told beside their bytes. */
 const named = (blobs: readonly CollectedBlob[]) =>
-  blobs.map(({ range, batch, failed, tookMs, used }, data) => ({
+  blobs.map(({ range, batch, failed, tookMs, used, hasReceipts }, data) => ({
     used,
+    hasReceipts,
     range: pair(range),
     batch: batch,
     failed: failed.map(pair),

@@ -4,6 +4,7 @@
 //   an item begins --> its own latest state, else the furthest of others that can be had, else anew
 //   it fails after it has gone on from a state --> the next one of these: no item fails because of a checkpoint
 import type { ObjectId } from '../../lib/ids.ts';
+import type { Checkpoint } from '../../protocol/checkpoint.ts';
 import type { SandboxSpan, SavedPiece } from '../../protocol/sandbox.ts';
 
 export interface SavedElsewhere {
@@ -14,6 +15,7 @@ export interface SavedElsewhere {
   readonly objects: readonly ObjectId[];
   /** Who has computed it so far, for its log. */
   readonly journey: string;
+  readonly receipts?: readonly Checkpoint[] | undefined;
 }
 
 export interface SavedHere {
@@ -28,6 +30,8 @@ export interface SavedHere {
 }
 
 export class States {
+  /** By item: the receipts of the work that it went on from. */
+  readonly receipts = new Map<number, readonly Checkpoint[]>();
   readonly #elsewhere: SavedElsewhere[];
   #latest: SavedHere | undefined;
   /** What the item that runs has gone on from. */
@@ -64,10 +68,11 @@ export class States {
     while (this.#latest?.item !== item) {
       const place = this.#elsewhere.findIndex((one) => one.item === item);
       if (place < 0) return undefined;
-      const [{ step, objects, journey }] = this.#elsewhere.splice(place, 1) as [SavedElsewhere];
+      const [{ step, objects, journey, receipts = [] }] = this.#elsewhere.splice(place, 1) as [SavedElsewhere];
       const pieces = await Promise.all(objects.map((object) => this.fetch(object))).catch(() => undefined);
       if (pieces === undefined) continue;
       this.#set({ item, step, pieces, inherited: objects });
+      this.receipts.set(item, receipts);
       this.tell(item, `It goes on from here, after ${journey}.`);
     }
     return this.#latest;
@@ -116,6 +121,7 @@ export class States {
   /** The item has failed. True if it had gone on from a state, which is not used again. */
   blames(item: number): boolean {
     const blamed = this.#from?.item === item;
+    if (blamed) this.receipts.delete(item);
     if (this.#latest?.item === item) this.#latest = undefined;
     this.#from = undefined;
     return blamed;

@@ -253,12 +253,13 @@ export class JobLog {
     for (; row < this.#table.size && parts.length < max; row++) {
       const { identity: by, at, body } = this.#table.eventAt(row);
       if (body.kind !== 'computed' || body.shard !== undefined) continue;
-      const { range, failed, result, tookMs, team } = body;
+      const { range, round, failed, result, tookMs, team } = body;
       parts.push({
         event: this.#table.idAt(row),
         by,
         at,
         range,
+        round,
         partial: failed.length > 0 || body.resumed === true,
         result,
         tookMs,

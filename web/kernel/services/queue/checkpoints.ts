@@ -132,8 +132,8 @@ export class Checkpoints {
       .slice(0, checkpointsPerAnswerMax);
   }
 
-  /** What anybody here has of them, of each item the furthest first. */
-  async ofAll(job: JobId, range: Range, foreign: readonly Checkpoint[] = []): Promise<Checkpoint[]> {
+  /** What anybody here has of them, of each item the furthest first, and where its stretches end. */
+  async ofAll(job: JobId, range: Range, foreign: readonly Checkpoint[] = []): Promise<Record<'checkpoints' | 'ends', Checkpoint[]>> {
     const told = await Promise.all(
       this.#others().map(async ({ peer }) => {
         const reply = await this.context.ask(queueContract, 'checkpoints', 'query', { job, range: [...range] }, { peer, timeoutMs: askMs });
@@ -146,12 +146,14 @@ export class Checkpoints {
       const statement = `${keyOf(one)} ${one.by} ${one.step} ${one.object}`;
       if (one.job !== job || seen.has(statement) || !(await this.#isSigned(one))) continue;
       seen.add(statement);
-      found.set(keyOf(one), furthest([...(found.get(keyOf(one)) ?? []), one]));
+      found.set(keyOf(one), [...(found.get(keyOf(one)) ?? []), one]);
     }
-    return [...found.values()]
-      .flat()
-      .toSorted((a, b) => a.item - b.item)
-      .slice(0, checkpointsPerAnswerMax);
+    const select = (ofItem: typeof furthest) =>
+      [...found.values()]
+        .flatMap((all) => ofItem(all))
+        .toSorted((a, b) => a.item - b.item)
+        .slice(0, checkpointsPerAnswerMax);
+    return { checkpoints: select(furthest), ends: select(stretchEnds) };
   }
 
   /** What this tab has of the way to `head`. */
@@ -175,7 +177,8 @@ export class Checkpoints {
     if (this.#learned.has(job) || items === 0 || !this.facts.wants(job) || this.#others().length === 0) return;
     this.#learned.add(job);
     forgetOldest(this.#learned, learnedMax);
-    for (const one of await this.ofAll(job, [0, items])) await this.#keep(one).catch(() => undefined);
+    const { checkpoints, ends } = await this.ofAll(job, [0, items]);
+    for (const one of new Set([...checkpoints, ...ends.toReversed()])) await this.#keep(one).catch(() => undefined);
   }
 
   /** Forgets the states of items that are decided or in a later round, and of jobs that are over. */

@@ -409,9 +409,8 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
           await ready;
           return { checkpoints: checkpoints.of(job, range) };
         },
-        lookup: async ({ job, range }) => ({
-          checkpoints: await checkpoints.ofAll(job, range, jobs.get(job)?.sharding && (await foreignCheckpoints(context, job, range))),
-        }),
+        lookup: async ({ job, range }) =>
+          checkpoints.ofAll(job, range, jobs.get(job)?.sharding && (await foreignCheckpoints(context, job, range))),
       },
       trails: {
         query: (head) => ({ checkpoints: checkpoints.trail(head) }),

@@ -46,6 +46,7 @@ export interface FinishedRun {
   readonly bytes: Uint8Array;
   readonly tookMs: number;
   readonly used?: Used | undefined;
+  readonly hasReceipts?: boolean | undefined;
 }
 
 /** What a run says about some items, as it is announced. */
@@ -157,7 +158,7 @@ export class Committer {
     for (let at = 0; at < run.bytes.length; at += step) buffers.push(run.bytes.subarray(at, at + step));
     const request = {
       name: '',
-      type: resultType(run.used),
+      type: resultType(run.used, run.hasReceipts),
       expires: manifest.expires + afterLifeMs,
       owner: manifest.submitter,
       segments: buffers.map((_, i) => i),

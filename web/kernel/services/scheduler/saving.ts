@@ -13,6 +13,7 @@ import { executorContract, type SavedState } from '../../protocol/contracts/exec
 import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints, type JobManifest } from '../../protocol/job-manifest.ts';
+import { receiptsOf } from '../../protocol/stretch-receipts.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { RoundPiece } from './commit-plan.ts';
 import { HandOvers } from './hand-overs.ts';
@@ -29,7 +30,13 @@ type State = NonNullable<SavedState>;
 /** A run that is followed. */
 export interface Saving {
   /** What its items can go on from, for the executor. */
-  readonly saved: readonly { readonly item: number; readonly step: number; readonly objects: ObjectId[]; readonly journey: string }[];
+  readonly saved: readonly {
+    readonly item: number;
+    readonly step: number;
+    readonly objects: ObjectId[];
+    readonly journey: string;
+    readonly receipts: Checkpoint[];
+  }[];
   /** The run has ended and left this. Resolves when others can go on with it, or when that has taken too long. */
   end(left: SavedState | undefined, buffers: readonly Uint8Array[]): Promise<void>;
 }
@@ -81,18 +88,15 @@ export class Savings {
 
   async #savedOf({ job, range }: Claim, roundOf: SaverNeeds['roundOf'], policy?: StatePolicy): Promise<Saving['saved']> {
     const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range }, { timeoutMs: 60_000 });
-    const told = await this.context.ask(queueContract, 'checkpoints', 'query', { job, range });
-    const journeyOf = (one: Checkpoint) => {
-      const ends = (told.ok ? told.value.body.checkpoints : []).filter(
-        ({ item, round, step }) => item === one.item && round === one.round && step < one.step,
-      );
-      return stretchesOf([...ends, one])
-        .map(({ by, ms }) => `${durationWords(ms)} with ${nameOf(by)}`)
-        .join(', ');
-    };
     const current = (found.ok ? found.value.body.checkpoints : []).filter(({ item, round }) => round === roundOf(item));
     const chosen = (await policy?.choose(current)) ?? current;
-    return chosen.map((one) => ({ item: one.item, step: one.step, objects: objectsOf(one), journey: journeyOf(one) }));
+    return chosen.map((one) => {
+      const receipts = receiptsOf(one, found.ok ? found.value.body.ends : [], policy !== undefined);
+      const journey = stretchesOf(receipts)
+        .map(({ by, ms }) => `${durationWords(ms)} with ${nameOf(by)}`)
+        .join(', ');
+      return { item: one.item, step: one.step, objects: objectsOf(one), journey, receipts };
+    });
   }
 }
 

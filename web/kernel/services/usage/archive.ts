@@ -2,15 +2,23 @@
 import * as v from 'valibot';
 import type { Platform, WriteOp } from '../../platform.ts';
 import { statementSchema } from '../../protocol/contracts/usage.ts';
-import { amount, natural } from '../../protocol/schemas.ts';
+import { amount, bytes, natural } from '../../protocol/schemas.ts';
 
 const prefix = 'usage/';
 const keptMs = 400 * 86_400_000;
 const statementsMax = 20_000;
 
-/** `events`: how many the job had when the statement was made. */
-const entrySchema = v.object({ statement: statementSchema, events: natural, at: amount });
+export const signedBytesMax = 4 * 1024 * 1024;
+
+/** `events`: how many the job had when the statement was made. `signed`: a final statement, as it is passed on. */
+const entrySchema = v.object({
+  statement: statementSchema,
+  events: natural,
+  at: amount,
+  signed: v.optional(v.object({ bytes: bytes(signedBytesMax), signature: bytes(64) })),
+});
 type Entry = v.InferOutput<typeof entrySchema>;
+export type SignedStatement = NonNullable<Entry['signed']>;
 
 export class Archive {
   private constructor(
@@ -26,9 +34,10 @@ export class Archive {
     return new Archive(platform, new Map(entries.toSorted((a, b) => a.at - b.at).map((entry) => [entry.statement.id, entry])));
   }
 
-  async keep(statement: Entry['statement'], events: number): Promise<void> {
+  async keep(statement: Entry['statement'], events: number, signed?: SignedStatement): Promise<void> {
+    if (signed === undefined && this.entries.get(statement.id)?.signed !== undefined) return;
     const { clock, storage, report } = this.platform;
-    const entry = { statement, events, at: clock.wall() };
+    const entry = { statement, events, at: clock.wall(), ...(signed && { signed }) };
     this.entries.delete(statement.id);
     this.entries.set(statement.id, entry);
     const writes: WriteOp[] = [{ table: 'meta', key: prefix + statement.id, value: entry }];

@@ -1,7 +1,7 @@
 // Gathers what is known of one job's parts: events from the ledger, and readings from the result objects.
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import type { Clock } from '../../platform.ts';
+import type { Platform } from '../../platform.ts';
 import { ledgerContract, partsPerAnswerMax, type ComputedPart, type DecidedSpan } from '../../protocol/contracts/ledger.ts';
 import type { Contributions, Finding, Statement } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
@@ -36,11 +36,11 @@ export class JobUsage {
 
   constructor(
     private readonly bus: Bus,
-    private readonly clock: Clock,
+    private readonly platform: Platform,
     private readonly job: JobId,
   ) {
-    this.#meters = new Meters(bus, clock);
-    this.shards = new ShardUsage(bus, clock, job);
+    this.#meters = new Meters(bus, platform, job);
+    this.shards = new ShardUsage(bus, platform, job);
   }
 
   async statement(manifest: JobManifest, party: IdentityId | undefined, until: number, readsBundles: boolean): Promise<Statement> {
@@ -69,7 +69,7 @@ export class JobUsage {
 
   async findings(until: number): Promise<Finding[]> {
     // Half of the time is left for the readings.
-    const delivered = await this.shards.takeDeliveredParts((this.clock.now() + until) / 2);
+    const delivered = await this.shards.takeDeliveredParts((this.platform.clock.now() + until) / 2);
     return (await this.#judge(this.#all, delivered, until)).findings();
   }
 
@@ -126,6 +126,6 @@ export class JobUsage {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => void this.clock.after(0, resolve));
+    return new Promise((resolve) => void this.platform.clock.after(0, resolve));
   }
 }

@@ -1,12 +1,14 @@
 // Reads what some parts have used from their result objects.
-import type { IdentityId, ObjectId } from '../../lib/ids.ts';
+import type { IdentityId, JobId, ObjectId } from '../../lib/ids.ts';
 import { FileUses, type FileUse } from '../../lib/metered.ts';
-import { filesInBlob } from '../../lib/result-blob.ts';
-import { usedInType } from '../../lib/result-type.ts';
+import { filesInBlob, receiptsInBlob } from '../../lib/result-blob.ts';
+import { typeHasReceipts, usedInType } from '../../lib/result-type.ts';
 import { addUsed, roundUsed } from '../../lib/used.ts';
-import type { Clock } from '../../platform.ts';
+import type { Platform } from '../../platform.ts';
+import { checkpointStatement } from '../../protocol/checkpoint.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import type { JobManifest } from '../../protocol/job-manifest.ts';
+import { hasCheckpoints, type JobManifest } from '../../protocol/job-manifest.ts';
+import { decodeReceipts } from '../../protocol/stretch-receipts.ts';
 import type { UsageLine } from '../../protocol/usage.ts';
 import type { Bus } from '../../service.ts';
 import type { Term } from './delivery-fold.ts';
@@ -26,20 +28,31 @@ export class Meters {
   readonly readings: Fetched<Reading>;
   readonly #files: Fetched<FileUse[]>;
 
-  constructor(bus: Bus, clock: Clock) {
+  constructor(bus: Bus, { clock, signer }: Pick<Platform, 'clock' | 'signer'>, job: JobId) {
+    const startOf = async (object: ObjectId) => {
+      const reply = await bus.ask(blocksContract, 'segments', 'get', { object, segment: 0 });
+      return reply.ok ? reply.value.buffers[reply.value.body.data] : undefined;
+    };
     this.readings = new Fetched(clock, async (id) => {
       const reply = await bus.ask(blocksContract, 'objects', 'get', { id });
-      return reply.ok ? { by: reply.value.body.manifest.by, used: usedInType(reply.value.body.manifest.type) } : undefined;
+      if (!reply.ok) return undefined;
+      const { by, type } = reply.value.body.manifest;
+      if (!typeHasReceipts(type)) return { by, used: usedInType(type) };
+      const start = await startOf(id);
+      if (start === undefined) return undefined;
+      const claimed = decodeReceipts(receiptsInBlob(start)).filter((one) => one.job === job);
+      const isSigned = await Promise.all(claimed.map((one) => signer.verify(one.by, checkpointStatement(one), one.signature)));
+      return { by, used: usedInType(type), receipts: claimed.filter((_, i) => isSigned[i]) };
     });
     this.#files = new Fetched(clock, async (object) => {
-      const reply = await bus.ask(blocksContract, 'segments', 'get', { object, segment: 0 });
-      return reply.ok ? filesInBlob(reply.value.buffers[reply.value.body.data]!) : undefined;
+      const start = await startOf(object);
+      return start && filesInBlob(start);
     });
   }
 
-  /** With `giver`, only that person's readings are fetched. */
+  /** With `giver`, only that person's readings are fetched, unless items can move: then their receipts may be in anybody's result. */
   async lines(manifest: JobManifest, credits: readonly Credit[], giver: IdentityId | undefined, until: number): Promise<Term<Lines>> {
-    const wanted = giver === undefined ? credits : credits.filter(({ part }) => part.by === giver);
+    const wanted = giver === undefined || hasCheckpoints(manifest) ? credits : credits.filter(({ part }) => part.by === giver);
     await this.readings.fetch(resultsOf(wanted), until);
     const { known } = this.readings;
     return {

@@ -9,33 +9,36 @@ import { roundUsed } from '../../lib/used.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { usageContract, type Statement } from '../../protocol/contracts/usage.ts';
-import type { Service, ServiceFactory } from '../../service.ts';
+import { WithBuffers, type Service, type ServiceFactory } from '../../service.ts';
 import { Archive } from './archive.ts';
+import { FinalStatements } from './final-statements.ts';
 import { JobUsage } from './job-usage.ts';
+import { callsIn } from './statement.ts';
 
 /** How long one question waits for readings. The next goes on where it stopped. */
 const fetchMsMax = 8_000;
 const fileEveryMs = 60_000;
 const jobsInMemoryMax = 32;
 
-const callsIn = ({ lines }: Statement): number => lines.reduce((sum, { used }) => sum + (used.calls ?? 0), 0);
-
 export const usageService: ServiceFactory<typeof usageContract> = (context): Service<typeof usageContract> => {
   const { platform, self } = context;
   const { clock } = platform;
   const inMemory = new Map<JobId, JobUsage>();
   const finding = new Semaphore(4, 64);
+  /** Own jobs that were cancelled while this page was open, so that it still has their events in memory. */
+  const cancelledHere = new Set<JobId>();
   let opening: Promise<Archive> | undefined;
   let unwatch: Cancel[] = [];
   let apps: readonly AppView[] = [];
   let filing: Cancel | undefined;
 
   const archive = () => (opening ??= Archive.open(platform));
+  const finals = new FinalStatements(context, archive);
   const deadline = () => clock.now() + fetchMsMax;
   const allJobs = async () => unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
 
   function usageOf(job: JobId): JobUsage {
-    const usage = inMemory.get(job) ?? new JobUsage(context, clock, job);
+    const usage = inMemory.get(job) ?? new JobUsage(context, platform, job);
     inMemory.delete(job);
     inMemory.set(job, usage);
     forgetOldest(inMemory, jobsInMemoryMax);
@@ -57,14 +60,16 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
   }
 
   /** Brings the job's statement in the archive up to date. */
-  async function update(
-    { id, manifest, events, state, partial }: JobSummary,
-    party: IdentityId | undefined,
-    until: number,
-    readsBundles = true,
-  ): Promise<void> {
+  async function update(job: JobSummary, party: IdentityId | undefined, until: number, readsBundles = true): Promise<void> {
+    const { id, manifest, events, state, partial } = job;
     const filed = await archive();
+    if (cancelledHere.has(id) && !partial) {
+      // The first does not wait for readings, in case the page is about to close.
+      if (!filed.entries.get(id)?.signed) void finals.issue(job, await usageOf(id).statement(manifest, undefined, 0, false));
+      return finals.issue(job, await usageOf(id).statement(manifest, undefined, until, true));
+    }
     const before = filed.entries.get(id);
+    if (before?.signed) return;
     const cancelled = state === 'cancelled';
     if (before?.events === events && before.statement.pending === 0 && !before.statement.unread && !cancelled) return;
     const made = { ...(partial && { unread: 1 }), ...(await usageOf(id).statement(manifest, party, until, readsBundles)) };
@@ -77,6 +82,16 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     // After a reload the bundles are read anew. Until that has caught up, the earlier lines stand.
     const isBehind = kept !== undefined && made.unread !== undefined && callsIn(made) < callsIn(kept.statement);
     await filed.keep(isBehind ? { ...kept.statement, unread: made.unread } : made, events);
+  }
+
+  async function pullFinals(jobs: readonly JobSummary[]): Promise<void> {
+    const pulls = jobs.filter(({ state }) => state === 'cancelled').map((job) => finding.run(() => finals.pull(job)));
+    if (pulls.length > 0)
+      await atMost(
+        clock,
+        fetchMsMax,
+        Promise.allSettled(pulls).then(() => undefined),
+      );
   }
 
   /** An app's counters are with its keepers. While they do not answer, the last statement stands. */
@@ -107,7 +122,12 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
   async function file(which: (job: JobSummary, filedEvents: number | undefined) => boolean): Promise<void> {
     try {
       const { entries } = await archive();
-      for (const job of await allJobs()) if (job.committed + job.failed > 0 && which(job, entries.get(job.id)?.events)) await fileJob(job);
+      const jobs = await allJobs();
+      for (const job of jobs)
+        if ((job.committed + job.failed > 0 || cancelledHere.has(job.id)) && which(job, entries.get(job.id)?.events)) await fileJob(job);
+      const isOpen = (statement?: Statement) =>
+        statement?.lines.some(({ giver }) => giver === self.identity) && (!statement.final || statement.pending > 0 || statement.unread);
+      await pullFinals(jobs.filter(({ id }) => isOpen(entries.get(id)?.statement)));
     } catch (error) {
       // A job has expired meanwhile, or the kernel stops.
       if (!(error instanceof FaultError)) throw error;
@@ -133,11 +153,24 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
           const jobs = await completeJobs(isAsked);
           const until = deadline();
           for (const job of jobs) await update(job, party, until);
+          await pullFinals(jobs.filter(({ id }) => !cancelledHere.has(id)));
           // It may be an app that this tab has not heard of yet. Asking for it makes it known.
           if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isAsked))
             await context.ask(appsContract, 'usage', 'get', { app: of });
           await Promise.all(apps.filter(isAsked).map(updateApp));
           return { statements: [...(await archive()).entries.values()].map(({ statement }) => statement).filter(isAsked) };
+        },
+      },
+      finals: {
+        insert: async ({ job: id, data, signature }, { buffers }) => {
+          const job = (await allJobs()).find((one) => one.id === id);
+          if (job?.state !== 'cancelled') throw new FaultError('not-found', 'No cancelled job of that id is known here.');
+          await finals.adopt(job, { bytes: buffers[data]?.slice() ?? new Uint8Array(0), signature });
+          return {};
+        },
+        get: async ({ job, held }) => {
+          const signed = await finals.get(job, held);
+          return signed ? new WithBuffers({ signed: { data: 0, signature: signed.signature } }, [signed.bytes]) : { signed: null };
         },
       },
       files: { query: ({ job }) => usageOf(job).files(deadline()) },
@@ -168,6 +201,8 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
           // The events of a job that was just cancelled are only in memory, so this cannot wait.
           const cancelled = new Set(jobs.filter(({ id, state }) => state === 'cancelled' && live.has(id)).map(({ id }) => id));
           live = new Set(jobs.filter(({ state }) => state !== 'cancelled').map(({ id }) => id));
+          for (const { id, manifest } of jobs) if (cancelled.has(id) && manifest.submitter === self.identity) cancelledHere.add(id);
+          forgetOldest(cancelledHere, 1_000);
           if (cancelled.size > 0) void file(({ id }) => cancelled.has(id));
           if (jobs.length > 0) fileSoon();
         }),

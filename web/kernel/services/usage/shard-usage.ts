@@ -5,7 +5,7 @@ import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { Semaphore } from '../../lib/semaphore.ts';
 import { slowLineMsMax } from '../../limits.ts';
-import type { Clock } from '../../platform.ts';
+import type { Platform } from '../../platform.ts';
 import { ledgerContract, type ComputedPart, type CountedDelivery } from '../../protocol/contracts/ledger.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
 import type { Bus } from '../../service.ts';
@@ -30,20 +30,20 @@ export class ShardUsage {
 
   constructor(
     private readonly bus: Bus,
-    private readonly clock: Clock,
+    private readonly platform: Platform,
     private readonly job: JobId,
   ) {
     this.#files = this.#fold(
-      ({ spans, parts }) => new Meters(bus, clock).files(creditsOf(spans, parts), clock.now() + readingsMsMax),
+      ({ spans, parts }) => new Meters(bus, platform, job).files(creditsOf(spans, parts), platform.clock.now() + readingsMsMax),
       mergeFiles,
     );
     this.#tally = this.#fold((contents) => ({ value: tallyOf(contents) }), mergeTallies);
   }
 
   lines(manifest: JobManifest, giver: IdentityId | undefined, until: number) {
-    const { bus, clock } = this;
+    const { bus, platform, job } = this;
     const read = ({ spans, parts }: BundleContents) =>
-      new Meters(bus, clock).lines(manifest, creditsOf(spans, parts), giver, clock.now() + readingsMsMax);
+      new Meters(bus, platform, job).lines(manifest, creditsOf(spans, parts), giver, platform.clock.now() + readingsMsMax);
     const fold = this.#lines.get(giver) ?? this.#fold(read, mergeLines);
     this.#lines.set(giver, fold);
     forgetOldest(this.#lines, giversMax);
@@ -61,7 +61,7 @@ export class ShardUsage {
   /** The parts of the last deliveries that no earlier call has returned. */
   async takeDeliveredParts(until: number): Promise<ComputedPart[]> {
     const read = async (delivery: CountedDelivery) => {
-      if (this.clock.now() >= until || this.#requested.has(delivery.event)) return;
+      if (this.platform.clock.now() >= until || this.#requested.has(delivery.event)) return;
       this.#requested.add(delivery.event);
       const contents = await this.#open(delivery);
       if (contents === undefined) this.#requested.delete(delivery.event);
@@ -69,8 +69,8 @@ export class ShardUsage {
     };
     const reads = (await this.#deliveries()).slice(-lookBackDeliveries).map((delivery) => this.#sampling.run(() => read(delivery)));
     await atMost(
-      this.clock,
-      Math.max(0, until - this.clock.now()),
+      this.platform.clock,
+      Math.max(0, until - this.platform.clock.now()),
       Promise.all(reads).then(() => undefined),
     );
     return this.#arrived.splice(0).flat();
@@ -93,7 +93,11 @@ export class ShardUsage {
   }
 
   #fold<T>(termOf: (contents: BundleContents) => Term<T> | Promise<Term<T>>, merge: (values: readonly T[]) => T): DeliveryFold<T> {
-    return new DeliveryFold(this.clock, (delivery) => this.#open(delivery).then((contents) => contents && termOf(contents)), merge);
+    return new DeliveryFold(
+      this.platform.clock,
+      (delivery) => this.#open(delivery).then((contents) => contents && termOf(contents)),
+      merge,
+    );
   }
 
   /** This group's bundles come first: they are near, and most likely hold this person's work. */

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { eventId, identityId, objectId } from '../../lib/ids.ts';
+import { eventId, identityId, jobId, objectId } from '../../lib/ids.ts';
 import { meteredIn } from '../../lib/metered.ts';
 import { resultType, usedInType } from '../../lib/result-type.ts';
+import type { Checkpoint } from '../../protocol/checkpoint.ts';
 import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
 import { linesOf, type Reading } from './statement.ts';
 
@@ -13,13 +14,14 @@ const part: ComputedPart = {
   by: giver,
   at: february - 1,
   range: [0, 10],
+  round: 0,
   partial: false,
   result: objectId('f'.repeat(64)),
   tookMs: 500,
 };
 const reading: Reading = { by: giver, used: { calls: 10, outputBytes: 1_000, memoryPeakBytes: 64 } };
 const lineOf = (said: ComputedPart, items: number, read: Reading) =>
-  linesOf(manifest, [{ part: said, items }], new Map([[part.result, read]]))[0]!;
+  linesOf(manifest, [{ part: said, ranges: [[0, items]] }], new Map([[part.result, read]]))[0]!;
 
 test('a part of which some items count is counted by that share, but for its peaks', () => {
   expect(lineOf(part, 4, reading)).toEqual({
@@ -32,6 +34,31 @@ test('a part of which some items count is counted by that share, but for its pea
 
 test('a giver cannot claim more time, or a later month, than the taker has signed for', () => {
   expect(lineOf({ ...part, at: 1e300, tookMs: 1e300 }, 10, reading)).toMatchObject({ month: '1970-02', used: { cpuMs: 1_000 } });
+});
+
+const [ann, bob] = [identityId('c'.repeat(64)), identityId('d'.repeat(64))];
+const receipt = (by: typeof ann, step: number, changes: Partial<Checkpoint> = {}): Checkpoint => ({
+  job: jobId('1'.repeat(64)),
+  item: 0,
+  round: 0,
+  step,
+  object: part.result,
+  by,
+  signature: new Uint8Array(64),
+  ...changes,
+});
+
+test.each([
+  ['each stretch goes to its donor', [receipt(ann, 10), receipt(bob, 30), receipt(ann, 35)], [15, 20]],
+  ['a receipt counts once', [receipt(ann, 10), receipt(ann, 10)], [10]],
+  ['one of another round is void', [receipt(ann, 10, { round: 7 })], []],
+  ['so is one of an item that was decided elsewhere', [receipt(ann, 10, { item: 4 })], []],
+  ["all stretches together stay within the item's time limit", [receipt(ann, 1e9), receipt(bob, 2e9)], [25, 25]],
+])('of an item that moved, %s', (_, receipts, cpuMs) => {
+  const credit = { part, ranges: [[0, 4]] as [number, number][] };
+  // As if a second voter had gone on from the same checkpoints.
+  const lines = linesOf(manifest, [credit, credit], new Map([[part.result, { ...reading, receipts }]]));
+  expect(lines.filter((line) => line.giver !== giver).map(({ used }) => used.cpuMs)).toEqual(cpuMs);
 });
 
 test.each([

@@ -1,14 +1,18 @@
 // A job's statement: a fold of the manifest, which the taker has signed, and the deciding events, which the givers have. Pure.
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
+import { countItems } from '../../lib/range-list.ts';
 import { addUsed, monthOf, roundUsed, type Used } from '../../lib/used.ts';
+import { stretchesOf, type Checkpoint } from '../../protocol/checkpoint.ts';
 import type { ComputedPart, DecidedSpan } from '../../protocol/contracts/ledger.ts';
+import type { Statement } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
+import type { Range } from '../../protocol/schemas.ts';
 import type { UsageLine } from '../../protocol/usage.ts';
 
-/** A computed event, and how many of its items count. */
+/** A computed event, and those of its items that count. */
 export interface Credit {
   readonly part: ComputedPart;
-  readonly items: number;
+  readonly ranges: readonly Range[];
 }
 
 /** What a result object says of itself. */
@@ -16,6 +20,8 @@ export interface Reading {
   readonly by: IdentityId;
   /** Undefined if it was stored by a tab that does not meter. */
   readonly used: Used | undefined;
+  /** Of earlier donors of its items. They are of this job, and their signatures are right. */
+  readonly receipts?: readonly Checkpoint[];
 }
 
 export const itemsOf = ({ range }: Pick<ComputedPart, 'range'>): number => range[1] - range[0];
@@ -26,19 +32,24 @@ export function creditsOf(spans: readonly DecidedSpan[], parts: readonly Compute
   // Of several events with one answer, every tab must take the same.
   const answers = spans.some(({ checked }) => checked) ? parts.toSorted((a, b) => (a.event < b.event ? 1 : -1)) : [];
   const byAnswer = new Map(answers.map((part) => [[part.by, part.result, part.range].join(), part]));
-  const counted = new Map<ComputedPart, number>();
+  const counted = new Map<ComputedPart, Range[]>();
   for (const span of spans) {
     const { checked } = span;
     const agreeing = checked?.others.map(({ by, result }) => byAnswer.get([by, result, checked.range].join())) ?? [];
-    for (const part of [byEvent.get(span.event), ...agreeing]) if (part) counted.set(part, (counted.get(part) ?? 0) + itemsOf(span));
+    for (const part of [byEvent.get(span.event), ...agreeing])
+      if (part) {
+        const ranges = counted.get(part) ?? [];
+        ranges.push(span.range);
+        counted.set(part, ranges);
+      }
   }
-  return [...counted].map(([part, items]) => ({ part, items }));
+  return [...counted].map(([part, ranges]) => ({ part, ranges }));
 }
 
 /** How much of a reading belongs to the credit. 0 if the reading is somebody else's, or is of fewer items than the event names. */
-export function shareOf({ part, items }: Credit, reading: Reading | undefined): number {
+export function shareOf({ part, ranges }: Credit, reading: Reading | undefined): number {
   const metered = reading?.used?.calls ?? 0;
-  return reading?.by === part.by && metered >= itemsOf(part) ? items / metered : 0;
+  return reading?.by === part.by && metered >= itemsOf(part) ? countItems(ranges) / metered : 0;
 }
 
 export function linesOf(
@@ -47,18 +58,41 @@ export function linesOf(
   readings: ReadonlyMap<ObjectId, Reading>,
 ): UsageLine[] {
   const lines = new Map<string, UsageLine>();
-  for (const credit of credits) {
-    const { part, items } = credit;
-    const { by: giver, team } = part;
+  const add = (month: string, { by: giver, team }: Pick<ComputedPart, 'by' | 'team'>, more: Used) => {
+    const key = [month, giver, team].join();
+    lines.set(key, { month, giver, taker, ...(team !== undefined && { team }), used: addUsed(lines.get(key)?.used ?? {}, more) });
+  };
+  const redeemed = new Set<string>();
+  // In one order everywhere, since two answers of a checked item may bring the same receipt.
+  for (const credit of credits.toSorted((a, b) => (a.part.event < b.part.event ? -1 : 1))) {
+    const { part } = credit;
+    const items = countItems(credit.ranges);
     // Both the date and the time taken are the giver's word, within the bounds that the taker has signed.
     const month = monthOf(Math.min(Math.max(part.at, createdAt), expires));
-    const cpuMs = items * Math.min(part.tookMs / itemsOf(part), itemMs);
+    const msEach = Math.min(part.tookMs / itemsOf(part), itemMs);
     const reading = readings.get(part.result);
     const share = shareOf(credit, reading);
     const metered = share === 0 ? { unmetered: items } : addUsed({ unmetered: 0 }, reading!.used!, share);
-    const key = [month, giver, team].join();
-    const used = addUsed(lines.get(key)?.used ?? {}, { ...metered, calls: items, cpuMs, users: 1 });
-    lines.set(key, { month, giver, taker, ...(team !== undefined && { team }), used });
+    add(month, part, { ...metered, calls: items, cpuMs: items * msEach, users: 1 });
+    for (const { by, ms } of earlierStretches(credit, share === 0 ? [] : (reading!.receipts ?? []), itemMs - msEach, redeemed))
+      add(month, { by }, { calls: 0, cpuMs: ms, users: 1, unmetered: 0 });
   }
   return [...lines.values()].map((line) => ({ ...line, used: roundUsed(line.used) }));
 }
+
+/** A receipt counts once, and only for an item and round that count. Those of one item share `budgetMs`, since identities are free. */
+function earlierStretches({ part, ranges }: Credit, receipts: readonly Checkpoint[], budgetMs: number, redeemed: Set<string>) {
+  const valid = receipts.filter(({ item, round }) => round === part.round && ranges.some(([first, end]) => first <= item && item < end));
+  return [...new Set(valid.map(({ item }) => item))].flatMap((item) => {
+    const ends = valid.filter((one) => one.item === item).toSorted((a, b) => a.step - b.step);
+    const scale = Math.min(1, budgetMs / Math.max(1, ends.at(-1)!.step));
+    return stretchesOf(ends).flatMap(({ by, ms }, place) => {
+      const key = [item, by, ends[place]!.step].join();
+      if (redeemed.has(key) || ms * scale === 0) return [];
+      redeemed.add(key);
+      return [{ by, ms: ms * scale }];
+    });
+  });
+}
+
+export const callsIn = ({ lines }: Pick<Statement, 'lines'>): number => lines.reduce((sum, { used }) => sum + (used.calls ?? 0), 0);

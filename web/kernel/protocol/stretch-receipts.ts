@@ -1,0 +1,24 @@
+// The receipts of donors who computed part of an item that moved: the last signed checkpoint of each stretch. They travel in the result object.
+import * as v from 'valibot';
+import { bytesOfHex, hexOf } from '../lib/bytes.ts';
+import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
+import { checkpointSchema, type Checkpoint } from './checkpoint.ts';
+import { listOf } from './schemas.ts';
+
+/** Of all items of a part together. Each costs its readers one signature check. */
+const receiptsMax = 256;
+export const receiptsSchema = listOf(checkpointSchema, receiptsMax);
+
+export const encodeReceipts = (receipts: readonly Checkpoint[]): string => hexOf(encodeWire(receipts.slice(0, receiptsMax)));
+
+/** Their signatures are not checked yet. */
+export function decodeReceipts(text: string): Checkpoint[] {
+  const parsed = v.safeParse(receiptsSchema, /^[0-9a-f]+$/.test(text) && text.length % 2 === 0 && decodeWire(bytesOfHex(text)));
+  return parsed.success ? parsed.output : [];
+}
+
+/** The ends of the stretches that lead to `head`, and `head` itself. In a checked job, others compute the same item independently. */
+export function receiptsOf(head: Checkpoint, ends: readonly Checkpoint[], isChecked: boolean): Checkpoint[] {
+  const until = head.since ?? (isChecked ? 0 : head.step - 1);
+  return [...ends.filter(({ item, round, step }) => item === head.item && round === head.round && step <= until), head];
+}
