@@ -7,6 +7,7 @@ import { attempt, places as allPlaces, runInJob, settleMs, unscrubbedPage, type 
 import { expectKnownGlobals } from './attacks/globals.ts';
 import { dosCases, hostileMessages, hostileResults } from './attacks/force.ts';
 import type { RunOptions, RunReport } from './attacks/host.ts';
+import { asLayerModule, writer } from './attacks/layer-module.ts';
 import { pythonAttacks } from './attacks/python-attacks.ts';
 import { tryTogether } from './attacks/together.ts';
 import { keepSecrets, makeVictim, readable, witnessed } from './attacks/witness.ts';
@@ -139,7 +140,7 @@ test('a job runs in UTC and American English, and learns neither time zone nor l
   await page.context().close();
 });
 
-test('nor does any work in a job or an app of the real site', async () => {
+test('nor does any work in a job, an app or a layer module of the real site', async () => {
   test.setTimeout(120_000);
   const server = await startServer();
   try {
@@ -160,7 +161,7 @@ test('nor does any work in a job or an app of the real site', async () => {
       export default attempt;
       export const onCall = (item, state, task) => attempt(item, task);`;
     const values = await page.evaluate(
-      async ([text, args]) => {
+      async ([text, args, module, tool]) => {
         await globalThis.lull.donate(true, { whenBusy: 'ignore', idleAfterSeconds: 0 });
         const job = await globalThis.lull.submit({
           name: 'attacks',
@@ -172,13 +173,17 @@ test('nor does any work in a job or an app of the real site', async () => {
         await job.done;
         const app = await globalThis.lull.host(text, { args, callMs: 5_000 });
         const ofJob = (await job.results()).map((result) => ('value' in result ? result.value : {}));
-        return [...ofJob, ...(await Promise.all(args.map((_, at) => app.call(at))))] as { value?: unknown }[];
+        const ofApp = await Promise.all(args.map((_, at) => app.call(at)));
+        await app.end();
+        const layers = [{ kind: 'module', path: 'attacks.js', code: module }] as const;
+        const [printed] = await globalThis.lull.run('tool', { programs: { tool: new Uint8Array(tool) }, inputs: [''], layers }).values();
+        return [...ofJob, ...ofApp, ...(JSON.parse((printed as { stdout: string }).stdout) as unknown[])] as { value?: unknown }[];
       },
-      [code, told] as const,
+      [code, told, asLayerModule(attacks, told), writer()] as const,
     );
     await page.waitForTimeout(settleMs);
     const worked: string[] = [];
-    for (const [at, { name, seen }] of [...attacks, ...attacks].entries()) {
+    for (const [at, { name, seen }] of [...attacks, ...attacks, ...attacks].entries()) {
       const { mark } = told[at % attacks.length]!;
       const { value } = values[at]!;
       const text = typeof value === 'string' ? value : '';
@@ -187,7 +192,7 @@ test('nor does any work in a job or an app of the real site', async () => {
       if (seen.by === 'value' && value !== undefined && value !== null) worked.push(name);
       if (seen.by === 'address' && text !== '' && (await page.evaluate(readable, text)) === mark) worked.push(name);
     }
-    expect(values.length).toBe(2 * attacks.length);
+    expect(values.length).toBe(3 * attacks.length);
     expect(worked).toEqual([]);
     await page.context().close();
   } finally {

@@ -67,3 +67,49 @@ test('a mapped file is denied and allowed again around a move, and the run is re
   expect(replayed).toBe(first);
   expect(fresh).not.toBe(first);
 });
+
+/** Opens its file until that is refused, and prints how often it worked. */
+const counting = `
+  let lines = 0;
+  for (; ; lines++) {
+    write(2, lines == 0 ? 'begun\\n' : '');
+    if (fd_close(open()) != 0) break;
+    for (let n = 0; n < 100_000; n++) store<i32>(buffer, n);
+  }
+  write(1, lines.toString());`;
+/** Counts the files that are opened, and adds its count to the output. */
+const counter = `export default (call, next, { state, options, path, errors }) => {
+  if (call.op === 'open' && options.closed) return errors.access;
+  if (call.op === 'open') state.opened = (state.opened ?? 0) + 1;
+  if (call.op !== 'write' || path !== '/dev/stdout') return next(call);
+  next({ ...call, data: new TextEncoder().encode(new TextDecoder().decode(call.data) + ' ' + state.opened) });
+  return { written: call.data.length };
+};`;
+
+test('a module from a stored set keeps its state through a move, and is reconfigured live', async ({ cluster }) => {
+  const [{ page }, other, program] = await Promise.all([cluster.join(), cluster.join(), compiled(counting, declarations).then(rewrite)]);
+  await Promise.all([watchSandboxes(page), watchSandboxes(other.page), seesMembers(page, 2), donate(page)]);
+  const module = { kind: 'module', path: 'counter.js', code: counter };
+  const database = JSON.stringify({ counted: [module], closed: [{ ...module, options: { closed: true } }] });
+  const job = await page.evaluateHandle(
+    async ([bytes, sets]) =>
+      globalThis.lull.run('tool', {
+        programs: { tool: new Uint8Array(bytes) },
+        inputs: [''],
+        shared: { table: '', 'layers.json': await globalThis.lull.put(sets) },
+        layers: [{ kind: 'set', name: 'counted', from: 'layers.json' }],
+      }),
+    [[...program], database] as const,
+  );
+  await logged(page, 'begun');
+  await donate(other.page);
+  expect(await job.evaluate((it) => it.move(0))).toBe(true);
+  await logged(other.page, 'begun');
+  const { stdout, logs } = await job.evaluate(async (it) => {
+    await it.setLayers([{ kind: 'set', name: 'closed', from: 'layers.json' }]);
+    const [result] = await it.results();
+    return { stdout: ((await it.values())[0] as CommandResult).stdout, logs: JSON.stringify(result) };
+  });
+  expect(logs).toContain('It goes on from here');
+  expect(stdout).toMatch(/^([1-9]\d*) \1$/);
+});

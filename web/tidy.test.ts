@@ -269,7 +269,7 @@ const recorded = {
     frame: '8c93e7250dfad2cb',
     groups: '177ad5f4628c8c33',
     hello: '6a5894b741da523d',
-    ledger: '069e8773b881c06c',
+    ledger: '2446814fad2b14e9',
     shards: 'c5a538bde1220dc3',
     membership: '75eee461507335fd',
     names: 'f74c82aefbbfbe8d',
@@ -278,7 +278,7 @@ const recorded = {
     tracker: '13502029aa4afd8e',
     resources: '774f5484fac3f9ac',
     scheduler: '53a4949b014cc815',
-    signed: '2ca08ee0939aa739',
+    signed: 'a2dab3bc3a61dc24',
     usage: 'c431cf4aac7c0c58',
   },
 };

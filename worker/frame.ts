@@ -147,17 +147,18 @@ function relay(host: MessagePort): void {
     const message = event.data;
     switch (message.t) {
       case 'open': {
-        const { engine } = message;
+        const { engine, modules = [] } = message;
         job = message.job;
         unreadBytes = (job.shared ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
         loading = true;
         sinceMs = performance.now();
         const url = blobUrl([job.code as string | Uint8Array<ArrayBuffer>]);
-        urls = [url];
-        if (engine === undefined) return command({ t: 'open', url, job });
+        const moduleUrls = modules.map((source) => blobUrl([source as Blob]));
+        urls = [url, ...moduleUrls];
+        if (engine === undefined) return command({ t: 'open', url, job, moduleUrls });
         const engineUrl = blobUrl([engine.script as Blob]);
         urls.push(engineUrl);
-        return command({ t: 'open', url, job, engine: { url: engineUrl, assets: engine.assets } });
+        return command({ t: 'open', url, job, moduleUrls, engine: { url: engineUrl, assets: engine.assets } });
       }
       case 'answer':
         if (latest.answered(message.id)) return command(message);

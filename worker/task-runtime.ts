@@ -1,7 +1,7 @@
 // Runs inside the Worker, before and around foreign code. It takes its own copies of what it needs, scrubs the scope, has the job's engine load
 // the code, and runs items one after the other. Foreign code shares this realm and may break whatever it reaches here: then it breaks its
 // own results, and the relay (frame.ts) refuses what does not fit.
-import { hasTrait } from '../web/kernel/lib/runtimes.ts';
+import { isIsolated } from '../web/kernel/lib/runtimes.ts';
 import { sameEverywhere } from '../web/kernel/lib/same-everywhere.ts';
 import type { FileLike } from '../web/kernel/lib/files.ts';
 import { decodeValue } from '../web/kernel/lib/value-codec.ts';
@@ -119,7 +119,7 @@ sameEverywhere(globalThis);
 Object.assign(scope, heldFiles);
 Object.defineProperty(scope, 'console', { value: quietConsole(taskLog), configurable: true, writable: true });
 
-async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>): Promise<void> {
+async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t: 'open' }>): Promise<void> {
   try {
     if (stubborn.length > 0) throw new LoadError(`This browser does not let Lull take away: ${stubborn.join(', ')}.`);
     codeUrl = url;
@@ -136,6 +136,7 @@ async function open({ url, job, engine }: Extract<FrameToWorker, { t: 'open' }>)
       url,
       code,
       shared,
+      moduleUrls: new Map(job.modules?.map((path, i) => [path, moduleUrls[i]!])),
       read,
       asset: assetsOf(engine?.assets ?? {}),
       log,
@@ -182,7 +183,7 @@ const assetsOf = (assets: EngineFiles['assets']) => (name: string) => bytesOf(as
 /** Answers the page with the state of the item that runs. */
 async function save(stay: boolean): Promise<void> {
   staying ||= stay;
-  if (stay && task !== undefined && hasTrait(task.job.runtime, 'isolated')) post({ t: 'still' });
+  if (stay && task !== undefined && isIsolated(task.job)) post({ t: 'still' });
   const index = currentIndex;
   let state: Blob | null = null;
   let follows = false;

@@ -8,6 +8,7 @@
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../kernel/platform.ts';
 import { engineFiles } from './engine-files.ts';
+import { layerSources } from './layer-sources.ts';
 import { serviceWorkers } from './site-data.ts';
 import {
   isStill,
@@ -162,6 +163,8 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     async open(job, host) {
       const engine = await engineFiles(job.runtime);
       if (!engine.ok) return engine;
+      const modules = await layerSources(job, host);
+      if (!modules.ok) return modules;
       let opened = await takeWarm();
       // A warm frame ends without notice if another one takes down their common process.
       if (opened?.ok && !(await answers(opened.value, clock))) {
@@ -172,7 +175,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       if (keepWarm && rewarm === undefined) rewarm = clock.after(rewarmAfterMs, makeWarm);
       if (!opened.ok) return opened;
       const frame = opened.value;
-      return success(instance(frame, { job, engine: engine.value }, clock, host, () => closeFrame(frame)));
+      return success(instance(frame, { job, engine: engine.value, modules: modules.value }, clock, host, () => closeFrame(frame)));
     },
     warm(on) {
       keepWarm = on;
@@ -245,9 +248,10 @@ function answers({ port }: Frame, clock: Clock): Promise<boolean> {
 interface Loading {
   readonly job: SandboxJob;
   readonly engine: EngineFiles | undefined;
+  readonly modules: readonly Blob[];
 }
 
-function instance(frame: Frame, { job, engine }: Loading, clock: Clock, host: SandboxHost, close: () => void): SandboxInstance {
+function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock, host: SandboxHost, close: () => void): SandboxInstance {
   const loadMsMax = engine === undefined ? codeLoadMsMax : engineLoadMsMax;
   /** The percentage of time spent computing. Pauses do not count as stalling. */
   let shareOfTime = 100;
@@ -388,7 +392,7 @@ function instance(frame: Frame, { job, engine }: Loading, clock: Clock, host: Sa
   frame.port.addEventListener('messageerror', () => {
     if (state !== 'dead') onFrame(undefined);
   });
-  send({ t: 'open', job, ...(engine !== undefined && { engine }) });
+  send({ t: 'open', job, modules, ...(engine !== undefined && { engine }) });
   startLooking();
 
   let preloaded: readonly Uint8Array[] = [];

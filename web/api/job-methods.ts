@@ -1,5 +1,5 @@
 // The methods of a job that every front end forwards. /sdk.js includes this table, so it holds only plain data.
-import type { Layer } from '../kernel/lib/layer.ts';
+import type { LayerSpec } from './layer-spec.ts';
 import type { TableCell } from '../kernel/lib/table-cell.ts';
 import type { Overview, Result, Standing } from '../sdk/types.ts';
 import type { Finding } from '../sdk/usage-types.ts';
@@ -13,7 +13,7 @@ export interface JobMethods<Value = unknown> {
   cancel(): Promise<void>;
   setPriority(priority: number): Promise<void>;
   /** Changes what stands between the programs of a job and their machine, also for items that run. Only for a job submitted with `layers`. */
-  setLayers(layers: readonly Layer[]): Promise<void>;
+  setLayers(layers: readonly LayerSpec[]): Promise<void>;
   /** Moves a running item to the fastest free donor. Resolves as the move begins; false if the item does not run, or saves no state. */
   move(index: number): Promise<boolean>;
   /**

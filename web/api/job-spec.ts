@@ -1,12 +1,12 @@
 // Every option of a job: its type, its bounds, its description and its flag.
 import * as v from 'valibot';
-import type { Layer } from '../kernel/lib/layer.ts';
 import { purposeLinkCharsMax, purposeLinkForm } from '../kernel/lib/purpose.ts';
 import { closeMax, closeMin } from '../kernel/lib/rounded.ts';
 import { runtimes } from '../kernel/lib/runtimes.ts';
 import * as limits from '../kernel/limits.ts';
-import { layerSchema, layersMax } from '../kernel/protocol/layers.ts';
+import { layersMax } from '../kernel/protocol/layers.ts';
 import { code, dataSchema, filesByName, inputs, type Inputs, type ObjectRef, type SharedData } from './data.ts';
+import { layerSpecsSchema, type LayerSpec } from './layer-spec.ts';
 import {
   anything,
   boolean,
@@ -82,7 +82,7 @@ export interface JobSpec {
    */
   readonly checkpoints?: boolean;
   /** What stands between a compiled job's programs and the files and clock they find, outermost first. */
-  readonly layers?: readonly Layer[];
+  readonly layers?: readonly LayerSpec[];
 }
 
 const checkedBy = ['adaptive', 'intervals'] as const;
@@ -174,7 +174,7 @@ export const jobOptions = {
     flag: { usage: '--checkpoints' },
   },
   layers: {
-    schema: v.pipe(v.array(layerSchema), v.maxLength(layersMax)),
+    schema: layerSpecsSchema,
     expected: `a list of at most ${layersMax} layers, such as { "kind": "deny", "path": "/data" }`,
     description: 'What stands between compiled programs and their files, outermost first.',
     flag: { usage: '--layers <json>', parse: JSON.parse },

@@ -1,6 +1,7 @@
 // Recognises tabs that predate manifest version 3. Their handshake and offers look the same as those of current tabs.
-import type { PeerId } from './lib/ids.ts';
+import type { JobId, PeerId } from './lib/ids.ts';
 import { ledgerContract } from './protocol/contracts/ledger.ts';
+import { usageContract } from './protocol/contracts/usage.ts';
 import type { Bus } from './service.ts';
 
 const options = (peer: PeerId) => ({ peer, timeoutMs: 2_000 });
@@ -15,4 +16,10 @@ export async function isOutdatedTab(bus: Bus, peer: PeerId): Promise<boolean | u
   if (!(await bus.ask(ledgerContract, 'clocks', 'query', query, options(peer))).ok) return undefined;
   const second = await probe();
   return second.ok ? false : second.fault.code === 'unknown-uri' || undefined;
+}
+
+/** Recognises tabs that predate manifest version 4 and layer modules, which came with final statements. One that is still starting looks the same. */
+export async function predatesVersion4(bus: Bus, peer: PeerId, job: JobId): Promise<boolean> {
+  const reply = await bus.ask(usageContract, 'finals', 'get', { job }, options(peer));
+  return !reply.ok && reply.fault.code === 'unknown-uri';
 }

@@ -18,7 +18,7 @@ import type { Range } from '../kernel/protocol/schemas.ts';
 import type { Bus } from '../kernel/service.ts';
 import { Appends } from './appends.ts';
 import { deferred } from './deferred.ts';
-import type { Layer } from '../kernel/lib/layer.ts';
+import type { LayerSpec } from '../api/layer-spec.ts';
 import { badInput, LullError, valueOf } from './errors.ts';
 import { allResults, allValues, foldValues, orItsReason, refuseStopped } from './fold.ts';
 import type { UploadedInput } from './inputs.ts';
@@ -40,6 +40,7 @@ import { standingOf } from './standing.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from './types.ts';
 import type { Finding } from './usage-types.ts';
 import { unreadableReason } from './unreadable-reason.ts';
+import { resolveLayersFor } from './layers.ts';
 import { settleUsage } from './usage.ts';
 
 const standbyWaitMs = 10_000;
@@ -331,11 +332,12 @@ export class JobHandle implements Job {
     return moveItem(this.host.bus(), this.#id(), index);
   }
 
-  async setLayers(layers: readonly Layer[]): Promise<void> {
-    checkValue('layers', jobOptions.layers, layers);
+  async setLayers(given: readonly LayerSpec[]): Promise<void> {
+    checkValue('layers', jobOptions.layers, given);
     if (this.#summary?.layers === undefined)
       throw badInput('The job was submitted without layers: submit it with layers: [], then they can be changed.');
-    await this.#set({ layers: [...layers] });
+    const layers = await resolveLayersFor(this.host.bus(), this.#summary.manifest, given);
+    await this.#set({ layers });
     await this.#until((summary) => JSON.stringify(summary.layers) === JSON.stringify(layers));
   }
 

@@ -28,6 +28,7 @@ import { jobStarters, submitSpec } from './map-spec.ts';
 import { bytesOfObject, getObject, idIn, manifestOf, putObject, type StoredObject } from './objects.ts';
 import { OutdatedDonors } from './outdated-donors.ts';
 import { PendingCopies } from './pending-copies.ts';
+import { withResolvedLayers, type ResolvedSpec } from './layers.ts';
 import { preparationOf } from './preparation.ts';
 import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
 import { needsStandby } from './replication.ts';
@@ -224,8 +225,9 @@ export function createLull(host: KernelHost): Lull {
   const announce = async (handle: JobHandle, spec: JobSpec): Promise<boolean> => {
     throwIfAborted(spec.signal);
     checkSpec(spec);
-    const files = await programsFor(spec, (sentence) => handle.say(sentence));
-    const { manifest, acknowledgedCopies, notes } = await wholly(() => manifestFor(spec, files));
+    const resolved = await wholly(() => withResolvedLayers(bus(), spec));
+    const files = await programsFor(resolved, (sentence) => handle.say(sentence));
+    const { manifest, acknowledgedCopies, notes } = await wholly(() => manifestFor(resolved, files));
     handle.addNotes(notes);
     throwIfAborted(spec.signal);
     underWay.set(manifest.nonce, handle);
@@ -283,10 +285,10 @@ export function createLull(host: KernelHost): Lull {
   };
 
   const manifestFor = async (
-    given: JobSpec,
+    given: ResolvedSpec,
     programs: readonly GivenFile[] | undefined,
   ): Promise<{ manifest: JobManifest; acknowledgedCopies: number; notes: readonly string[] }> => {
-    const spec = (await preparationOf(given).complete?.(given, host.fetch)) ?? given;
+    const spec = ((await preparationOf(given).complete?.(given, host.fetch)) ?? given) as ResolvedSpec;
     const now = host.clock.wall();
     const expires = checkedExpiry(spec, now);
     const name = spec.name.trim();

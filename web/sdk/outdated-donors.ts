@@ -1,19 +1,30 @@
-// Detects donors whose tab predates manifest version 3. They ignore such jobs and cannot say why, so this tab says it for them.
+// Detects donors whose tab is too old for a job's manifest. They ignore such jobs and cannot say why, so this tab says it for them.
 import type { PeerId } from '../kernel/lib/ids.ts';
 import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
-import { isOutdatedTab } from '../kernel/outdated-tab.ts';
+import { isOutdatedTab, predatesVersion4 } from '../kernel/outdated-tab.ts';
 import type { JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../kernel/protocol/contracts/membership.ts';
+import { preloadedModulesOf } from '../kernel/protocol/layer-modules.ts';
 import type { Bus } from '../kernel/service.ts';
 
 const needsCurrentDonor = ({ manifest, state, away, sharding }: JobSummary) =>
   manifest.v === 3 && !away && !sharding?.active && (state === 'queued' || state === 'running');
+
+const needsVersion4 = ({ manifest }: JobSummary) => manifest.v > 3 || preloadedModulesOf(manifest).length > 0;
+
+/** Whether some donors are too old, and none of the others may compute now. */
+function isBlockedBy(donors: readonly Member[], isTooOld: (peer: PeerId) => boolean): boolean {
+  const current = donors.filter(({ peer }) => !isTooOld(peer));
+  return current.length < donors.length && current.every(({ offer }) => offer?.sandbox.workersAllowed === 0);
+}
 
 export class OutdatedDonors {
   /** A reloaded tab has a new peer id, so one conclusive probe per peer is enough. */
   #isOutdated = new Map<PeerId, boolean | undefined>();
   #isProbing = false;
   #blocksJobs = false;
+  #blocksVersion4 = false;
+  #knowVersion4 = new Set<PeerId>();
 
   constructor(
     private readonly bus: () => Bus,
@@ -22,7 +33,8 @@ export class OutdatedDonors {
 
   /** Adds the reason to a job that no available donor can run. */
   explain(job: JobSummary): JobSummary {
-    const isBlocked = this.#blocksJobs && needsCurrentDonor(job) && job.committed + job.failed < job.items;
+    const isBlocked =
+      (needsVersion4(job) ? this.#blocksVersion4 : this.#blocksJobs) && needsCurrentDonor(job) && job.committed + job.failed < job.items;
     return isBlocked ? { ...job, reason: outdatedDonorsReason } : job;
   }
 
@@ -40,12 +52,19 @@ export class OutdatedDonors {
   async refresh(jobs: readonly JobSummary[], members: readonly Member[]): Promise<void> {
     if (this.#isProbing || !jobs.some(needsCurrentDonor)) return;
     this.#isProbing = true;
-    await this.#probe(members).finally(() => (this.#isProbing = false));
     const donors = members.filter(({ status, offer }) => status === 'alive' && offer !== null && offer.state !== 'off');
-    const current = donors.filter(({ peer }) => this.#isOutdated.get(peer) !== true);
-    const blocksJobs = current.length < donors.length && current.every(({ offer }) => offer?.sandbox.workersAllowed === 0);
-    if (blocksJobs === this.#blocksJobs) return;
-    this.#blocksJobs = blocksJobs;
+    const newest = jobs.find((job) => needsCurrentDonor(job) && needsVersion4(job));
+    await Promise.all([this.#probe(members), newest && this.#probeVersion4(donors, newest)]).finally(() => (this.#isProbing = false));
+    const blocksJobs = isBlockedBy(donors, (peer) => this.#isOutdated.get(peer) === true);
+    const blocksVersion4 = newest !== undefined && isBlockedBy(donors, (peer) => !this.#knowVersion4.has(peer));
+    if (blocksJobs === this.#blocksJobs && blocksVersion4 === this.#blocksVersion4) return;
+    [this.#blocksJobs, this.#blocksVersion4] = [blocksJobs, blocksVersion4];
     this.onChange();
+  }
+
+  async #probeVersion4(donors: readonly Member[], { id }: JobSummary): Promise<void> {
+    const probe = async ({ peer }: Member) =>
+      this.#knowVersion4.has(peer) || !(await predatesVersion4(this.bus(), peer, id)) ? [peer] : [];
+    this.#knowVersion4 = new Set((await Promise.all(donors.map(probe))).flat());
   }
 }

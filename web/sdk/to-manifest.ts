@@ -4,6 +4,7 @@ import { mentionsCheckpoint } from '../kernel/lib/runtimes.ts';
 import { itemMsDefault, jobItemsMax } from '../kernel/limits.ts';
 import type { Checking, JobManifest, SharedFile } from '../kernel/protocol/job-manifest.ts';
 import { redundancyOf } from './checking.ts';
+import type { ResolvedSpec } from './layers.ts';
 import type { JobSpec } from './types.ts';
 
 type Origin = 'network' | 'submitter' | 'home' | 'nonce' | 'createdAt' | 'expires';
@@ -17,7 +18,7 @@ export interface Submission extends Pick<JobManifest, Origin | Stored> {
   readonly suitsOlderTabs: boolean;
 }
 
-export function toManifest(spec: JobSpec, submission: Submission): JobManifest {
+export function toManifest(spec: ResolvedSpec, submission: Submission): JobManifest {
   const { network, submitter, home, nonce, createdAt, expires, code, codeHash, reduce, args, input, files, columns } = submission;
   const { runtime = defaultRuntime, open = false, limits = {}, purpose } = spec;
   const redundancy = redundancyOf(spec, files);

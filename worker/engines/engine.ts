@@ -41,6 +41,8 @@ export interface Surroundings extends Semantics {
   /** The text of the code. */
   readonly code: string;
   readonly shared: readonly ListedFile[];
+  /** Where the job's layer modules can be imported from, by path. */
+  readonly moduleUrls?: ReadonlyMap<string, string>;
   /** Bytes [from, end) of a shared file, by its place in the list. The page fetches them from whoever has them. */
   read(file: number, from: number, end: number): Promise<Uint8Array<ArrayBuffer>>;
   /** Files of the site that the engine is made of, by name (engines-plugin.ts). */

@@ -3,6 +3,7 @@ import { ItemClock, type ClockState } from '../item-clock.ts';
 import { itemRandom, type ChanceState, type ItemRandom } from '../item-random.ts';
 import { canonicalBytes } from '../machine/canonical.ts';
 import type { Machine, Process } from '../machine/machine.ts';
+import type { Interceptors } from '../machine/module-layer.ts';
 import { Scheduler, type Program, type RunEnd } from '../machine/scheduler.ts';
 import { restored, Snapshots } from '../machine/snapshot.ts';
 import { ProgramError } from './command-result.ts';
@@ -24,6 +25,7 @@ export interface RunNeeds {
   readonly bytes: SharedBytes;
   readonly task: ItemTask;
   readonly meter: Meter;
+  readonly interceptors: Interceptors;
   /** The machine of an item that begins. */
   fresh(): Promise<Machine>;
   /** What the item goes on from. */
@@ -75,6 +77,7 @@ export class ItemRun {
       told: ({ id }: Process, said: Uint8Array) => this.#textOf(id).add(said),
       shared: (file: number, from: number, end: number) => bytes.get(file, from, end),
       meter: needs.meter,
+      interceptors: needs.interceptors,
     };
     needs.meter.processes += machine.processes.length;
     this.#scheduler = new Scheduler(machine, programs, outside, memories);

@@ -12,6 +12,7 @@ import { LoadError } from '../item-errors.ts';
 import { fromRoot } from '../machine/files.ts';
 import { usedInWords } from '../machine/layers.ts';
 import { filesBelow } from '../machine/machine.ts';
+import type { Interceptors } from '../machine/module-layer.ts';
 import type { Program as MachineProgram } from '../machine/scheduler.ts';
 import { CommandApp } from './command-app.ts';
 import { givenTo } from './command-item.ts';
@@ -19,6 +20,7 @@ import { machineFor, type SharedData } from './command-machine.ts';
 import { errorOf, outputMax, resultOf, type CommandResult } from './command-result.ts';
 import type { Engine, Program, SavedPiece, Surroundings } from './engine.ts';
 import { ItemRun, type ItemTask } from './item-run.ts';
+import { loadInterceptors } from './load-interceptors.ts';
 import { SharedBytes } from './shared-bytes.ts';
 import { Meter } from '../meter.ts';
 
@@ -42,7 +44,8 @@ const engine: Engine = {
     const used = programs.filter(([path]) => line.commands.some(({ program }) => program === path));
     const compiled = await Promise.all(used.map(async ([path, bytes]) => [path, await programOf(bytes)] as const));
     const shared = around.shared.flatMap(({ role, path, bytes }, file) => (role === 'data' ? [{ path, file, bytes }] : []));
-    return new (around.app ? CommandApp : CommandProgram)(around, line, new Map(compiled), shared);
+    if (around.app) return new CommandApp(around, line, new Map(compiled), shared);
+    return new CommandProgram(around, line, new Map(compiled), shared, await loadInterceptors(around.moduleUrls));
   },
 };
 export default engine;
@@ -71,6 +74,7 @@ class CommandProgram implements Program {
     private readonly line: CommandLine,
     private readonly programs: ReadonlyMap<string, MachineProgram>,
     private readonly shared: readonly SharedData[],
+    private readonly interceptors: Interceptors,
   ) {
     this.#bytes = new SharedBytes(around.read, around.shared);
     this.#sideBySide = [...programs.values()].every(({ facts }) => facts !== undefined);
@@ -125,7 +129,16 @@ class CommandProgram implements Program {
         ...(recording && { recording }),
       });
     };
-    return ItemRun.begin({ around, programs: this.programs, bytes: this.#bytes, meter: this.meter, task: task as ItemTask, fresh, from });
+    return ItemRun.begin({
+      around,
+      programs: this.programs,
+      bytes: this.#bytes,
+      meter: this.meter,
+      interceptors: this.interceptors,
+      task: task as ItemTask,
+      fresh,
+      from,
+    });
   }
 
   /** What the layer `replay` goes by. */

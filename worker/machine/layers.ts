@@ -4,6 +4,7 @@ import type { Layer } from '../../web/kernel/lib/layer.ts';
 import { errors, isOver, Stopped, type Answer, type Blocked, type Call, type Host, type Operation } from './calls.ts';
 import { fromRoot, isBelow } from './files.ts';
 import type { Machine, Process } from './machine.ts';
+import { moduleLayer, type Interceptors } from './module-layer.ts';
 
 export interface Used {
   opened: number;
@@ -19,6 +20,8 @@ export interface LayerMemory {
   readonly recording: Recording;
   /** What is replayed, and how far each program is. */
   readonly replays: { readonly recording: Recording; readonly at: number[] } | undefined;
+  /** The encoded state of each layer module. Absent until one has any, so that other jobs' snapshots stay as they were. */
+  moduleStates?: Map<string, Uint8Array>;
 }
 export const noMemory = (replayed?: Uint8Array): LayerMemory => ({
   used: new Map(),
@@ -29,16 +32,19 @@ export const encodeRecording = (recording: Recording): Uint8Array<ArrayBuffer> =
 
 /** To a layer all calls are alike. */
 type AnyHost = (call: Call) => Answer<Operation>;
-type Wrap<L> = (layer: L, next: AnyHost, machine: Machine, process: Process) => AnyHost;
+type Wrap<L> = (layer: L, next: AnyHost, machine: Machine, process: Process, interceptors: Interceptors) => AnyHost;
 
 /** The calls of a program, through the layers that the machine has at the time of each. */
-export function layered(machine: Machine, process: Process, inner: Host): Host {
+export function layered(machine: Machine, process: Process, inner: Host, interceptors: Interceptors = new Map()): Host {
   let layers: readonly Layer[] = [];
   let outer = inner as AnyHost;
   return (<Op extends Operation>(call: Call<Op>) => {
     if (machine.layers !== layers) {
       layers = machine.layers;
-      outer = layers.reduceRight((next, layer) => (wraps[layer.kind] as Wrap<Layer>)(layer, next, machine, process), inner as AnyHost);
+      outer = layers.reduceRight(
+        (next, layer) => (wraps[layer.kind] as Wrap<Layer>)(layer, next, machine, process, interceptors),
+        inner as AnyHost,
+      );
     }
     return outer(call as Call);
   }) as Host;
@@ -57,6 +63,7 @@ const writes = (call: Call) => writing.has(call.op) || (call.op === 'open' && (c
 const isOwn = (call: Call) => call.op === 'close' || ('fd' in call && call.fd < 3);
 
 const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly kind: Kind }>> } = {
+  module: moduleLayer,
   deny: ({ path, only }, next, _, process) => {
     const denied = fromRoot(path);
     return (call) => {

@@ -2,6 +2,7 @@
 // can be stored, and go on elsewhere.
 import type { Layer } from '../../web/kernel/lib/layer.ts';
 import { noMemory, type LayerMemory } from './layers.ts';
+import type { Interceptors } from './module-layer.ts';
 import { nameCost, release, type Device, type Entry, type Folder, type HeldFile, type Pipe, type Room } from './files.ts';
 import type { ItemClock } from '../item-clock.ts';
 import type { Meter } from '../meter.ts';
@@ -101,6 +102,7 @@ export interface Outside {
   /** Bytes from `from` on, at most up to `end`, of a file that the job shares; undefined if they have not come yet. */
   shared(file: number, from: number, end: number): Uint8Array | undefined;
   readonly meter?: Meter | undefined;
+  readonly interceptors?: Interceptors | undefined;
 }
 
 const nothing = new Uint8Array(0);

@@ -183,7 +183,12 @@ export class Scheduler {
     const known = this.#instances.get(thread.id);
     if (known !== undefined) return known;
     const { module, facts } = this.programs.get(process.program)!;
-    const host = layered(this.machine, process, metered(this.outside.meter, process, kernel(this.machine, process, thread, this.outside)));
+    const host = layered(
+      this.machine,
+      process,
+      metered(this.outside.meter, process, kernel(this.machine, process, thread, this.outside)),
+      this.outside.interceptors,
+    );
     const memory = () => this.#memories.get(process.id)!;
     const functions: Readonly<Record<string, object>> = {
       [wasiModule]: this.machine.posix

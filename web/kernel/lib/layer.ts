@@ -10,4 +10,13 @@ export type Layer =
   /** Notes what each program hears of time and chance. The result has it as the file `recording`. */
   | { readonly kind: 'record' }
   /** Programs hear what is in this shared file, which `record` has made: so they do the same again. */
-  | { readonly kind: 'replay'; readonly recording: string };
+  | { readonly kind: 'replay'; readonly recording: string }
+  /** A layer of your own: the default export of the ES module in this shared file sees each call. */
+  | { readonly kind: 'module'; readonly path: string; readonly options?: LayerOptions | undefined };
+
+export type LayerOptions = Readonly<Record<string, string | number | boolean>>;
+
+/** The shared files that these layers run as code. */
+export const modulePathsOf = (layers: readonly Layer[] = []): string[] => [
+  ...new Set(layers.flatMap((layer) => (layer.kind === 'module' ? [layer.path] : []))),
+];

@@ -125,4 +125,5 @@ test('a state comes only when the page has asked for it, of an item that runs, a
 
 test('code that could compute on is not believed when it says that it stands still', () => {
   expect((['wasi', 'js', 'python'] as const).map((runtime) => isStill({ t: 'still' }, { runtime }))).toEqual([true, false, false]);
+  expect(isStill({ t: 'still' }, { runtime: 'wasi', modules: ['layer.js'] })).toBe(false);
 });

@@ -2,7 +2,7 @@
 // `parseWorkerMessage` has checked it. The page checks again what the frame forwards, because the frame shares a process with the Worker.
 // No value is decoded here: results stay bytes.
 import { isFile, type FileLike } from '../lib/files.ts';
-import { hasTrait } from '../lib/runtimes.ts';
+import { isIsolated } from '../lib/runtimes.ts';
 import { stateBytesMax } from '../limits.ts';
 import type { Layer } from '../lib/layer.ts';
 import type {
@@ -90,8 +90,8 @@ export interface Still {
 }
 
 /** Believed only of compiled programs: JavaScript and Python share the Worker's realm, and could say so and compute on. */
-export const isStill = (data: unknown, job: Pick<SandboxJob, 'runtime'> | undefined): boolean =>
-  job !== undefined && hasTrait(job.runtime, 'isolated') && record(data)?.['t'] === 'still';
+export const isStill = (data: unknown, job: Pick<SandboxJob, 'runtime' | 'modules'> | undefined): boolean =>
+  job !== undefined && isIsolated(job) && record(data)?.['t'] === 'still';
 
 /** The state that the next span's first item goes on from: the first `keep` pieces that the Worker has already, then these Blobs. */
 export interface Restore {
@@ -103,8 +103,8 @@ export interface Restore {
 export type SentSpan = Omit<SandboxSpan, 'restored'>;
 
 export type HostToFrame =
-  /** `engine`: for every runtime but JavaScript, which the page of the sandbox has in it. */
-  | { readonly t: 'open'; readonly job: SandboxJob; readonly engine?: EngineFiles }
+  /** `engine`: for every runtime but JavaScript, which the page of the sandbox has in it. `modules`: the sources of `job.modules`. */
+  | { readonly t: 'open'; readonly job: SandboxJob; readonly engine?: EngineFiles; readonly modules?: readonly FileLike[] }
   | Answer
   | Save
   | SetLayers
@@ -127,6 +127,7 @@ export type FrameToWorker =
       readonly t: 'open';
       readonly url: string;
       readonly job: SandboxJob;
+      readonly moduleUrls: readonly string[];
       readonly engine?: { readonly url: string; readonly assets: EngineFiles['assets'] };
     }
   | Answer

@@ -41,6 +41,8 @@ export interface SandboxJob extends Semantics {
   readonly code: string | Uint8Array;
   /** Absent: none. */
   readonly shared?: readonly ListedFile[];
+  /** The shared files that are preloaded as layers, by path. Absent: none. */
+  readonly modules?: readonly string[];
   /** The encoded value that the code gets as `task.args`. */
   readonly args: Uint8Array;
   readonly itemMs: number;

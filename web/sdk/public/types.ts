@@ -3,6 +3,7 @@ export type { AppMethod, AppMethods } from '../../api/app-methods.ts';
 export type { JobMethod, JobMethods } from '../../api/job-methods.ts';
 export type { Runtime } from '../../api/runtimes.ts';
 export type { IdentityId, JobId, ObjectId, PeerId } from '../../kernel/lib/ids.ts';
+export type { LayerSpec } from '../../api/layer-spec.ts';
 export type { Layer } from '../../kernel/lib/layer.ts';
 export type { FaultCode } from '../../kernel/lib/outcome.ts';
 export type { TableCell } from '../../kernel/lib/table-cell.ts';

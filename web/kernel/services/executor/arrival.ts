@@ -2,7 +2,7 @@
 // stops. One item at a time, which bounds the memory that another member can make this tab use.
 import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { hasTrait } from '../../lib/runtimes.ts';
+import { isIsolated } from '../../lib/runtimes.ts';
 import { stateBytesMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
 import { loadableOf, type RunNeeds } from './run.ts';
@@ -32,8 +32,9 @@ export class Arrival {
       await needs.fetchAhead(manifest);
       await this.#fetch(objects, taking);
       // Loading a compiled program runs none of it. Other code would run, and has to wait for a worker.
-      if (!hasTrait(manifest.runtime, 'isolated')) return;
-      const taken = await needs.pool.take(job, loadableOf(job, manifest, code, needs), taking);
+      const loadable = loadableOf(job, manifest, code, needs);
+      if (!isIsolated(loadable.job)) return;
+      const taken = await needs.pool.take(job, loadable, taking);
       if (!taken.ok || taken.value.state !== 'ready' || taking.killed) return;
       taken.value.sandbox.preload([...this.#pieces.values()]);
       taken.value.sandbox.release();

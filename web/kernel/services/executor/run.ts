@@ -15,6 +15,7 @@ import {
   type JobManifest,
 } from '../../protocol/job-manifest.ts';
 import { semanticsOf } from '../../protocol/job-semantics.ts';
+import { preloadedModulesOf } from '../../protocol/layer-modules.ts';
 import type { Layer } from '../../lib/layer.ts';
 import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox.ts';
 import type { Range } from '../../protocol/schemas.ts';
@@ -346,6 +347,7 @@ export class Run {
 
 export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | string, needs: Pick<RunNeeds, 'shared'>): Loadable {
   const shared = sharedFilesOf(manifest);
+  const modules = preloadedModulesOf(manifest);
   const job: Loadable['job'] = {
     runtime: manifest.runtime,
     code,
@@ -354,6 +356,7 @@ export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | 
     itemMs: manifest.itemMs,
     ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
     ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
+    ...(modules.length > 0 && { modules }),
     resultItemBytesMax: itemResultBytesMax,
     ...(hasCheckpoints(manifest) && { checkpoints: true }),
   };

@@ -8,6 +8,7 @@ import type { Cancel } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
+import { preloadedModulesOf } from '../../protocol/layer-modules.ts';
 import type { Layer } from '../../lib/layer.ts';
 import { isStoppable, sharedFilesOf } from '../../protocol/job-manifest.ts';
 import type { Pace } from '../../protocol/sandbox.ts';
@@ -139,7 +140,9 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     fetchAhead: (manifest) => {
       const needed = hasTrait(manifest.runtime, 'readsOnDemand')
         ? []
-        : sharedFilesOf(manifest).filter(({ role }) => role !== 'data' || !isStoppable(manifest));
+        : sharedFilesOf(manifest).filter(
+            ({ role, path }) => role !== 'data' || !isStoppable(manifest) || preloadedModulesOf(manifest).includes(path),
+          );
       return source.fetchAhead(needed.map(({ object }) => object));
     },
     layers: (job) => layers.get(job),

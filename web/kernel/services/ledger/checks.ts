@@ -5,6 +5,7 @@ import { peerBelongsTo, type JobId } from '../../lib/ids.ts';
 import { afterLifeMs, jobItemsMax, jobLifeMsMax } from '../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
 import { checkingOf, isChecked, isShardable, layersOf, type JobInput, type JobManifest } from '../../protocol/job-manifest.ts';
+import { refusalOfLayers } from '../../protocol/layer-modules.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
 /** How many times longer than its limit an item may have run: a worker that rests now and then still computes a tenth of the time. */
@@ -28,7 +29,7 @@ export function refusalOfJob(manifest: JobManifest, network: string, wallMs: num
   if (expires - createdAt > jobLifeMsMax) return `A job lives at most ${jobLifeMsMax / 86_400_000} days.`;
   if (createdAt > wallMs + clockSkewMsMax) return 'The job was made in the future, by the clock here.';
   if (isOver(manifest, wallMs)) return expiredWhy;
-  return refusalOfInput(manifest.input);
+  return refusalOfInput(manifest.input) ?? refusalOfLayers(manifest, layersOf(manifest));
 }
 
 function refusalOfInput(input: JobInput): string | undefined {
@@ -85,6 +86,7 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
         onlySubmitter ??
         (body.round?.ranges.some(outside) ? 'The event is about items the job does not have.' : undefined) ??
         (body.layers !== undefined && layersOf(manifest) === undefined ? 'The job was submitted without a list of layers.' : undefined) ??
+        refusalOfLayers(manifest, body.layers) ??
         refusalOfAppend(body, manifest)
       );
     case 'leased':

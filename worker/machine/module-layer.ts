@@ -1,0 +1,119 @@
+// Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept encoded in the machine: so checkpoints
+// include it, and a call that blocks, and is therefore made again, leaves no trace.
+import type { Layer, LayerOptions } from '../../web/kernel/lib/layer.ts';
+import { decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { errors, Exit, Stopped, type Answer, type Blocked, type Call, type Operation } from './calls.ts';
+import type { Machine, Process } from './machine.ts';
+
+type Next = (call: Call) => Answer<Operation>;
+
+export interface LayerContext {
+  readonly options: LayerOptions;
+  /** The file that the call is about, by name or by descriptor. */
+  readonly path: string | undefined;
+  /** Starts as `{}` with each item. */
+  readonly state: Record<string, unknown>;
+  readonly errors: typeof errors;
+}
+export type Interceptor = (call: Call, next: Next, layer: LayerContext) => unknown;
+export type Interceptors = ReadonlyMap<string, Interceptor>;
+
+/** It is decoded and encoded in every call that uses it. */
+const stateBytesMax = 64 * 1024;
+const errnoMax = errors.notCapable;
+/** Unwinds the module from a call that has to wait. */
+const blocking = new Error('The call has to wait, and will be made again.');
+
+export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown));
+
+export function moduleLayer(
+  { path: name, options = {} }: Extract<Layer, { kind: 'module' }>,
+  next: Next,
+  { memory }: Machine,
+  { open }: Process,
+  interceptors: Interceptors,
+): Next {
+  const fail = (problem: string) => new Stopped(`The layer "${name}" ${problem}`);
+  const intercept = interceptors.get(name);
+  if (intercept === undefined) throw fail('was not preloaded with the job.');
+
+  return (call) => {
+    let state: LayerContext['state'] | undefined;
+    let passed: { readonly answer: Answer<Operation> } | undefined;
+    let blocked: Blocked | undefined;
+    let misuse: Stopped | undefined;
+    const pass: Next = (changed) => {
+      // A second call could block after the first had its effect, which the retry would repeat.
+      if (passed !== undefined || changed?.op !== call.op) throw (misuse = fail('may call next() once, and with a call of the same op.'));
+      passed = { answer: next(changed) };
+      if (typeof passed.answer === 'number' || !('waitsFor' in passed.answer)) return passed.answer;
+      blocked = passed.answer;
+      throw blocking;
+    };
+    const context: LayerContext = {
+      options: { ...options },
+      errors,
+      path: 'path' in call ? call.path : 'fd' in call ? open[call.fd]?.path : undefined,
+      get state() {
+        const saved = memory.moduleStates?.get(name);
+        return (state ??= saved === undefined ? {} : (decodeValue(saved.slice()) as LayerContext['state']));
+      },
+    };
+
+    let answer: unknown;
+    try {
+      answer = intercept({ ...call }, pass, context);
+    } catch (thrown) {
+      if (thrown instanceof Stopped || thrown instanceof Exit) throw thrown;
+      if (blocked === undefined) throw fail(`threw at ${call.op}: ${messageOf(thrown)}`);
+    }
+    if (misuse !== undefined) throw misuse;
+    if (answer instanceof Promise) throw fail('must not be async.');
+    if (blocked !== undefined) return blocked;
+    if (!fits(call, answer, passed?.answer))
+      throw fail(`gave no valid answer to ${call.op}. Return next(call), an error number, or an answer of the same shape.`);
+    if (state !== undefined) (memory.moduleStates ??= new Map()).set(name, encodeState(state, fail));
+    return answer as Answer<Operation>;
+  };
+}
+
+function encodeState(state: object, fail: (problem: string) => Stopped): Uint8Array {
+  let bytes: Uint8Array;
+  try {
+    bytes = encodeValue(state);
+  } catch (thrown) {
+    throw fail(`has a state that cannot be saved: ${messageOf(thrown)}`);
+  }
+  if (bytes.length > stateBytesMax) throw fail(`has a state of more than ${stateBytesMax / 1024} KiB.`);
+  return bytes;
+}
+
+/** Whether the program can be given this answer without overrunning its buffers, or waiting for something that never comes. */
+function fits(call: Call, answer: unknown, below: Answer<Operation> | undefined): boolean {
+  if (typeof answer === 'number')
+    return Number.isInteger(answer) && answer <= errnoMax && (answer > 0 || answer === below || (answer === 0 && !hasResult(call)));
+  if (typeof answer !== 'object' || answer === null || 'waitsFor' in answer || !hasResult(call)) return false;
+  const { data, written, now } = answer as Readonly<Record<string, unknown>>;
+  if (call.op === 'read') return data instanceof Uint8Array && data.length <= call.most;
+  if (call.op === 'random') return data instanceof Uint8Array && data.length === call.bytes;
+  if (call.op === 'write') return typeof written === 'number' && Number.isInteger(written) && written >= 0 && written <= call.data.length;
+  if (call.op === 'clock') return typeof now === 'bigint';
+  // Descriptors, threads and the like can only come from the machine.
+  return typeof below === 'object' && Object.entries(below).every(([field, value]) => typeof Reflect.get(answer, field) === typeof value);
+}
+
+const withoutResult: ReadonlySet<Operation> = new Set([
+  'close',
+  'renumber',
+  'resize',
+  'append',
+  'makeFolder',
+  'remove',
+  'rename',
+  'link',
+  'symlink',
+  'setTimes',
+  'sleep',
+  'yield',
+] as const);
+const hasResult = ({ op }: Call): boolean => !withoutResult.has(op);
