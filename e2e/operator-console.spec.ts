@@ -92,7 +92,8 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await look('code');
       await user.evaluate(([app, code]) => globalThis.lull.app(app).upgrade(code), [id, counter] as const);
       await expect.poll(callMine).toBe(3);
-      await user.evaluate((app) => globalThis.lull.app(app).end(), id);
+      // Attempts to host that came before the restriction have left apps too.
+      await user.evaluate(() => Promise.all(globalThis.lull.apps().map((app) => globalThis.lull.app(app.id).end())));
       await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeHidden();
     });
 

@@ -265,7 +265,7 @@ const recorded = {
     abuse: 'b3ecb11e4fc16cc5',
     blocks: '7fdc24a27dcf7091',
     directory: 'b6fb30d74ef16752',
-    executor: '4ff37233669519d5',
+    executor: '97152068c5d7d86f',
     frame: '8c93e7250dfad2cb',
     groups: '177ad5f4628c8c33',
     hello: '6a5894b741da523d',

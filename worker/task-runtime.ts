@@ -35,9 +35,10 @@ import { scrub } from './scrub.ts';
 import { provideRandomUUID } from './random-uuid.ts';
 import { seedGlobals } from './seeded-globals.ts';
 import { capWebAssembly } from './wasm-cap.ts';
+import { TimerGate } from './timer-gate.ts';
 import { Meter } from './meter.ts';
 
-const scope = globalThis as unknown as DedicatedWorkerGlobalScope & { console: unknown };
+const scope = globalThis as unknown as DedicatedWorkerGlobalScope & { console: unknown; AbortSignal: typeof AbortSignal };
 const post = scope.postMessage.bind(scope) as (message: WorkerToFrame | Still, transfer?: Transferable[]) => void;
 const clockNow = performance.now.bind(performance);
 const later = setTimeout.bind(scope);
@@ -65,6 +66,8 @@ let task:
   | { readonly program: Program; readonly args: unknown; readonly files: SharedFiles; readonly job: SandboxJob; readonly meter: Meter }
   | undefined;
 
+/** Only for JavaScript: the engines of other runtimes set no timers between items. */
+let timers: TimerGate | undefined;
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
@@ -160,7 +163,9 @@ async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t
         return globalRandom!();
       });
     }
+    if (engine === undefined) timers = new TimerGate(scope, (thrown) => taskLog.line(['A timer threw:', thrown]));
     const program = await start(around);
+    timers?.close();
     // Whether a number became a constant or the seed of a generator cannot be observed, so the author has to say.
     if (draws > 0 && !program.allowRandomAtLoad && !job.runsOnce) throw new LoadError(randomAtLoadRefusal);
     const meter = program.meter ?? new Meter({ files: true });
@@ -223,6 +228,7 @@ async function runSpan(span: SentSpan): Promise<void> {
   let startedAt = flushedAt;
   for (let index = span.first; index < span.end && !staying; index++) {
     currentIndex = index;
+    timers?.open();
     taskLog.beginItem(span.end - index);
     let value = nothing;
     let error: ReturnType<typeof describeThrown> | undefined;
@@ -244,6 +250,10 @@ async function runSpan(span: SentSpan): Promise<void> {
       error = describeThrown(thrown, index, codeUrl);
     }
     if (timer !== undefined) notLater(timer);
+    const isLast = index === span.end - 1;
+    if (isLast) timers?.close();
+    // Promise chains that a call leaves behind count as its time.
+    if (isLast && timers !== undefined && job.app === true) await pause();
     taskLog.endItem();
     const endedAt = clockNow();
     const tookMs = endedAt - startedAt;
@@ -261,7 +271,9 @@ async function runSpan(span: SentSpan): Promise<void> {
       if (reading !== undefined) post({ t: 'probe', reading });
       startedAt = clockNow();
     }
-    if (owedMs >= restMsMin) {
+    // After the last item the page lets the core rest, because another sandbox may get it next.
+    if (owedMs >= restMsMin && !isLast) {
+      timers?.close();
       if (finished.count > 0 && credits > 0) flush();
       await rested(owedMs);
       owedMs = 0;

@@ -73,7 +73,7 @@ export function Opening() {
             <dd>
               Small programs that other people submitted, only while nobody uses this machine. They run in a locked box: they cannot see
               your files, your other pages or the network. Their code is one click away while they run: “Look” shows it, and so does the
-              page of each job. This tab may also keep apps, such as a shared whiteboard; their work comes on top of the cores for jobs.
+              page of each job. This tab may also keep apps, such as a shared whiteboard; they share the same cores and limits.
             </dd>
           </div>
           <div>

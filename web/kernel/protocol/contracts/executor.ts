@@ -176,6 +176,11 @@ export const executorContract = contract({
       /** Stops runs at once. Their answers have what was finished. */
       delete: operation('local', v.strictObject({ records: v.nullable(listOf(recordIdSchema, 256)) }), empty),
     },
+    /** Leases one of the donor's cores to the tab's apps. `create` answers once it is free; `delete` releases it, or withdraws the request. */
+    cores: {
+      create: operation('local', v.strictObject({ lease: natural }), empty),
+      delete: operation('local', v.strictObject({ lease: natural }), empty),
+    },
     /** Takes out what a run has finished so far; its own answer has the rest. 'not-found' where the run is over. */
     finished: {
       delete: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ blobs: resultBlobs })),

@@ -1,42 +1,103 @@
-// The apps of a tab take turns on the cores that its person allows, first come first served.
-import type { Clock } from '../../platform.ts';
+// The apps of a tab take turns, first come first served, on cores that they lease from the executor. So apps and jobs together stay within
+// the donor's limits.
+import type { Cancel } from '../../platform.ts';
+import { executorContract, type Running } from '../../protocol/contracts/executor.ts';
+import type { AppsContext } from './registry.ts';
+
+/** An idle core is kept so long, so that the next call need not wait for a job's part to end. */
+const lingerMs = 10_000;
+/** While jobs have no core at all, a lease ends after this time, between two calls. */
+const timeSliceMs = 1_000;
+const acquireTimeoutMs = 7 * 24 * 3_600_000;
+
+interface Lease {
+  readonly id: number;
+  state: 'requested' | 'busy' | 'idle';
+  grantedAt: number;
+  usedAt: number;
+}
 
 export class Cores {
-  readonly #waiting: (() => void)[] = [];
-  #busy = 0;
-  #allowed = 1;
+  readonly #waiting: ((lease: Lease) => void)[] = [];
+  readonly #leases = new Set<Lease>();
+  #nextId = 0;
+  #allowed = 0;
   #shareOfTime = 100;
+  #jobsStarve = false;
+  #timer: Cancel | undefined;
 
-  constructor(private readonly clock: Clock) {}
+  constructor(private readonly context: AppsContext) {}
 
-  /** With no core allowed the sandboxes are killed, and those that wait here still need a turn to find that out. */
   limit(allowed: number, shareOfTime: number): void {
-    [this.#allowed, this.#shareOfTime] = [Math.max(1, allowed), shareOfTime];
-    this.#admit();
+    [this.#allowed, this.#shareOfTime] = [allowed, shareOfTime];
+    this.#schedule();
+  }
+
+  setRuns(runs: readonly Running[]): void {
+    this.#jobsStarve = runs.some(({ phase }) => phase === 'waiting') && !runs.some(({ phase }) => phase === 'running');
+    if (this.#leases.size > 0) this.#schedule();
   }
 
   /** Afterwards the core rests for the rest of its share of time. The result does not wait for that. */
   async use(work: () => Promise<void>): Promise<void> {
-    await new Promise<void>((resolve) => {
+    const { clock } = this.context.platform;
+    const lease = await new Promise<Lease>((resolve) => {
       this.#waiting.push(resolve);
-      this.#admit();
+      this.#schedule();
     });
-    const beganAt = this.clock.now();
+    const beganAt = clock.now();
     try {
       await work();
     } finally {
-      const restMs = (this.clock.now() - beganAt) * (100 / this.#shareOfTime - 1);
-      if (restMs > 0) this.clock.after(restMs, () => this.#free());
-      else this.#free();
+      const restMs = (clock.now() - beganAt) * (100 / this.#shareOfTime - 1);
+      if (restMs > 0) clock.after(restMs, () => this.#free(lease));
+      else this.#free(lease);
     }
   }
 
-  #free(): void {
-    this.#busy--;
-    this.#admit();
+  #free(lease: Lease): void {
+    lease.state = 'idle';
+    lease.usedAt = this.context.platform.clock.now();
+    this.#schedule();
   }
 
-  #admit(): void {
-    for (; this.#busy < this.#allowed && this.#waiting.length > 0; this.#busy++) this.#waiting.shift()!();
+  #schedule(): void {
+    const { clock } = this.context.platform;
+    const now = clock.now();
+    // With no core allowed the sandboxes are killed, and those that wait here still need a turn to find that out.
+    const most = Math.max(1, this.#allowed);
+    for (const lease of this.#in('idle'))
+      if (this.#leases.size > most || this.#endOf(lease) <= now) this.#release(lease);
+      else if (this.#waiting.length > 0) {
+        lease.state = 'busy';
+        this.#waiting.shift()!(lease);
+      } else if (this.#allowed === 0) this.#release(lease);
+    for (const lease of this.#in('requested').slice(this.#waiting.length)) this.#release(lease);
+    while (this.#leases.size < most && this.#in('requested').length < this.#waiting.length) void this.#acquire();
+    this.#timer?.();
+    const dueAt = Math.min(...this.#in('idle').map((lease) => this.#endOf(lease)));
+    this.#timer = dueAt === Infinity ? undefined : clock.after(dueAt - now, () => this.#schedule());
+  }
+
+  #in(state: Lease['state']): Lease[] {
+    return [...this.#leases].filter((lease) => lease.state === state);
+  }
+
+  #endOf({ grantedAt, usedAt }: Lease): number {
+    return this.#jobsStarve ? grantedAt + timeSliceMs : usedAt + lingerMs;
+  }
+
+  async #acquire(): Promise<void> {
+    const lease: Lease = { id: this.#nextId++, state: 'requested', grantedAt: 0, usedAt: 0 };
+    this.#leases.add(lease);
+    // This fails only where no executor runs, and then there are no jobs to share with.
+    await this.context.ask(executorContract, 'cores', 'create', { lease: lease.id }, { timeoutMs: acquireTimeoutMs });
+    lease.grantedAt = this.context.platform.clock.now();
+    this.#free(lease);
+  }
+
+  #release(lease: Lease): void {
+    this.#leases.delete(lease);
+    void this.context.ask(executorContract, 'cores', 'delete', { lease: lease.id });
   }
 }

@@ -11,6 +11,7 @@ import type { Cancel } from '../../platform.ts';
 import { callsStatement, passStatement, type AppId, type Calls } from '../../protocol/app.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { appsContract, appsMax } from '../../protocol/contracts/apps.ts';
+import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
@@ -59,7 +60,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     return workersAllowed === 0 || anyway?.alone === true || whyDenied(app) !== undefined ? 'busy' : undefined;
   };
 
-  const cores = new Cores(clock);
+  const cores = new Cores(context);
   const objects = new AppObjects(context);
   const onLearned = (app: KnownApp, before: KnownApp | undefined) => {
     const { history } = app.signed;
@@ -292,6 +293,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
           rules.update(state);
           changed();
         }),
+        context.watch(executorContract, 'running', ({ running }) => cores.setRuns(running)),
         context.watch(resourcesContract, 'state', (state) => {
           resources = state;
           cores.limit(state.workersAllowed, state.limits.shareOfTime);

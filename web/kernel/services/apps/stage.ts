@@ -45,12 +45,13 @@ export class Stage {
         this.kill(messageOf(error));
         return failure('not-found', messageOf(error));
       });
-    return this.#until(async () => {
+    const load = async () => {
       const opened = await sandbox.open(job, { event: (event) => this.#hear(event), read: readOrDie });
       if (opened.ok) this.#sandbox = opened.value;
       else this.kill(opened.fault.message);
       if (this.#lost !== undefined) this.#sandbox?.kill();
-    });
+    };
+    return this.cores.use(() => this.#until(load));
   }
 
   /** One item after the other. `careful`: each is reported by itself, so that it can be blamed and metered. @throws StageLost */

@@ -101,6 +101,8 @@ export class Run {
   /** The sandbox whose item can be stopped between two instructions. */
   #stoppable: LoadedSandbox | undefined;
   #standsStill = false;
+  #computedMs = 0;
+  #accountedMs = 0;
 
   constructor(
     readonly id: number,
@@ -166,6 +168,18 @@ export class Run {
     return this.#seat.stopped || this.#next >= this.#end ? undefined : this.#collector.finish();
   }
 
+  /** Whether stopping it keeps any of its work. */
+  get hasProgressed(): boolean {
+    return this.#collector.items > 0 || this.#states.savedAt >= this.#startedAt;
+  }
+
+  /** How long it has held a core since this was last asked, and how much of that it computed. */
+  takeTimes(): { readonly computedMs: number; readonly heldMs: number } {
+    const times = { computedMs: this.#computedMs, heldMs: this.#seat.workerMs - this.#accountedMs };
+    [this.#computedMs, this.#accountedMs] = [0, this.#seat.workerMs];
+    return times;
+  }
+
   /** The latest state of the item that runs; where it can be had at any time, that of now. */
   async save(): Promise<SavedHere | undefined> {
     await this.#save(this.#stoppable, false);
@@ -191,6 +205,7 @@ export class Run {
         item: this.#next,
         ranMs: Math.max(0, this.needs.clock.now() - Math.max(this.#itemSince, this.#states.savedAt)),
       };
+    this.#computedMs += this.needs.clock.now() - (this.#itemSince ?? this.needs.clock.now());
     this.#seat.stop(why);
   }
 
@@ -315,6 +330,7 @@ export class Run {
         if (error !== undefined && this.#states.blames(this.#next))
           return this.#tell(this.#next, `It failed after it had gone on from a saved state, so it begins before that: ${error.message}`);
         this.#collector.add(results, span);
+        this.#computedMs += results.tookMs.reduce((sum, ms) => sum + ms, 0);
         this.#next += results.ends.length;
         this.#states.done(this.#next);
         this.#itemSince = this.needs.clock.now();

@@ -19,6 +19,7 @@ import { needsOfCheck } from './check-needs.ts';
 import type { CollectedBlob } from './result-collector.ts';
 import { Run, type RunNeeds } from './run.ts';
 import { SandboxPool, Taking } from './sandbox-pool.ts';
+import { SharedCores } from './shared-cores.ts';
 import { sharedReader } from './shared-reader.ts';
 import { admitted, evicted, type Ticket } from './slots.ts';
 import { Source } from './source.ts';
@@ -34,6 +35,7 @@ const takedownJobsMax = 256;
 interface Entry {
   readonly run: Run;
   admit: (() => void) | undefined;
+  isPreempted?: true;
 }
 
 export const executorService: ServiceFactory<typeof executorContract> = (context) => {
@@ -81,14 +83,31 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     publishing ??= clock.after(waitMs, publish);
   };
 
+  const cores = new SharedCores(clock, {
+    running: () => running.map(({ id }) => entries.get(id)!.run.request.job),
+    isWaiting: () => waiting.length > 0,
+    preempt: () => {
+      const entry = entries.get(running.at(-1)!.id)!;
+      entry.isPreempted = true;
+      entry.run.stop('An app needs the core.');
+    },
+    changed: () => admit(),
+  });
   const admit = () => {
-    for (const ticket of admitted({ allowed, running, waiting })) {
+    cores.schedule();
+    for (const ticket of admitted({ allowed: cores.forJobs, running, waiting })) {
       waiting = waiting.filter(({ id }) => id !== ticket.id);
       running = [...running, ticket];
       entries.get(ticket.id)?.admit?.();
     }
+    // An app that has let a run go first now waits for that run.
+    cores.schedule();
   };
-  const leave = (id: number) => {
+  const leave = (run: Run) => {
+    const { id } = run;
+    const { computedMs, heldMs } = run.takeTimes();
+    if (running.some((ticket) => ticket.id === id)) cores.vacate(computedMs, heldMs);
+    if (entries.get(id)?.isPreempted && !run.hasProgressed) cores.backOff(run.request.job);
     running = running.filter((ticket) => ticket.id !== id);
     waiting = waiting.filter((ticket) => ticket.id !== id);
     admit();
@@ -97,7 +116,10 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const allow = (count: number, why: string) => {
     const less = count < allowed;
     allowed = count;
-    for (const ticket of evicted({ allowed, running, waiting })) entries.get(ticket.id)?.run.stop(why);
+    cores.limit(allowed, pace.shareOfTime);
+    // Apps return the leases that are too many.
+    const kept = Math.min(allowed, Math.max(1, allowed - cores.leased));
+    for (const ticket of evicted({ allowed: kept, running, waiting })) entries.get(ticket.id)?.run.stop(why);
     // Those that still fetch would only wait.
     if (allowed === 0) for (const { run } of entries.values()) run.stop(why);
     if (less) {
@@ -166,7 +188,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       if (takedowns.size > takedownJobsMax) takedowns.delete(takedowns.keys().next().value!);
       return times;
     },
-    leave: (run) => leave(run.id),
+    leave,
     changed,
     log: (job, index, text) => context.publish('logs', { job, index, text }),
   };
@@ -210,6 +232,13 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           for (const { run } of entries.values()) {
             if (records === null || records.includes(run.request.record)) run.stop('The run was called off.');
           }
+          return {};
+        },
+      },
+      cores: {
+        create: ({ lease }) => cores.acquire(lease).then(() => ({})),
+        delete: ({ lease }) => {
+          cores.release(lease);
           return {};
         },
       },
@@ -302,6 +331,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       // It waits for nothing.
       for (const { run } of entries.values()) run.kill('The tab is closing.');
       for (const taking of ownCode) taking.kill();
+      cores.stop();
       publishing?.();
       publishing = undefined;
     },

@@ -59,9 +59,10 @@ export class Savings {
   constructor(
     private readonly context: Context,
     uploadMiBPerDay: () => number,
+    uploadedMiBToday: () => number,
   ) {
     const { clock } = context.platform;
-    this.#share = new UploadShare(() => clock.now(), uploadMiBPerDay);
+    this.#share = new UploadShare(() => clock.now(), uploadMiBPerDay, uploadedMiBToday);
     this.#handOvers = new HandOvers(clock, (handOver) => context.publish('handOver', handOver));
   }
 
@@ -201,6 +202,7 @@ export class Saver implements Saving {
     // An item that had to begin anew: members would drop its checkpoints until it has caught up.
     const ahead = this.saved.filter((one) => one.item === item && one.step >= step);
     if (round === undefined || ahead.length > 1) return false;
+    if (!this.needs.share.allows(this.#unsentBytes(state, buffers))) return false;
     const before = await this.#objectsOf(state, buffers);
     if (before === undefined) return false;
     const object = before.pop()!;

@@ -32,7 +32,7 @@ export class StateUpload {
     const settings = { name: '', type: `${checkpointType};${mark}`, expires, owner };
     const stored = await (piece.length > segmentBytes ? this.#inSegments(settings, piece) : this.#atOnce(settings, piece));
     this.sentBytes = 0;
-    if (stored !== undefined) this.share.sent(piece.length * stored.copies);
+    if (stored !== undefined) this.share.sent(piece.length, stored.copies);
     return stored?.id;
   }
 

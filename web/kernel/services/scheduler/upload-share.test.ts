@@ -35,3 +35,16 @@ test('a small state can be sent every ten seconds, a large one every few minutes
   expect(share.freeAt).toBeGreaterThan(200_000);
   expect(share.freeAt).toBeLessThan(300_000);
 });
+
+test('hand-overs may overdraw the share once more, and never the allowance of the day', () => {
+  let uploadedMiB = 0;
+  const share = new UploadShare(
+    () => 0,
+    () => 1_000,
+    () => uploadedMiB,
+  );
+  share.sent(60 * MiB, 2);
+  expect([share.allows(40 * MiB), share.allows(41 * MiB)]).toEqual([true, false]);
+  uploadedMiB = 990;
+  expect([share.allows(5 * MiB), share.allows(6 * MiB)]).toEqual([true, false]);
+});

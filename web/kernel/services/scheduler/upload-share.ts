@@ -1,6 +1,8 @@
 // How often states may be sent: they have a tenth of what the donor lets go out in a day. It lasts the whole day, because the less is left of
 // it, the longer a state waits for the next one.
 const share = 0.1;
+/** A hand-over cannot wait for its turn, so it may overdraw the share, up to this part of the allowance. */
+const shareMax = 0.2;
 const dayMs = 24 * 3_600_000;
 /** What is left would last so long if it went on at the same rate. */
 const lastsMs = 3_600_000;
@@ -8,11 +10,13 @@ const lastsMs = 3_600_000;
 export class UploadShare {
   #spent = 0;
   #at = 0;
+  #copies = 1;
   #freeAt = -Infinity;
 
   constructor(
     private readonly now: () => number,
     private readonly uploadMiBPerDay: () => number,
+    private readonly uploadedMiBToday: () => number = () => 0,
   ) {}
 
   /** When the next state may be sent. */
@@ -20,13 +24,30 @@ export class UploadShare {
     return this.#freeAt;
   }
 
-  sent(bytes: number): void {
+  /** Whether a state of this size may be sent at all, in as many copies as the last one. */
+  allows(stateBytes: number): boolean {
+    const bytes = stateBytes * this.#copies;
+    const allowance = this.#allowance();
+    return this.#spentAt(this.now()) + bytes <= shareMax * allowance && this.uploadedMiBToday() * 2 ** 20 + bytes <= allowance;
+  }
+
+  sent(stateBytes: number, copies = 1): void {
     const now = this.now();
-    const perDay = share * Math.max(1, this.uploadMiBPerDay()) * 2 ** 20;
-    this.#spent = Math.max(0, this.#spent - ((now - this.#at) * perDay) / dayMs);
+    const bytes = stateBytes * copies;
+    const perDay = share * this.#allowance();
+    this.#copies = Math.max(1, copies);
+    this.#spent = this.#spentAt(now);
     this.#at = now;
     const perMs = Math.max(perDay / dayMs, (perDay - this.#spent) / lastsMs);
     this.#spent += bytes;
     this.#freeAt = Math.max(this.#freeAt, now) + bytes / perMs;
+  }
+
+  #allowance(): number {
+    return Math.max(1, this.uploadMiBPerDay()) * 2 ** 20;
+  }
+
+  #spentAt(now: number): number {
+    return Math.max(0, this.#spent - ((now - this.#at) * share * this.#allowance()) / dayMs);
   }
 }

@@ -111,7 +111,11 @@ export class Worker {
     this.#unloadable = new Unloadable(clock, context, this.#committer, this.#resting);
     this.#pace = new ClaimPace(clock, () => this.#pump());
     this.#firstPart = new FirstPart(clock, context);
-    this.#savings = new Savings(context, () => this.#resources?.limits.uploadMiBPerDay ?? 0);
+    this.#savings = new Savings(
+      context,
+      () => this.#resources?.limits.uploadMiBPerDay ?? 0,
+      () => this.#resources?.today.uploadMiB ?? 0,
+    );
     this.mover = new Mover(context, this.#savings, {
       members: () => this.#members,
       isFreeFor: (job) => this.counts().running < this.#allowed() && !this.#finishing() && this.#takes(job),

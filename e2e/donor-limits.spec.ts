@@ -1,0 +1,45 @@
+// A donor's limits hold for jobs and apps together, in real sandboxes.
+import { called } from './harness/app-kills.ts';
+import { expect, test } from './harness/cluster.ts';
+import type { Page } from '@playwright/test';
+
+test.use({ browsers: 'shared' });
+
+type Interval = [from: number, until: number];
+
+const now = '(performance.timeOrigin + performance.now())';
+const spin = (ms: number) => `{ const from = ${now}; while (${now} < from + ${ms}); return [from, ${now}]; }`;
+const host = (page: Page, code: string) => page.evaluate(async (text) => (await globalThis.lull.host(text, { name: 'App' })).id, code);
+const limit = (page: Page, limits: object) => page.evaluate((chosen) => globalThis.lull.donate(true, chosen), limits);
+const submit = (page: Page, code: string, items: number) =>
+  page.evaluate(async (spec) => (await globalThis.lull.submit({ name: 'Job', code: spec.code, inputs: { range: [0, spec.items] } })).id, {
+    code,
+    items,
+  });
+const intervalsOf = (page: Page, id: string) => page.evaluate((job) => globalThis.lull.job(job)!.values() as Promise<Interval[]>, id);
+
+test('on one core, calls, timers and items take turns, and the core rests for its share of time', async ({ cluster }) => {
+  const { donors, submitter } = await cluster.donorsAndSubmitter(1);
+  const [donor, user] = [donors[0]!.page, submitter.page];
+  await limit(donor, { cores: 1 });
+  const app = await host(
+    user,
+    `const ticks = [];
+    setInterval(() => ticks.push(${now}), 20);
+    AbortSignal.timeout(500).onabort = () => ticks.push(${now});
+    export const onCall = (call) => { if (call === 'ticks') return ticks; ${spin(300)} };`,
+  );
+  await called(user, app, 'spin');
+  const job = await submit(user, `export default () => ${spin(3_000)}`, 1);
+  await donor.waitForFunction(() => globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'));
+  const call = (await called(user, app, 'spin')) as Interval;
+  const [from, until] = (await intervalsOf(user, job))[0]!;
+  expect(Math.min(call[1], until)).toBeLessThanOrEqual(Math.max(call[0], from));
+  const ticks = (await called(user, app, 'ticks')) as number[];
+  expect(ticks.filter((at) => from < at && at < until)).toEqual([]);
+  expect(ticks.at(-1)).toBeGreaterThan(until);
+
+  await limit(donor, { shareOfTime: 50 });
+  const items = (await intervalsOf(user, await submit(user, `export default () => ${spin(1_100)}`, 3))).toSorted(([a], [b]) => a - b);
+  expect(items[2]![0] - items[0]![0]).toBeGreaterThan(0.95 * 4 * 1_100);
+});

@@ -1,0 +1,131 @@
+// The donor's cores that no job's run may take: those leased to apps, and those that rest to keep the share of time.
+//
+// An app gets the next free core, and after a grace period takes one from the youngest run. Apps and jobs alternate on the last core.
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { JobId } from '../../lib/ids.ts';
+import type { Cancel, Clock } from '../../platform.ts';
+
+/** Most parts end sooner, so that nothing is wasted. */
+const graceMs = 2_000;
+const backoffJobsMax = 256;
+
+export interface Runs {
+  /** The jobs of the runs that hold a core, oldest first. */
+  running(): readonly JobId[];
+  isWaiting(): boolean;
+  /** Stops the youngest run. */
+  preempt(): void;
+  /** A core may have become free. */
+  changed(): void;
+}
+
+interface Request {
+  readonly lease: number;
+  readonly at: number;
+  readonly grant: () => void;
+}
+
+export class SharedCores {
+  #allowed = 0;
+  #shareOfTime = 100;
+  #requests: Request[] = [];
+  /** For each lease, the rest that its core still owes. */
+  readonly #leases = new Map<number, number>();
+  /** When each resting core is free again. */
+  #rests: number[] = [];
+  /** How often each job was preempted before it had anything to show. */
+  readonly #backoff = new Map<JobId, number>();
+  #isJobsTurn = false;
+  #timer: Cancel | undefined;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly runs: Runs,
+  ) {}
+
+  get leased(): number {
+    return this.#leases.size;
+  }
+
+  /** How many cores runs may hold now. */
+  get forJobs(): number {
+    return Math.max(0, this.#allowed - this.#leases.size - this.#rests.length);
+  }
+
+  limit(allowed: number, shareOfTime: number): void {
+    if (shareOfTime !== this.#shareOfTime) this.#rests = [];
+    [this.#allowed, this.#shareOfTime] = [allowed, shareOfTime];
+  }
+
+  /** Resolves when the lease is granted, or released before that. */
+  acquire(lease: number): Promise<void> {
+    return new Promise((grant) => {
+      this.#requests.push({ lease, at: this.clock.now(), grant });
+      this.runs.changed();
+    });
+  }
+
+  release(lease: number): void {
+    this.#requests.find((request) => request.lease === lease)?.grant();
+    this.#requests = this.#requests.filter((request) => request.lease !== lease);
+    this.#rest(this.#leases.get(lease) ?? 0);
+    if (this.#leases.delete(lease)) this.#isJobsTurn = true;
+    this.runs.changed();
+  }
+
+  /** A run leaves a core that it has held for `heldMs`, of which it computed for `computedMs`. */
+  vacate(computedMs: number, heldMs: number): void {
+    this.#isJobsTurn = false;
+    this.#rest((Math.min(computedMs, heldMs) * 100) / this.#shareOfTime - heldMs);
+  }
+
+  /** Doubles the job's grace period, so that an item of any length ends in time. */
+  backOff(job: JobId): void {
+    this.#backoff.set(job, (this.#backoff.get(job) ?? 0) + 1);
+    forgetOldest(this.#backoff, backoffJobsMax);
+  }
+
+  /** Serves the apps that wait. */
+  schedule(): void {
+    const now = this.clock.now();
+    this.#timer?.();
+    this.#rests = this.#rests.filter((until) => until > now);
+    let dueAt = Infinity;
+    while (this.#requests.length > 0) {
+      const request = this.#requests[0]!;
+      const running = this.runs.running();
+      const isJobsTurn = this.#isJobsTurn && running.length === 0 && this.runs.isWaiting();
+      // With no core allowed an app's sandbox is dead, and it needs a turn only to find that out.
+      if (this.#allowed === 0 || (running.length < this.forJobs && !isJobsTurn)) {
+        this.#grant(0);
+        continue;
+      }
+      const isLastRun = running.length === 1 && this.#rests.length === 0;
+      if ((isLastRun && this.#leases.size > 0) || this.#leases.size >= this.#allowed) break;
+      const at = request.at + ((graceMs * 100) / this.#shareOfTime) * 2 ** (isLastRun ? (this.#backoff.get(running[0]!) ?? 0) : 0);
+      if (at > now) dueAt = at;
+      else if (this.#rests.length > 0 && running.length + this.#leases.size < this.#allowed) {
+        this.#grant(this.#rests.shift()! - now);
+        continue;
+      } else if (running.length > 0) this.runs.preempt();
+      break;
+    }
+    dueAt = Math.min(dueAt, ...this.#rests);
+    this.#timer = dueAt === Infinity ? undefined : this.clock.after(dueAt - now, () => this.runs.changed());
+  }
+
+  stop(): void {
+    this.#rests = [];
+    this.schedule();
+  }
+
+  #grant(owedMs: number): void {
+    const { lease, grant } = this.#requests.shift()!;
+    this.#leases.set(lease, owedMs);
+    grant();
+  }
+
+  #rest(ms: number): void {
+    if (ms >= 1) this.#rests.push(this.clock.now() + ms);
+  }
+}
