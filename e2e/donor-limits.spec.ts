@@ -1,7 +1,9 @@
-// A donor's limits hold for jobs and apps together, in real sandboxes.
-import { called } from './harness/app-kills.ts';
-import { expect, test } from './harness/cluster.ts';
+// A donor's limits hold for jobs and apps together, in real sandboxes, and the tab tells its donor what it does.
 import type { Page } from '@playwright/test';
+import { accessibilityOf } from './harness/accessibility.ts';
+import { called } from './harness/app-kills.ts';
+import { expect, submitRange, test, waitingCode } from './harness/cluster.ts';
+import { donate } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -42,4 +44,28 @@ test('on one core, calls, timers and items take turns, and the core rests for it
   await limit(donor, { shareOfTime: 50 });
   const items = (await intervalsOf(user, await submit(user, `export default () => ${spin(1_100)}`, 3))).toSorted(([a], [b]) => a - b);
   expect(items[2]![0] - items[0]![0]).toBeGreaterThan(0.95 * 4 * 1_100);
+});
+
+test('the title says what a donating tab does, and after a discard it goes on and says how to prevent the next', async ({ cluster }) => {
+  const [{ page }, { page: user }] = await Promise.all([cluster.join(), cluster.join()]);
+  await expect(page.getByRole('region', { name: 'What happens on my machine' })).toContainText('how much memory');
+  const first = await accessibilityOf(page);
+  await first.look('first page');
+  await donate(page);
+  await expect(page).toHaveTitle('Ready · Donate · Lull');
+  await submitRange(user, 'Endless', waitingCode(50), 100_000);
+  await expect(page).toHaveTitle('Computing · Donate · Lull');
+
+  // What a page sees of a discard: it is loaded again, with this flag.
+  await page.addInitScript(() => Object.defineProperty(document, 'wasDiscarded', { value: true }));
+  await page.reload();
+  await expect(page.getByText('The browser unloaded this tab')).toContainText('Always keep these sites active');
+  await expect(page).toHaveTitle('Computing · Donate · Lull', { timeout: 60_000 });
+  await page.getByRole('button', { name: 'Pause for an hour' }).click();
+  await expect(page).toHaveTitle('Paused · Donate · Lull');
+  const { look, wrong } = await accessibilityOf(page);
+  await look('after a discard');
+  expect([...first.wrong, ...wrong]).toEqual([]);
+  await page.getByRole('button', { name: 'Stop donating' }).click();
+  await expect(page).toHaveTitle('Donate · Lull');
 });

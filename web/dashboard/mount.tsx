@@ -2,6 +2,7 @@ import { StrictMode, useDeferredValue } from 'react';
 import { createRoot } from 'react-dom/client';
 import { askBeforeClosingDuringHandOver } from './donate/hand-over.tsx';
 import { FirstPage } from './donate/first-page.tsx';
+import { DiscardNotice } from './donate/memory-saver.tsx';
 import { DepsContext, useSnapshot, type Deps } from './shell/deps.ts';
 import { tellWhenDone } from './job/notify.ts';
 import { fetchPages, later } from './shell/later.tsx';
@@ -10,6 +11,7 @@ import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/r
 import { ProblemPage } from './problem.tsx';
 import { InviteQuestion } from './settings/move-dialog.tsx';
 import { Shell } from './shell/shell.tsx';
+import { showStateInTitle } from './shell/title.ts';
 import { TeamQuestion } from './usage/team-question.tsx';
 
 export { renderProblem } from './problem.tsx';
@@ -34,6 +36,7 @@ const OperatorPage = later(() => import('./operator/operator-page.tsx').then((mo
 export function mountDashboard(root: HTMLElement, deps: Deps): void {
   tellWhenDone(deps.snapshots, navigate);
   askBeforeClosingDuringHandOver(deps.snapshots);
+  showStateInTitle(deps.snapshots);
   void deps.lull.ready.then(fetchPages, fetchPages);
   createRoot(root).render(
     <StrictMode>
@@ -55,6 +58,7 @@ function Dashboard() {
     <Shell route={route}>
       <InviteQuestion />
       <TeamQuestion />
+      <DiscardNotice />
       <PageBoundary key={path}>
         <Page route={route} />
       </PageBoundary>

@@ -19,6 +19,7 @@ import { HistoryCard } from './history-card.tsx';
 import { LastHour } from './hour-card.tsx';
 import { JobDialog } from './job-dialog.tsx';
 import { LimitsCard } from './limits-card.tsx';
+import { MemorySaverHint } from './memory-saver.tsx';
 import { startDonating } from './start.ts';
 import { donating, secondTabHeading } from './wording.ts';
 
@@ -102,6 +103,7 @@ export function DonatePage() {
         </div>
         <LastHour cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)} />
       </section>
+      {on ? <MemorySaverHint /> : null}
       <KeptApps />
       <section className="card stack" aria-label="Running now">
         <h2>Running now</h2>

@@ -9,6 +9,7 @@ import { bytes, plural, rate } from '../view/format.ts';
 import { AddressField } from './address.tsx';
 import { liveNow } from './live.ts';
 import { startDonating } from './start.ts';
+import { WhatOthersSee } from './what-others-see.tsx';
 
 /** What somebody sees who has never said yes or no: what this is, that it is alive, and two ways in. */
 export function Opening() {
@@ -85,7 +86,7 @@ export function Opening() {
           <div>
             <dt>What others see</dt>
             <dd>
-              This tab’s two-word name, and how many cores it offers.
+              <WhatOthersSee />
               <AddressField />
             </dd>
           </div>

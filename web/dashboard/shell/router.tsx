@@ -1,5 +1,6 @@
 // Pages by path over the History API: deep links, the back button, and focus on the new page's heading.
 import { useEffect, useRef, useSyncExternalStore, type AnchorHTMLAttributes, type MouseEvent } from 'react';
+import { setPageTitle } from './title.ts';
 
 export type Route =
   | { readonly page: 'donate' | 'jobs' | 'new-job' | 'samples' | 'examples' | 'usage' | 'network' | 'data' | 'settings' | 'not-found' }
@@ -76,7 +77,7 @@ export function Heading({ children, title }: { children: string; title?: string 
     navigated.fresh = false;
   }, [path]);
   useEffect(() => {
-    document.title = `${title ?? children} · Lull`;
+    setPageTitle(title ?? children);
   }, [title, children]);
   return (
     <h1 ref={ref} tabIndex={-1}>

@@ -1,0 +1,25 @@
+// Chrome and Edge discard background tabs to save memory. A page cannot prevent that, but its donor can.
+import { useState } from 'react';
+import { useSnapshot } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
+
+const howToExempt = `In the browser’s settings, under Performance, add ${location.host} to “Always keep these sites active”.`;
+
+export function MemorySaverHint() {
+  if (!('wasDiscarded' in document)) return null;
+  return <p className="sm mute">Memory Saver may unload this tab in the background, which stops it until you open it. {howToExempt}</p>;
+}
+
+export function DiscardNotice() {
+  const [isDismissed, setDismissed] = useState(false);
+  const donating = useSnapshot(({ resources }) => resources?.value.donating === true);
+  if (isDismissed || !donating || Reflect.get(document, 'wasDiscarded') !== true) return null;
+  return (
+    <Notice tone="dusk">
+      The browser unloaded this tab to save memory. It is donating again now. {howToExempt}{' '}
+      <button type="button" className="link" onClick={() => setDismissed(true)}>
+        Dismiss
+      </button>
+    </Notice>
+  );
+}
