@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 
-const howToExempt = `In the browser’s settings, under Performance, add ${location.host} to “Always keep these sites active”.`;
+const howToExempt = `To prevent that, add ${location.host} to “Always keep these sites active” in the browser’s settings, under Performance.`;
 
 export function MemorySaverHint() {
   if (!('wasDiscarded' in document)) return null;
@@ -16,7 +16,7 @@ export function DiscardNotice() {
   if (isDismissed || !donating || Reflect.get(document, 'wasDiscarded') !== true) return null;
   return (
     <Notice tone="dusk">
-      The browser unloaded this tab to save memory. It is donating again now. {howToExempt}{' '}
+      The browser unloaded this tab to save memory, so it donated nothing until you opened it again. {howToExempt}{' '}
       <button type="button" className="link" onClick={() => setDismissed(true)}>
         Dismiss
       </button>

@@ -111,7 +111,7 @@ function MinimumVersions({ policy, change }: Props) {
             </option>
           ))}
         </datalist>
-        <Field label="Minimum version" name="version" type="number" required min={2} max={999_999_999} />
+        <Field label="Minimum version" name="version" required inputMode="numeric" pattern="[1-9][0-9]{0,8}" />
       </AddForm>
     </section>
   );
