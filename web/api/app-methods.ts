@@ -24,8 +24,11 @@ export interface AppMethods {
   copies(): Promise<AppCopy[]>;
   /** By its owner: it is forgotten everywhere. */
   end(): Promise<void>;
-  /** By its owner, when most of those who kept it are gone for good: goes on from the last state that was saved. What came after is lost. */
-  restart(): Promise<void>;
+  /**
+   * By its owner, when most of its keepers are gone for good: goes on from the best log that is online, and loses the calls that only the others
+   * had. Rejects if there is none, unless `fromSnapshot` accepts the loss of all calls since the last snapshot.
+   */
+  restart(options?: { readonly fromSnapshot?: boolean }): Promise<void>;
 }
 
 export type AppMethod = keyof AppMethods;
@@ -46,6 +49,6 @@ export const appMethods: Readonly<Record<AppMethod, Method>> = {
   revoke: { arity: 1, costly: true, http: { summary: 'Revokes an invitation', body: callerName } },
   move: { arity: 1, costly: true },
   copies: { costly: true, http: { verb: 'get', summary: 'The running replicas, the primary first', returns: { type: 'array' } } },
-  restart: { costly: true, http: { summary: 'Continues from its last saved state, when its replicas are gone' } },
+  restart: { arity: 1, costly: true, http: { summary: 'Continues from the best log online, when most replicas are gone for good' } },
   end: { costly: true, http: { summary: 'Ends it and deletes its data' } },
 };

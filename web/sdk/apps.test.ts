@@ -1,57 +1,15 @@
 // Apps through the public API, over whole kernels on a virtual clock.
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
-import { listSandbox } from '../kernel/testing/list-app.ts';
 import { MadeUpDesk, signedAccess } from '../kernel/testing/made-up-operator.ts';
-import { TestGroup, type StartOptions } from '../kernel/testing/test-group.ts';
-import type { App, HostOptions } from './app-types.ts';
+import { TestGroup } from '../kernel/testing/test-group.ts';
+import type { App } from './app-types.ts';
+import { hosted, upTo } from './testing/hosted-app.ts';
 import { lullOf } from './testing/lull-of.ts';
-
-const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
-
-async function hosted(donorCount: number, options: HostOptions = {}, code = 'first', groupPeersMax = 24) {
-  const group = new TestGroup({ seed: 'apps', script: () => 'hang', directory: { groupPeersMax } });
-  const { clock } = group;
-  const start = async (name: string, more: StartOptions = {}) => {
-    const sandbox = listSandbox(clock);
-    const tab = await group.start(name, { sandbox, ...more });
-    onTestFinished(() => expect(tab.bugs).toEqual([]));
-    if (name.startsWith('donor')) await group.donate(tab);
-    return { ...tab, sandbox, peer: tab.kernel.self.peer, bus: tab.kernel.bus, lull: lullOf(group, tab) };
-  };
-  const owner = await start('owner');
-  const donors: (typeof owner)[] = [];
-  for (const n of upTo(donorCount)) donors.push(await start(`donor ${n}`));
-  await group.joined([owner, ...donors], donorCount);
-  const done = <T>(work: Promise<T>) => clock.finish(work);
-  const app = await done(owner.lull.host(code, options));
-  const primary = () => donors.find(({ peer }) => peer === app.info!.members[0])!;
-
-  /** Appends without a break while `act` goes on, and checks that nothing is lost, doubled or reordered. Answers the longest wait. */
-  const underLoad = async (act: () => Promise<unknown>) => {
-    const load = { on: true, count: (await done(app.call(1))) as number, longestMs: 0 };
-    const calling = (async () => {
-      while (load.on) {
-        const at = clock.now();
-        expect(await app.call(++load.count)).toBe(load.count);
-        load.longestMs = Math.max(load.longestMs, clock.now() - at);
-        await new Promise<void>((resolve) => void clock.after(30, resolve));
-      }
-    })();
-    await clock.advance(600);
-    await act();
-    await clock.advance(100);
-    load.on = false;
-    await done(calling);
-    expect(await done(app.call('all'))).toEqual(upTo(load.count));
-    return load.longestMs;
-  };
-  return { group, clock, start, owner, donors, done, app, primary, underLoad };
-}
 
 const hashesOf = async (app: App) => (await app.copies()).map(({ hash }) => hash);
 
@@ -134,20 +92,6 @@ test('an app that nobody calls sleeps without a sandbox, and wakes with its stat
   );
 });
 
-test('after all tabs were closed the owner restarts it from the saved state, with its latest settings', async () => {
-  const { app, done, clock, donors, group, owner, start } = await hosted(1);
-  await done(app.call('saved'));
-  await clock.advance(32_000);
-  await done(app.configure({ access: 'invited' }));
-  for (const tab of [owner, ...donors]) await group.crash(tab);
-  const [back, donor] = [await start('owner'), await start('donor 1')];
-  const again = back.lull.app(app.id);
-  await expect(done(again.call('all'))).rejects.toThrow(/Not enough of the people/);
-  await done(again.restart());
-  await expect(done(donor.lull.app(app.id).call('all'))).rejects.toThrow(/invited/);
-  expect(await done(again.call('all'))).toEqual(['saved']);
-});
-
 test('of a group that is cut in two, one side answers and the other says why not', async () => {
   const { app, done, group, owner, donors, primary, clock } = await hosted(3);
   await done(app.call('before'));
@@ -178,7 +122,7 @@ test.each([1, 3])('a donor who presses Stop is left at once, of %i replicas', as
 });
 
 test('a replica that was removed while it campaigned in a higher term becomes a member again', async () => {
-  const { app, done, group, owner, donors, primary, clock } = await hosted(3);
+  const { app, done, group, owner, donors, primary, clock, start } = await hosted(3);
   await done(app.call('before'));
   const stalled = donors.find((donor) => donor !== primary())!;
   let term = 0;
@@ -186,7 +130,9 @@ test('a replica that was removed while it campaigned in a higher term becomes a 
   await clock.advance(500);
   for (const tab of [owner, ...donors]) if (tab !== stalled) group.network.cut(stalled.peer, tab.peer, 'one-way');
   primary().bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message: { t: 'lead', term } }, stalled.peer);
-  await clock.until(() => app.info!.members.length === 2, 10_000);
+  const spare = await start('donor 4');
+  await clock.until(() => !app.info!.members.includes(stalled.peer), 20_000);
+  await group.crash(spare);
   group.network.heal();
   await clock.advance(20_000);
   expect(await done(hashesOf(app))).toHaveLength(3);

@@ -135,8 +135,9 @@ function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' |
       await (await bus()).ask(usageContract, 'statements', 'query', { of: app });
       valueOf(await (await bus()).ask(appsContract, 'apps', 'delete', { app }, patiently), 'The app could not be ended');
     },
-    async restart() {
-      valueOf(await (await bus()).ask(appsContract, 'apps', 'replace', { app }, patiently), 'The app could not be started again');
+    async restart(options) {
+      const request = { app, fromSnapshot: options?.fromSnapshot === true };
+      valueOf(await (await bus()).ask(appsContract, 'apps', 'replace', request, patiently), 'The app could not be started again');
     },
   };
 }

@@ -28,7 +28,8 @@ export function runAppCommand(command: AppCommand, around: Surroundings): Promis
 /** Returns what there is to print. */
 async function listOrChange(net: Apps, { change }: AppsCommand): Promise<string> {
   if (change === undefined) return (await Promise.all((await allApps(net)).map((info) => lineOf(info)))).join('');
-  const credential = await net.app(change.id)[change.action](change.name);
+  const app = net.app(change.id);
+  const credential = await (change.action === 'restart' ? app.restart() : app[change.action](change.name));
   return typeof credential === 'string' ? `${credential}\n` : '';
 }
 

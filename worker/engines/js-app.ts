@@ -1,8 +1,10 @@
 // An app in JavaScript: a module with `onCall(call, state, task)`, whose state is there again at the next call.
 import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
-import type { AppItem, Moment } from '../../web/kernel/protocol/app.ts';
+import { unsaveableStateError, type AppItem, type Moment } from '../../web/kernel/protocol/app.ts';
 import { LoadError } from '../item-errors.ts';
 import { itemRandom } from '../item-random.ts';
+import { seedGlobals } from '../seeded-globals.ts';
+import { decodeState, flattened, inspectState, type Inspection } from './app-state.ts';
 import type { Program } from './engine.ts';
 
 export interface AppModule {
@@ -11,6 +13,9 @@ export interface AppModule {
   readonly save?: (state: unknown) => unknown;
   readonly restore?: (saved: unknown, task: object) => unknown;
 }
+
+/** A state with more values is inspected only when it is saved, because that would slow down every call. */
+const inspectedValuesMax = 20_000;
 
 type TaskOfItem = Readonly<Record<'args' | 'read' | 'text' | 'log', unknown>>;
 
@@ -23,21 +28,52 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
   if (typeof onCall !== 'function')
     throw new LoadError('The code has no function onCall: it must have `export function onCall(call, state) { ... }`.');
   let state: unknown = {};
+  const inspect = (revives = false) => inspectState(state, revives || restore !== undefined);
+  /** Of the state as it is now, if known. One that is too large to inspect again stands until the next save. */
+  let inspection: Inspection | undefined;
+
+  /** Only the call that spoils the state is refused, so that an app whose state is spoilt already can mend it. */
+  const guarded = async (isNew: boolean, call: () => unknown) => {
+    const before = isNew && save === undefined ? (inspection ??= inspect()) : undefined;
+    if (before !== undefined && before.count > inspectedValuesMax) return call();
+    inspection = undefined;
+    const answer = (async () => call())();
+    if (before === undefined || before.problem !== undefined) return answer;
+    await answer.catch(() => undefined);
+    inspection = inspect();
+    if (inspection.problem === undefined) return answer;
+    throw Object.assign(new Error(`The call was undone, because it left a state that cannot be saved. ${advice(inspection.problem)}`), {
+      name: unsaveableStateError,
+    });
+  };
+
+  /** `revives`: at an upgrade, classes are for the next version to restore. */
+  const snapshot = (revives: boolean) => {
+    if (save !== undefined) return save(state);
+    inspection = inspect(revives);
+    if (inspection.problem !== undefined) throw new TypeError(advice(inspection.problem));
+    return inspection.isTree ? state : flattened(state);
+  };
+
   return {
     async run(given, ofItem) {
       const item = given as AppItem;
       const { args, read, text, log } = ofItem as TaskOfItem;
       const task = { args, read, text, log, ...sources };
       current = sourcesOf('at' in item ? item : origin, 'place' in item ? item.place : 0);
-      if (item.kind === 'call') return onCall(decodeValue(item.call), state, { ...task, caller: item.caller });
-      if (item.kind === 'save' || item.kind === 'retire') return save === undefined ? state : save(state);
+      if (item.kind === 'call')
+        return guarded(item.isNew === true, () => onCall(decodeValue(item.call), state, { ...task, caller: item.caller }));
+      if (item.kind === 'save' || item.kind === 'retire') return snapshot(item.kind === 'retire');
       if (item.state === null) return undefined;
-      const saved = decodeValue(item.state);
+      const saved = decodeState(item.state);
+      inspection = undefined;
       state = restore === undefined ? saved : ((await restore(saved, task)) ?? {});
       return undefined;
     },
   };
 }
+
+const advice = (problem: string) => `The state contains ${problem}. Keep plain data there, or export save and restore.`;
 
 interface Sources {
   readonly now: () => number;
@@ -51,7 +87,7 @@ function sourcesOf({ at, chance }: Moment, place: number): Sources {
 
 /** Libraries know nothing of `task`, and must still come to the same state on every member. */
 function replaceGlobals({ now, random }: Sources): void {
-  Math.random = random;
+  seedGlobals(globalThis, random);
   Date.now = () => Math.floor(now());
   globalThis.Date = new Proxy(Date, {
     construct: (date, given, target) => Reflect.construct(date, given.length === 0 ? [now()] : given, target) as Date,

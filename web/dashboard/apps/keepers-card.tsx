@@ -1,5 +1,6 @@
 import { nameOf } from '../../kernel/lib/names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import { isStoreNode } from '../../kernel/protocol/offer.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { Problem } from '../pieces/form-pieces.tsx';
 import { PeerName, type Tone } from '../pieces/pieces.tsx';
@@ -36,7 +37,7 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
       <p className="hint">
         {members.length > 2
           ? 'If one leaves, the others go on and find a replacement.'
-          : 'With fewer than three copies, it stops if a tab is lost.'}
+          : 'With fewer than three copies, it waits whenever a keeper is away.'}
         {members.length < replicas && info.problem === '' ? ` It grows to ${replicas} as more people donate.` : ''}
         {info.asleep ? ' It sleeps now; the next call wakes it.' : ''}
       </p>
@@ -54,6 +55,7 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
 
 function roleOf(keeper: Member | undefined, answers: boolean): [Tone, string] {
   if (keeper?.status !== 'alive') return ['coral', 'not reachable'];
+  if (isStoreNode(keeper.offer)) return ['tide', 'stores the log'];
   if ((keeper.offer?.sandbox.workersAllowed ?? 0) === 0) return ['dusk', 'not free now'];
   return ['tide', answers ? 'answers' : 'has a copy'];
 }

@@ -112,7 +112,7 @@ const lastResorts = {
   restart: {
     verb: 'Restart',
     warning:
-      'It goes on from the state that was saved last, and the calls since then are lost. Do this only if most of those who kept it are gone for good.',
+      'It wakes by itself once most of its keepers are back. A restart goes on from the best copy that is online now, and loses any calls that only the absent keepers have. Do this only if they are gone for good.',
   },
   end: { verb: 'End', warning: 'It stops for everybody, and its data is deleted. This cannot be undone.' },
 } as const;
@@ -120,7 +120,11 @@ const lastResorts = {
 /** A restart is offered only while the app does not answer. */
 export function OwnerButtons({ app, info }: Owned) {
   const [asked, setAsked] = useState<keyof typeof lastResorts>();
-  const close = () => setAsked(undefined);
+  const [fromSnapshot, setFromSnapshot] = useState(false);
+  const close = () => {
+    setAsked(undefined);
+    setFromSnapshot(false);
+  };
   return (
     <>
       {info.problem === '' ? null : (
@@ -135,10 +139,16 @@ export function OwnerButtons({ app, info }: Owned) {
         <Confirm
           title={`${lastResorts[asked].verb} “${info.name}”?`}
           action={`${lastResorts[asked].verb} it`}
-          yes={() => app[asked]().then(close)}
+          yes={() => (asked === 'end' ? app.end() : app.restart({ fromSnapshot })).then(close)}
           onNo={close}
         >
           <p>{lastResorts[asked].warning}</p>
+          {asked === 'end' ? null : (
+            <label className="tick">
+              <input type="checkbox" checked={fromSnapshot} onChange={({ target }) => setFromSnapshot(target.checked)} /> If no keeper is
+              online, use the last snapshot and lose all calls since
+            </label>
+          )}
         </Confirm>
       )}
     </>

@@ -236,5 +236,8 @@ export function decodeValue(bytes: Uint8Array): unknown {
   return decoder.decode(bytes);
 }
 
+/** Without limits on the length of lists, maps and arrays: for bytes that the same sandbox's code has produced. */
+export const decodeUnbounded = outer;
+
 /** Like `decodeValue`, but Python values stay encoded, so that they keep their types. */
 export const decodeForPython = (bytes: Uint8Array): unknown => decoderForPython.decode(bytes);

@@ -66,7 +66,7 @@ export const passStatement = (app: AppId, identity: string): Uint8Array => encod
 /** Where its log begins. The owner begins another one where the members of the last are gone for good; the highest number counts. */
 export const historySchema = v.strictObject({
   number: positive,
-  /** All of different people. Empty: the owner has ended the app. */
+  /** All of different people. Empty: the owner has ended the app. One that has a log of an earlier history goes on with it. */
   members: listOf(peerIdSchema, appMembersMax),
   /** The saved state that it goes on from. */
   state: v.nullable(objectIdSchema),
@@ -121,20 +121,17 @@ export type Turn = v.InferOutput<typeof turnSchema>;
 export type CallsTurn = Extract<Turn, { kind: 'calls' }>;
 export type RevisedTurn = Extract<Turn, { kind: 'revised' }>;
 
-const place = v.strictObject({ term: natural, index: natural });
+export const positionSchema = v.strictObject({ term: natural, index: natural });
 const members = listOf(peerIdSchema, appMembersMax + 1);
-const entry = v.strictObject({ term: natural, body: v.nullable(turnSchema), members: v.optional(members) });
+export const entrySchema = v.strictObject({ term: natural, body: v.nullable(turnSchema), members: v.optional(members) });
+export const snapshotSchema = v.strictObject({ term: natural, index: natural, members, state: v.nullable(objectIdSchema) });
 const term = natural;
-/** services/apps/log.ts */
+/** services/apps/raft-types.ts */
 export const logMessageSchema = v.variant('t', [
-  v.strictObject({ t: v.literal('ask'), term, last: place, trial: v.boolean(), handed: v.boolean() }),
+  v.strictObject({ t: v.literal('ask'), term, last: positionSchema, trial: v.boolean(), handed: v.boolean() }),
   v.strictObject({ t: v.literal('vote'), term, trial: v.boolean(), yes: v.boolean() }),
-  v.strictObject({ t: v.literal('append'), term, after: place, entries: listOf(entry, 64), committed: natural }),
-  v.strictObject({
-    t: v.literal('base'),
-    term,
-    base: v.strictObject({ term: natural, index: natural, members, state: v.nullable(objectIdSchema) }),
-  }),
+  v.strictObject({ t: v.literal('append'), term, after: positionSchema, entries: listOf(entrySchema, 64), committed: natural }),
+  v.strictObject({ t: v.literal('base'), term, base: snapshotSchema }),
   v.strictObject({ t: v.literal('appended'), term, yes: v.boolean(), upTo: natural }),
   v.strictObject({ t: v.literal('lead'), term }),
 ]);
@@ -152,10 +149,19 @@ export interface Moment {
   readonly chance: string;
 }
 
+/** The name of the error with which a sandbox asks for a new call to be undone. */
+export const unsaveableStateError = 'UnsaveableStateError';
+
 /** One item of an app's sandbox, as an encoded value. */
 export type AppItem =
-  /** `place` tells the calls of one moment apart. */
-  | (Moment & { readonly kind: 'call'; readonly call: Uint8Array; readonly caller: string; readonly place: number })
+  /** `place` tells the calls of one moment apart. `isNew`: it is not in the log yet, so it can still be refused. */
+  | (Moment & {
+      readonly kind: 'call';
+      readonly call: Uint8Array;
+      readonly caller: string;
+      readonly place: number;
+      readonly isNew?: boolean;
+    })
   | { readonly kind: 'save' }
   | { readonly kind: 'restore'; readonly state: Uint8Array }
   /** An upgrade: the old version's answer to 'retire' is the state that the new one inherits; null if nobody has called yet. */

@@ -1,6 +1,7 @@
 // A sandbox on a virtual clock in which every app is a list. A call is appended and answered with its place, except for these:
 //
 //   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
+//   'size'  its length      'drift'  appends a number that differs between sandboxes
 //
 // The code 'unloadable' does not load, 'choosy' takes no state from another version, and 'unsaveable' cannot restore what it saves.
 import { success, unwrap } from '../lib/outcome.ts';
@@ -10,6 +11,7 @@ import type { AppItem } from '../protocol/app.ts';
 import type { SandboxEvent, SandboxJob, SandboxSpan } from '../protocol/sandbox.ts';
 
 const loadMs = 200;
+let drifts = 0;
 
 export interface ListSandbox extends Sandbox {
   alive(): number;
@@ -67,6 +69,8 @@ function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: A
     const call = decodeValue(item.call) as string | number | { readonly read: number };
     if (typeof call === 'object') return unwrap(await host.read!({ file: 0, from: call.read, end: call.read + 1 }))[0]![0];
     if (call === 'code') return [code, decodeValue(job.args)];
+    if (call === 'size') return list.length;
+    if (call === 'drift') return list.push(++drifts);
     return call === 'all' ? list : list.push(call);
   };
 }

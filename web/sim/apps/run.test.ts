@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { appPlants } from './plants.ts';
 import { runApp } from './run.ts';
 
-const seeds = Array.from({ length: process.env['SOAK'] ? 30 : 1 }, (_, seed) => String(seed));
+/** 19: a new leader removed a member that wanted to leave, before it knew that another was gone. */
+const regressions = ['19'];
+const seeds = [...new Set([...regressions, ...Array.from({ length: process.env['SOAK'] ? 30 : 3 }, (_, seed) => String(seed))])];
 
 test.each(seeds)('what callers see under faults is linearizable, seed %s', { timeout: 60_000 }, async (seed) => {
   const { answered, violations } = await runApp(seed, 4);

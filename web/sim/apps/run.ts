@@ -1,16 +1,19 @@
-// One app, a list, kept by whole kernels. Every tab appends and reads while the group is cut, donors crash or stop, and the owner moves and
-// upgrades the app. Afterwards the app has to answer again, and what all callers saw has to be linearizable.
+// One app, a list, kept by whole kernels. Every tab appends and reads while the group is cut, donors stop, any number of tabs crash and
+// restart with what had reached their disks, and the owner moves and upgrades the app.
+// Afterwards the app has to answer again, and what all callers saw has to be linearizable.
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { decodeValue, encodeValue } from '../../kernel/lib/value-codec.ts';
 import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { serviceCatalogue, type AnyServiceFactory } from '../../kernel/service-catalogue.ts';
+import type { Storage } from '../../kernel/platform.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { listSandbox } from '../../kernel/testing/list-app.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { Draw } from '../draw.ts';
 import { checkLinearizable, type Model, type Operation } from '../linearize.ts';
+import { TabStorage } from '../tab-storage.ts';
 
 const donorCount = 5;
 const patiently = { timeoutMs: 300_000 };
@@ -44,37 +47,91 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   const { clock, network } = group;
   const services = service === undefined ? serviceCatalogue : new Map([...serviceCatalogue, ['apps', service]]);
   const tabs: TestPeer[] = [];
-  while (tabs.length <= donorCount) tabs.push(await group.start(`tab ${tabs.length}`, { sandbox: listSandbox(clock), services }));
-  const { bus } = tabs[0]!.kernel;
+  const bugs: string[][] = [];
+  const disks = new Map<string, TabStorage>();
+  const diskFaults = { refuse: 0, full: false, writeMsMax: draw.pick([2, 20, 100]) };
+  const start = async (name: string, identityOf = name) => {
+    const storage = (inner: Storage) => {
+      disks.set(name, new TabStorage(inner, clock, draw, diskFaults, { writing: () => undefined, written: () => undefined }));
+      return disks.get(name)!;
+    };
+    const tab = await group.start(name, { sandbox: listSandbox(clock), services, storage, identityOf });
+    bugs.push(tab.bugs);
+    return tab;
+  };
+  while (tabs.length <= donorCount) tabs.push(await start(`tab ${tabs.length}`));
+  let { bus } = tabs[0]!.kernel;
   for (const donor of tabs.slice(1)) await group.donate(donor);
   await group.joined(tabs, donorCount);
   const { app, image } = await clock.finish(hosted(bus, clock.wall()));
   let view: AppView | undefined;
-  bus.watch(appsContract, 'apps', ({ apps }) => ([view] = apps));
+  const watch = () => bus.watch(appsContract, 'apps', ({ apps }) => ([view] = apps));
+  watch();
 
   const history: Operation<Call>[] = [];
   let instants = 0;
   const called = async ({ kernel }: TestPeer, isRead: boolean) => {
     const call = instants++;
     const value = isRead ? 'all' : call;
+    // Recorded first, because its tab may crash.
+    const place = history.push({ op: { value, answer: undefined }, call, returned: Infinity }) - 1;
     const reply = await kernel.bus.ask(appsContract, 'calls', 'create', { app, call: 0 }, { buffers: [encodeValue(value)], ...patiently });
-    const answer = reply.ok ? decodeValue(reply.value.buffers[0]!) : undefined;
-    history.push({ op: { value, answer }, call, returned: reply.ok ? instants++ : Infinity });
+    if (!reply.ok) return undefined;
+    const answer = decodeValue(reply.value.buffers[0]!);
+    history[place] = { op: { value, answer }, call, returned: instants++ };
     return answer;
   };
-  const calling = new Set(tabs);
-  const callers = tabs.map(async (tab) => {
+  const calling = new Set<TestPeer>();
+  const callers = new Map<TestPeer, Promise<void>>();
+  const keepCalling = async (tab: TestPeer) => {
+    calling.add(tab);
     while (calling.has(tab)) {
       await called(tab, draw.chance(0.2));
       await new Promise<void>((resolve) => void clock.after(draw.int(0, 1_500), resolve));
     }
-  });
+  };
+  for (const tab of tabs) callers.set(tab, keepCalling(tab));
+
+  /** All at the same instant. */
+  const crash = async (victims: readonly TestPeer[]) => {
+    for (const tab of victims) {
+      network.crash(tab.kernel.self.peer);
+      group.directory.crash(tab.kernel.self.peer);
+      disks.get(tab.name)!.die();
+      calling.delete(tab);
+      callers.delete(tab);
+      void tab.kernel.stop();
+    }
+    await clock.advance(draw.pick([0, 500, 5_000]));
+  };
+  const identities = new Map<string, string>();
+  const replace = async (tab: TestPeer, name = tab.name) => {
+    identities.set(name, identities.get(tab.name) ?? tab.name);
+    const back = await start(name, identities.get(name));
+    tabs[tabs.indexOf(tab)] = back;
+    callers.set(back, keepCalling(back));
+    if (back === tabs[0]) {
+      ({ bus } = back.kernel);
+      watch();
+    }
+    return back;
+  };
+  const restart = async (victims: readonly TestPeer[]) => {
+    await crash(victims);
+    for (const tab of draw.shuffled(victims)) {
+      await replace(tab);
+      await clock.advance(draw.pick([0, 0, 1_000]));
+    }
+  };
 
   const peerOf = (tab: TestPeer) => tab.kernel.self.peer;
   const primary = () => tabs.find((tab) => peerOf(tab) === view?.standing?.primary) ?? tabs[1]!;
   const cutOff = (side: readonly TestPeer[]) => network.partition(side.map(peerOf), tabs.filter((tab) => !side.includes(tab)).map(peerOf));
   const donates = (tab: TestPeer, donating: boolean) => void tab.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
-  const acts: Record<string, () => void> = {
+  const acts: Record<string, () => unknown> = {
+    'primary restarted': () => restart([primary()]),
+    'some restarted': () => restart(draw.shuffled(tabs).slice(0, draw.int(2, donorCount))),
+    'all restarted': () => restart([...tabs]),
     'primary cut off': () => cutOff([primary()]),
     'cut in two': () => cutOff(draw.shuffled(tabs).slice(0, draw.int(2, 3))),
     'primary deaf': () => tabs.forEach((tab) => network.cut(peerOf(tab), peerOf(primary()), 'one-way')),
@@ -84,15 +141,16 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   };
   const faults: string[] = [];
   await clock.advance(draw.int(2_000, 4_000));
-  // Only while all three copies are there: of two, the loss of one rightly stops the app for good.
+  // Only once: the loss of half of the logs rightly stops the app for good.
   if (draw.chance(0.5)) {
-    faults.push('crash');
-    calling.delete(primary());
-    await group.crash(primary());
+    faults.push('disk lost');
+    const victim = primary();
+    await crash([victim]);
+    await group.donate(await replace(victim, 'new disk'));
   }
   while (faults.length < faultCount) {
     faults.push(draw.pick(Object.keys(acts)));
-    acts[faults.at(-1)!]!();
+    await acts[faults.at(-1)!]!();
     await clock.advance(draw.pick([100, 700, 2_000, 4_000, 12_000]));
     if (faults.length < faultCount && draw.chance(0.3)) continue;
     network.heal();
@@ -100,7 +158,7 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
     await clock.advance(draw.int(0, 3_000));
   }
   calling.clear();
-  await clock.finish(Promise.all(callers), patiently.timeoutMs);
+  await clock.finish(Promise.all(callers.values()), patiently.timeoutMs);
 
   let list: unknown;
   for (let tries = 0; tries < 6 && list === undefined; tries++) list = await clock.finish(called(tabs[0]!, true));
@@ -108,7 +166,7 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   return {
     answered: history.filter(({ returned }) => returned < Infinity).length,
     faults,
-    violations: [...verdict, ...tabs.flatMap(({ bugs }) => bugs)],
+    violations: [...verdict, ...bugs.flat()],
   };
 }
 

@@ -8,6 +8,7 @@ import {
   historySchema,
   logMessageSchema,
   passSchema,
+  positionSchema,
   revisionSchema,
   signedAppSchema,
 } from '../app.ts';
@@ -52,10 +53,21 @@ export type AppChange = v.InferOutput<typeof appChangeSchema>;
 
 /**
  * How a copy is doing. 'ready': it could take over at once. 'busy': its person needs the machine for now. 'leaving': they do not want
- * the app any more. 'broken': the app does not run there.
+ * the app any more. 'broken': the app does not run there. 'store': a store node, which votes and runs nothing.
  */
-const conditionSchema = v.picklist(['ready', 'starting', 'busy', 'leaving', 'broken']);
+const conditionSchema = v.picklist(['ready', 'starting', 'busy', 'leaving', 'broken', 'store']);
 export type Condition = v.InferOutput<typeof conditionSchema>;
+
+/** A store's log of an app. `members` is empty while the log is not in use; `state` is that of its snapshot. */
+const logStatusSchema = v.strictObject({
+  member: peerIdSchema,
+  history: natural,
+  last: positionSchema,
+  members: listOf(peerIdSchema, 8),
+  leads: v.boolean(),
+  state: v.nullable(objectIdSchema),
+});
+export type LogStatus = v.InferOutput<typeof logStatusSchema>;
 
 const id = hashSchema;
 const named = v.strictObject({ app: id });
@@ -74,8 +86,8 @@ export const appsContract = contract({
       create: operation('local', v.strictObject({ manifest: appManifestSchema }), named),
       /** By its owner: the members forget it. */
       delete: operation('local', named, empty),
-      /** By its owner, when most of its members are gone for good: goes on from the last state that was saved. */
-      replace: operation('local', named, empty),
+      /** By its owner, when most of its members are gone for good: goes on from the best log that can be reached. */
+      replace: operation('local', v.strictObject({ app: id, fromSnapshot: v.optional(v.boolean()) }), empty),
       /** Whether the asked tab would keep it now. */
       query: operation('member', v.omit(toldAppSchema, ['standing']), v.strictObject({ keeps: v.boolean() })),
       /** What the sender knows of it. */
@@ -109,6 +121,10 @@ export const appsContract = contract({
       query: operation('local', named, v.strictObject({ copies: listOf(copy, 8) })),
       /** Waits until the copy has reached the entry `from`. */
       get: operation('member', v.strictObject({ app: id, from: natural }), copy),
+      /** From the primary: the hash of the state at exactly the entry `index`. Faults: 'not-found' if the copy is past it, or does not run. */
+      lookup: operation('member', v.strictObject({ app: id, index: natural }), v.strictObject({ hash: hashSchema })),
+      /** From the primary: the state differed at `index`, so the copy starts again from that snapshot. */
+      replace: operation('member', v.strictObject({ app: id, index: natural }), empty),
     },
     calls: {
       /** Calls it until it answers. Faults: 'not-found'; 'unreachable' with the reason, where nothing answers in time. */
@@ -125,7 +141,28 @@ export const appsContract = contract({
       get: operation('local', named, v.strictObject({ lines })),
       query: operation('member', named, v.strictObject({ lines: v.nullable(lines), ...redirect })),
     },
-    log: { update: operation('member', v.strictObject({ app: id, history: natural, message: logMessageSchema }), empty) },
+    log: {
+      /** `sender` and `recipient` name the members, where those were created by earlier page loads. */
+      update: operation(
+        'member',
+        v.strictObject({
+          app: id,
+          history: natural,
+          message: logMessageSchema,
+          sender: v.optional(peerIdSchema),
+          recipient: v.optional(peerIdSchema),
+        }),
+        empty,
+      ),
+      /** The asked store's log. `member`: the asker's. `legacy`: the app was last kept by a release without logs on disk. */
+      query: operation(
+        'member',
+        v.strictObject({ app: id, member: v.optional(peerIdSchema) }),
+        v.strictObject({ log: v.nullable(logStatusSchema), legacy: v.boolean() }),
+      ),
+    },
+    /** From the primary: no snapshot refers to this state any more. */
+    states: { delete: operation('member', v.strictObject({ app: id, state: objectIdSchema }), empty) },
   },
   publishes: {
     apps: v.strictObject({

@@ -143,11 +143,16 @@ export const blocksContract = contract({
     copies: {
       /**
        * Fetches an object, wherever it is, and keeps it for this group. For its `owner`, also if this tab keeps nothing for others.
-       * A bundle is copied with the objects that it references.
+       * A bundle is copied with the objects that it references. With `retain`, repair leaves this copy here.
        */
       create: operation(
         'local',
-        v.strictObject({ id: objectIdSchema, owner: v.optional(identityIdSchema), groups: v.optional(groups) }),
+        v.strictObject({
+          id: objectIdSchema,
+          owner: v.optional(identityIdSchema),
+          groups: v.optional(groups),
+          retain: v.optional(v.boolean()),
+        }),
         empty,
       ),
     },

@@ -77,10 +77,13 @@ export class Instance {
   }
 
   /** Does the calls and notes what each caller was answered. */
-  async call(turns: readonly CallsTurn[], careful = true): Promise<{ readonly answers: Answers; readonly used: Used }[]> {
+  async call(
+    turns: readonly CallsTurn[],
+    { careful = true, isNew = false },
+  ): Promise<{ readonly answers: Answers; readonly used: Used }[]> {
     const items = turns.flatMap(({ calls, at, chance, failed }) =>
       calls.calls.flatMap((call, place): AppItem[] =>
-        failed.some((one) => one.call === place) ? [] : [{ kind: 'call', call, caller: calls.identity, at, chance, place }],
+        failed.some((one) => one.call === place) ? [] : [{ kind: 'call', call, caller: calls.identity, at, chance, place, isNew }],
       ),
     );
     const results = await this.#stage.run(items, careful);

@@ -5,16 +5,22 @@ import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/wire-codec.ts';
 import { appsContract, whyCharsMax, type Condition, type Standing } from '../../protocol/contracts/apps.ts';
+import { Addresses } from './addresses.ts';
+import { DivergenceCheck } from './divergence.ts';
 import type { InstanceNeeds } from './instance.ts';
-import { membersOf, type KnownApp } from './known.ts';
-import { isFree, nextChange } from './members.ts';
+import { isSameIdentity, membersOf, type KnownApp } from './known.ts';
+import type { AppLog, LogLabel, LogStore } from './log-store.ts';
+import { isFree, nextChange, replicasWithStoreMin, type VoterStatus } from './members.ts';
+import { comparePositions, type MemberId, type Position } from './raft-types.ts';
 import { noMajority, type AppsContext, type Registry } from './registry.ts';
 import { Replica, type AppMessage } from './replica.ts';
+import { Retention } from './retention.ts';
 
 /** Whoever does not keep the app is not asked again for so long. */
 const refusedMs = 10_000;
 /** After so long without a word a member is replaced, and a copy that is no member gives up. */
 const silentMs = 3_000;
+const abandonedMs = 60_000;
 /** A move is called off when the owner has not asked for it for so long. */
 const moveMs = 3_000;
 export const wouldKeepMs = 2_000;
@@ -22,35 +28,65 @@ export const wouldKeepMs = 2_000;
 export interface KeeperNeeds extends InstanceNeeds {
   readonly context: AppsContext;
   readonly registry: Registry;
+  readonly store: LogStore;
+  storeNodes(): readonly PeerId[];
   /** Why this tab's person does not let the app run now; undefined if they do. */
-  hindrance(app: KnownApp): 'busy' | 'leaving' | undefined;
+  hindrance(app: KnownApp): 'busy' | 'leaving' | 'store' | undefined;
 }
 
 export class Keeper {
   readonly replica: Replica;
-  readonly #conditions = new Map<PeerId, Condition>();
+  readonly label: LogLabel;
+  readonly addresses: Addresses;
+  readonly #divergence: DivergenceCheck;
+  readonly #retention: Retention;
+  readonly #conditions = new Map<MemberId, Condition>();
   readonly #refusedAt = new Map<PeerId, number>();
   #move: { readonly to: PeerId; readonly until: number } | undefined;
   #heardAt: number;
   #asking = false;
+  /** Why the last write of the log failed. */
+  #diskProblem: string | undefined;
 
   constructor(
     private readonly first: KnownApp,
     private readonly needs: KeeperNeeds,
-    joining: boolean,
+    log: AppLog & LogLabel,
   ) {
-    const { context } = needs;
-    const about = { app: first.id, history: first.signed.history.number };
+    const { context, registry, store } = needs;
+    const { member, history, expires } = log;
+    this.label = { member, history, expires };
+    this.addresses = new Addresses(context, registry, member);
+    this.#divergence = new DivergenceCheck(context, first.id);
+    this.#retention = new Retention(needs.objects, needs.platform);
     this.#heardAt = this.#now();
     this.replica = new Replica(
       {
         ...needs,
-        self: context.self.peer,
+        self: member,
         app: () => this.app,
-        send: (peer, message) => context.tell(appsContract, 'log', 'update', { ...about, message: message as never }, peer),
+        persist: async (unstable) => {
+          const written = await store.write(first.id, this.label, unstable, () => registry.record(this.app));
+          this.#diskProblem = written.ok ? undefined : `The app's log cannot be written. ${written.fault.message}`;
+          return written.ok;
+        },
+        send: (to, message) => this.#send(to, message),
         changed: () => this.#announce(),
+        hasOlderRelease: () => this.addresses.includesOlderRelease(this.app, this.#presentFollowers),
+        dropState: (state) => {
+          const peers = [...registry.people.map(({ peer }) => peer), ...this.#followers.map((one) => this.addresses.peerOf(one))];
+          for (const peer of new Set(peers)) context.tell(appsContract, 'states', 'delete', { app: first.id, state }, peer);
+        },
+        compareReplicas: (index, hash) => {
+          const running = this.#presentFollowers.filter((one) => this.#conditions.get(one) === 'ready');
+          void this.#divergence.compare(
+            index,
+            hash,
+            running.map((one) => this.addresses.peerOf(one)),
+          );
+        },
       },
-      joining,
+      log,
     );
   }
 
@@ -58,61 +94,85 @@ export class Keeper {
     return this.needs.registry.get(this.first.id) ?? this.first;
   }
 
+  /** The peer that leads, as far as this member knows. */
+  get primary(): PeerId | undefined {
+    const { leader } = this.replica.raft;
+    return leader && this.addresses.peerOf(leader);
+  }
+
   get condition(): Condition {
     const { broken, isReady } = this.replica;
-    return this.needs.hindrance(this.app) ?? (broken !== undefined ? 'broken' : isReady ? 'ready' : 'starting');
+    const hindrance = this.needs.hindrance(this.app);
+    if (hindrance !== 'leaving' && this.#diskProblem !== undefined) return 'broken';
+    return hindrance ?? (broken !== undefined ? 'broken' : isReady ? 'ready' : 'starting');
   }
 
-  /** Whether the others go on without this copy. */
-  get isSpare(): boolean {
-    const { log } = this.replica;
-    const { standing } = this.app;
-    const { members } = standing !== null && (standing.index > log.last || standing.term > log.term) ? standing : log;
-    return !members.includes(this.needs.context.self.peer) && this.#now() - this.#heardAt > silentMs;
+  /** Whether the others go on without this copy, so that its log can be discarded. */
+  get isRemoved(): boolean {
+    const { raft } = this.replica;
+    const { member } = this.label;
+    const silenceMs = this.#now() - this.#heardAt;
+    if (raft.leads || silenceMs <= silentMs) return false;
+    const isCurrent = (position: Position) => comparePositions(position, raft.last) >= 0;
+    const [{ reported }, standing, isMember] = [this.addresses, this.#trustedStanding, raft.neededMembers.includes(member)];
+    // A learner may have been promoted just before its leader went away, so it needs a leader's word, or a long time.
+    if (reported && isCurrent(reported.last) && !reported.members.includes(member) && (isMember || reported.leads)) return true;
+    if (standing && isCurrent(standing) && !standing.members.some((peer) => isSameIdentity(peer, member))) return true;
+    return !isMember && (raft.joining || silenceMs > abandonedMs);
   }
 
-  /** Why callers get no answer here; '' where they only have to ask the primary, or wait. */
+  /** Why callers get no answer here, or what else is wrong; '' where they only have to ask the primary, or wait. */
   get problem(): string {
-    const { log, broken, saves } = this.replica;
-    if (!log.leads) return log.primary === undefined ? noMajority : '';
+    const { raft, broken, saves } = this.replica;
+    if (!raft.leads) return (this.#diskProblem ?? (raft.leader === undefined ? noMajority : '')).slice(0, whyCharsMax);
     if (this.needs.hindrance(this.app) !== undefined)
       return 'The people who keep this app need their machines now, and nobody else is free.';
-    return (broken ?? saves.problem).slice(0, whyCharsMax);
+    return (this.#diskProblem ?? broken ?? (saves.problem || this.#divergence.problem)).slice(0, whyCharsMax);
   }
 
   /** Whether the app runs on none of its members, so that waiting will not help. */
   get isHopeless(): boolean {
-    return this.replica.log.leads && this.replica.log.members.every((peer) => this.#conditionOf(peer) === 'broken');
+    const { raft, broken } = this.replica;
+    const hasFailed = (member: MemberId) => ['broken', 'store'].includes(this.#conditionOf(member) ?? '');
+    return raft.leads && broken !== undefined && this.#presentFollowers.every(hasFailed);
   }
 
   /** Tabs of an older version never say how they are doing. */
   get hasOlderMember(): boolean {
-    return this.app.manifest.v === 1 && this.replica.log.members.some((peer) => this.#conditionOf(peer) === undefined);
+    return this.app.manifest.v === 1 && this.#presentFollowers.some((member) => !this.#conditions.has(member));
   }
 
-  receive(from: PeerId, message: AppMessage): void {
-    const { log } = this.replica;
-    // Replies count only from those who were asked, which includes whoever is invited.
-    const isReply = message.t === 'appended' && message.term <= log.term;
-    if (!isReply && !log.members.includes(from) && !membersOf(this.app).includes(from)) return;
+  /** `sender` and `recipient` are members, where they are not the peers themselves. */
+  receive(peer: PeerId, message: AppMessage, sender = peer, recipient = this.needs.context.self.peer): void {
+    const { raft } = this.replica;
+    // Replies count only from those who were asked, which includes the learner.
+    const isReply = message.t === 'appended' && message.term <= raft.term && raft.replicatesTo(sender);
+    const named = raft.joining ? membersOf(this.app) : (this.#trustedStanding?.members ?? []);
+    const isKnown = isReply || raft.members.includes(sender) || named.includes(peer) || this.addresses.reported?.members.includes(sender);
+    if (recipient !== this.label.member || !isKnown || !this.addresses.set(sender, peer)) return;
     // A removed replica with a higher term rejects every append, and the primary ignores it. It must time out to rejoin as a new one.
-    if (message.t === 'append' && message.term >= log.term) this.#heardAt = this.#now();
-    log.receive(from, message);
+    if (message.t === 'append' && message.term >= raft.term) this.#heardAt = this.#now();
+    raft.receive(sender, message);
+  }
+
+  /** `peer` says that it has the log of `member`. */
+  greet(peer: PeerId, member: MemberId): void {
+    if (this.replica.raft.members.includes(member)) this.addresses.set(member, peer);
   }
 
   hear(from: PeerId, condition: Condition): void {
-    if (!this.replica.log.leads || this.#conditions.get(from) === condition) return;
-    this.#conditions.set(from, condition);
+    const member = this.addresses.memberAt(from);
+    if (!this.replica.raft.leads || this.#conditions.get(member) === condition) return;
+    this.#conditions.set(member, condition);
     this.#mend();
   }
 
   /** @throws FaultError where `to` cannot take it */
   moveTo(to: PeerId): void {
-    const { people } = this.needs.registry;
-    const { members } = this.replica.log;
-    const target = people.find(({ peer }) => peer === to);
+    const present = [this.label.member, ...this.#presentFollowers].map((member) => this.addresses.peerOf(member));
+    const target = this.needs.registry.people.find(({ peer }) => peer === to);
     if (!isFree(target) || this.#refusedAt.has(to)) throw new FaultError('refused', 'That tab is not free to keep the app.');
-    if (people.some(({ peer, identity }) => peer !== to && identity === target!.identity && members.includes(peer)))
+    if (present.some((peer) => peer !== to && isSameIdentity(peer, to)))
       throw new FaultError('refused', 'Another tab of that person keeps the app already.');
     this.#move = { to, until: this.#now() + moveMs };
     this.#mend();
@@ -121,82 +181,140 @@ export class Keeper {
   /** Called regularly, and at once when the person's wishes change. */
   look(): void {
     const { replica, app, needs } = this;
-    const { log } = replica;
+    const { raft } = replica;
     replica.tick();
     replica.allow(needs.hindrance(app) === undefined);
     for (const [peer, at] of this.#refusedAt) if (this.#now() - at > refusedMs) this.#refusedAt.delete(peer);
-    for (const peer of this.#conditions.keys()) if (!log.leads || !log.sendsTo(peer)) this.#conditions.delete(peer);
-    if (this.#move !== undefined && (!log.leads || this.#now() > this.#move.until)) this.#move = undefined;
-    if (!log.leads && log.primary !== undefined)
-      needs.context.tell(appsContract, 'copies', 'update', { app: app.id, condition: this.condition }, log.primary);
+    for (const member of this.#conditions.keys()) if (!raft.leads || !raft.replicatesTo(member)) this.#conditions.delete(member);
+    if (this.#move !== undefined && (!raft.leads || this.#now() > this.#move.until)) this.#move = undefined;
+    if (!raft.leads && this.primary !== undefined)
+      needs.context.tell(appsContract, 'copies', 'update', { app: app.id, condition: this.condition }, this.primary);
+    const missing = this.#followers.filter((member) => (raft.leads ? this.#isAbsent(member) : !raft.hasLeader));
+    this.addresses.locate(app, missing);
+    if (!raft.joining) this.#retention.retain(app.manifest, raft.snapshot.state);
     this.#mend();
     this.#announce();
+  }
+
+  /** Who leads is not signed, and honest tabs pass on what strangers say. A log is at stake only on the word of a member that leads. */
+  get #trustedStanding(): Standing | null {
+    const { standing, source } = this.app;
+    const isFirstHand = source !== undefined && source === standing?.primary;
+    return isFirstHand && this.replica.raft.neededMembers.some((member) => isSameIdentity(member, source)) ? standing : null;
+  }
+
+  get #followers(): MemberId[] {
+    return this.replica.raft.members.filter((member) => member !== this.label.member);
+  }
+
+  get #presentFollowers(): MemberId[] {
+    return this.#followers.filter((member) => !this.#isAbsent(member));
   }
 
   #now(): number {
     return this.needs.platform.clock.now();
   }
 
-  #conditionOf(peer: PeerId): Condition | undefined {
-    return peer === this.needs.context.self.peer ? this.condition : this.#conditions.get(peer);
+  #send(recipient: MemberId, message: AppMessage): void {
+    const { context } = this.needs;
+    const { member: sender, history } = this.label;
+    const peer = this.addresses.peerOf(recipient);
+    // Older tabs refuse these fields, and never need them: they are members only under the id of their page.
+    const names = { ...(sender !== context.self.peer && { sender }), ...(recipient !== peer && { recipient }) };
+    context.tell(appsContract, 'log', 'update', { app: this.first.id, history, message: message as never, ...names }, peer);
   }
 
-  #isReady(peer: PeerId): boolean {
-    const condition = this.#conditions.get(peer);
+  #isAbsent(member: MemberId): boolean {
+    return this.replica.raft.silenceOf(member) > silentMs;
+  }
+
+  #conditionOf(member: MemberId): Condition | undefined {
+    return member === this.label.member ? this.condition : this.#conditions.get(member);
+  }
+
+  #statusOf(member: MemberId): VoterStatus {
+    if (this.#isAbsent(member)) return this.addresses.lost.has(member) ? 'leaving' : 'absent';
+    const condition = this.#conditionOf(member);
+    if (condition === 'store' || (condition === 'leaving' && member !== this.label.member)) return condition;
+    const peer = this.addresses.peerOf(member);
+    if (condition === undefined && this.needs.storeNodes().includes(peer)) return 'store';
+    const person = this.needs.registry.people.find((one) => one.peer === peer);
+    const isUnfit = ['busy', 'leaving', 'broken'].includes(condition ?? '') || (person !== undefined && !isFree(person));
+    return isUnfit ? 'unfit' : 'fit';
+  }
+
+  #isReady(member: MemberId): boolean {
+    const condition = this.#conditions.get(member);
     if (condition !== undefined || this.app.manifest.v > 1) return condition === 'ready';
-    return this.replica.log.hasCaughtUp(peer) && isFree(this.needs.registry.people.find((one) => one.peer === peer));
+    return this.replica.raft.hasCaughtUp(member) && isFree(this.needs.registry.people.find((one) => one.peer === member));
   }
 
   #announce(): void {
     const { app, problem, needs } = this;
-    const { log, asleep } = this.replica;
-    if (!log.leads) return;
+    const { raft, asleep } = this.replica;
+    if (!raft.isSettled || app.signed.history.number !== this.label.history) return;
     const standing: Standing = {
-      term: log.term,
-      index: log.last,
+      term: raft.term,
+      index: raft.last.index,
       primary: needs.context.self.peer,
-      members: [...log.members],
-      state: log.base.state,
+      members: raft.neededMembers.map((member) => this.addresses.peerOf(member)),
+      state: raft.snapshot.state,
       asleep,
       ...(problem !== '' && app.manifest.v > 1 && { problem }),
     };
-    if (!equalBytes(encodeWire(standing), encodeWire({ ...app.standing, index: log.last })))
-      needs.registry.tell(needs.registry.learn({ ...app, standing }));
+    if (equalBytes(encodeWire(standing), encodeWire({ ...app.standing, index: standing.index }))) return;
+    // Members may be in other groups, and so may one that has just been removed.
+    const present = membersOf(app).filter((peer) => !this.#isAbsent(this.addresses.memberAt(peer)));
+    const followers = this.#presentFollowers.map((member) => this.addresses.peerOf(member));
+    const peers = new Set([...needs.registry.people.map(({ peer }) => peer), ...present, ...followers]);
+    needs.registry.tell(needs.registry.learn({ ...app, standing, source: standing.primary }), [...peers]);
   }
 
   #mend(): void {
-    const { log } = this.replica;
-    if (!log.mayChange) return;
-    const self = this.needs.context.self.peer;
-    const others = log.members.filter((peer) => peer !== self);
-    const leaving = others.filter((peer) => this.#conditionOf(peer) === 'leaving' || log.silenceOf(peer) > silentMs);
-    const unfit = log.members.filter((peer) => ['busy', 'leaving', 'broken'].includes(this.#conditionOf(peer) ?? ''));
-    const to = this.#move?.to;
-    const heir = others.find((peer) => (peer === to || unfit.includes(self)) && this.#isReady(peer) && !leaving.includes(peer));
+    const { raft } = this.replica;
+    if (!raft.mayReconfigure) return;
+    const { addresses, needs } = this;
+    const self = this.label.member;
+    const to = this.#move && addresses.memberAt(this.#move.to);
+    const staying = this.#presentFollowers.filter((member) => this.#conditionOf(member) !== 'leaving');
+    const cannotRun = !['ready', 'starting'].includes(this.condition);
+    const heir =
+      staying.find((member) => (member === to || cannotRun) && this.#isReady(member)) ??
+      // A store node may be far from all donors, so any tab is a better leader.
+      staying.find((member) => this.condition === 'store' && this.#conditionOf(member) === 'busy');
     if (heir !== undefined) return this.replica.handOver(heir);
     const { replicas } = this.app.manifest;
-    const { people } = this.needs.registry;
-    const isSurplus = log.members.length > replicas;
-    if (to !== undefined && leaving.length === 0 && (others.includes(to) || !isSurplus))
-      return void (others.includes(to) || this.#recruit(to));
-    const change = nextChange({ self, members: log.members, replicas, people, refused: new Set(this.#refusedAt.keys()), leaving, unfit });
-    if (change === undefined) log.invite(undefined);
-    else if ('remove' in change) log.change(log.members.filter((peer) => peer !== change.remove));
+    const voters = raft.members.map((member) => ({ peer: addresses.peerOf(member), status: this.#statusOf(member) }));
+    const isTargetMember = to !== undefined && raft.members.includes(to);
+    if (to !== undefined && !voters.some(({ status }) => status === 'leaving') && (isTargetMember || voters.length <= replicas))
+      return void (isTargetMember || this.#recruit(this.#move!.to));
+    const change = nextChange({
+      self: needs.context.self.peer,
+      voters,
+      replicas,
+      people: needs.registry.people,
+      storeNodes: replicas >= replicasWithStoreMin ? needs.storeNodes() : [],
+      refused: new Set(this.#refusedAt.keys()),
+    });
+    if (change === undefined) raft.setLearner(undefined);
+    else if ('remove' in change)
+      raft.reconfigure(raft.members.filter((member) => member === self || addresses.peerOf(member) !== change.remove));
     else void this.#recruit(change.invite);
   }
 
   /** Copies the app to `peer` while it runs here, and makes `peer` a member once it has caught up. */
   async #recruit(peer: PeerId): Promise<void> {
     const { context, registry } = this.needs;
-    const { log } = this.replica;
-    const self = context.self.peer;
-    if (log.sendsTo(peer)) {
+    const { raft } = this.replica;
+    const self = this.label.member;
+    if (raft.members.includes(peer)) return;
+    if (raft.replicatesTo(peer)) {
       const condition = this.#conditions.get(peer);
       // Where a copy is missing, the log alone is worth having.
-      const isNeeded = log.members.length < this.app.manifest.replicas && log.hasCaughtUp(peer);
+      const isNeeded = condition === 'store' || 1 + this.#presentFollowers.length < this.app.manifest.replicas;
       if (condition === 'broken' || condition === 'leaving') this.#refusedAt.set(peer, this.#now());
       // Of too many members the next primary removes the last but itself: this tab, after a move.
-      else if (isNeeded || this.#isReady(peer)) log.change([...log.members.filter((one) => one !== self), self, peer]);
+      else if (isNeeded ? raft.hasCaughtUp(peer) : this.#isReady(peer)) raft.reconfigure([...this.#followers, self, peer]);
       return;
     }
     if (this.#asking) return;
@@ -212,7 +330,7 @@ export class Keeper {
     );
     this.#asking = false;
     this.#conditions.delete(peer);
-    if (answer.ok && answer.value.body.keeps) log.invite(peer);
+    if (answer.ok && answer.value.body.keeps) raft.setLearner(peer);
     else this.#refusedAt.set(peer, this.#now());
   }
 }

@@ -25,6 +25,8 @@ export interface KnownApp {
   readonly signed: SignedApp;
   readonly revision: Revision | undefined;
   readonly standing: Standing | null;
+  /** The peer that `standing` came from. */
+  readonly source?: PeerId | undefined;
 }
 
 /** @throws FaultError */
@@ -92,3 +94,8 @@ export const replacedState = (before: Standing | null, next: Standing | null): O
 /** Whom to ask: whoever leads, then the others. */
 export const membersOf = ({ signed, standing }: KnownApp): readonly PeerId[] =>
   standing === null ? signed.history.members : [standing.primary, ...standing.members.filter((peer) => peer !== standing.primary)];
+
+export const isSameIdentity = (a: PeerId, b: PeerId): boolean => a.slice(0, 32) === b.slice(0, 32);
+
+/** Whether the person behind `peer` keeps the app, perhaps from an earlier page load. */
+export const isMember = (app: KnownApp, peer: PeerId): boolean => membersOf(app).some((member) => isSameIdentity(member, peer));

@@ -20,8 +20,8 @@ export class AppLocator {
     void this.bus.ask(trackerContract, 'keys', 'replace', { owner: 'apps', keys, shared: false });
   }
 
-  async peersKnowing(id: AppId): Promise<PeerId[]> {
-    return (await this.#lookup(`app ${id}`)).groups.flatMap(({ contacts }) => contacts.slice(0, askedPerGroup));
+  async peersKnowing(id: AppId, perGroup = askedPerGroup): Promise<PeerId[]> {
+    return (await this.#lookup(`app ${id}`)).groups.flatMap(({ contacts }) => contacts.slice(0, perGroup));
   }
 
   /** This identity's apps in other groups and at `members`, each with a peer that knows it. */

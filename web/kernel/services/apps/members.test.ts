@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { identityId, peerId, type PeerId } from '../../lib/ids.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
-import { firstMembers, nextChange } from './members.ts';
+import { firstMembers, nextChange, type VoterStatus } from './members.ts';
 
 const peerOf = (person: number, tab = 0) => peerId(`${person.toString(16).padStart(32, '0')}-${tab.toString(16).padStart(16, '0')}`);
 const member = (person: number, { tab = 0, workers = 1, status = 'alive' as Member['status'] } = {}): Member => ({
@@ -18,21 +18,42 @@ const member = (person: number, { tab = 0, workers = 1, status = 'alive' as Memb
     storage: { keeps: true, usedMiB: 0, allowedMiB: 0 },
   },
 });
-const change = (members: readonly PeerId[], people: readonly Member[], refused: readonly PeerId[] = []) =>
-  nextChange({ self: peerOf(1), members, replicas: 3, people, refused: new Set(refused) });
-const three = [peerOf(1), peerOf(2), peerOf(3)];
+/** The voters are the people 1, 2, ..., and the first leads. */
+const change = (
+  statuses: readonly VoterStatus[],
+  people: readonly Member[],
+  { refused = [] as PeerId[], storeNodes = [] as PeerId[] } = {},
+) =>
+  nextChange({
+    self: peerOf(1),
+    voters: statuses.map((status, i) => ({ peer: peerOf(i + 1), status })),
+    replicas: 3,
+    people,
+    storeNodes,
+    refused: new Set(refused),
+  });
 
 test('an app is kept by different people whose machines are free', () => {
   const people = [member(1), member(1, { tab: 1 }), member(2, { workers: 0 }), member(3), member(4)];
   expect(firstMembers(people, new Set([peerOf(4)]))).toEqual([peerOf(1), peerOf(3)]);
-  expect(change([peerOf(1)], people)).toEqual({ invite: peerOf(3) });
-  expect(change([peerOf(1)], people, [peerOf(3), peerOf(4)])).toBeUndefined();
+  expect(change(['fit'], people)).toEqual({ invite: peerOf(3) });
+  expect(change(['fit'], people, { refused: [peerOf(3), peerOf(4)] })).toBeUndefined();
 });
 
-test('who is gone is taken out, and who uses their machine is replaced where somebody else is free', () => {
-  expect(change(three, [member(1), member(2), member(3, { status: 'suspect' })])).toEqual({ remove: peerOf(3) });
-  const people = [member(1), member(2, { workers: 0 }), member(3)];
-  expect(change(three, people)).toBeUndefined();
-  expect(change(three, [...people, member(4)])).toEqual({ invite: peerOf(4) });
-  expect(change([...three, peerOf(4)], [...people, member(4)])).toEqual({ remove: peerOf(2) });
+test.each(['absent', 'unfit'] as const)('a member that is %s is removed only once it has been replaced', (status) => {
+  expect(change(['fit', status, 'fit'], [member(1), member(3)])).toBeUndefined();
+  expect(change(['fit', status, 'fit'], [member(4)])).toEqual({ invite: peerOf(4) });
+  expect(change(['fit', status, 'fit', 'fit'], [member(4)])).toEqual({ remove: peerOf(2) });
+});
+
+test('a member that wants to leave is removed at once, but those who stay must be a majority', () => {
+  expect(change(['fit', 'leaving', 'fit'], [])).toEqual({ remove: peerOf(2) });
+  expect(change(['fit', 'leaving', 'absent'], [])).toEqual({ remove: peerOf(3) });
+});
+
+test('one store node takes the place of one donor', () => {
+  const storeNodes = [peerOf(4), peerOf(5)];
+  expect(change(['fit', 'fit', 'fit'], [], { storeNodes })).toEqual({ invite: peerOf(4) });
+  expect(change(['fit', 'fit', 'fit', 'store'], [], { storeNodes })).toEqual({ remove: peerOf(3) });
+  expect(change(['fit', 'fit', 'store'], [], { storeNodes })).toBeUndefined();
 });

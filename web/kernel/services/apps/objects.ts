@@ -2,13 +2,14 @@
 import { concatBytes } from '../../lib/bytes.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { parse } from '../../lib/parse.ts';
 import { decodeWire, encodeLarge } from '../../lib/wire-codec.ts';
 import { bufferBytesMax, buffersPerMessageMax, segmentBytes, slowLineMsMax, stateBytesMax } from '../../limits.ts';
 import { answerBytesMax, callsTogetherMax, revisionSchema, type AppId, type AppManifest } from '../../protocol/app.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { FileRange } from '../../protocol/sandbox.ts';
-import { bytes, listOf, peerIdSchema, positive } from '../../protocol/schemas.ts';
+import { bytes, hashSchema, listOf, objectIdSchema, peerIdSchema, positive } from '../../protocol/schemas.ts';
 import { usageLineSchema, usageLinesMax } from '../../protocol/usage.ts';
 import type { Bus } from '../../service.ts';
 import * as v from 'valibot';
@@ -18,7 +19,14 @@ import type { Saved } from './instance.ts';
 const savedType = (app: AppId) => `application/x-lull-app-state.${app}`;
 const codeBytesMax = 16 * 1024 * 1024;
 
+const referencesMax = 256;
+
+const referenceSchema = v.strictObject({ object: objectIdSchema, hash: hashSchema });
+type StateReference = v.InferOutput<typeof referenceSchema>;
+
 const savedSchema = v.strictObject({
+  /** In place of `state`: another object of this kind that has it. */
+  reference: v.optional(referenceSchema),
   state: v.nullable(bytes(bufferBytesMax)),
   /** The wire's codec takes no longer runs of bytes than a buffer, so a larger state goes on here. */
   rest: v.optional(bytes(bufferBytesMax)),
@@ -31,6 +39,9 @@ const savedSchema = v.strictObject({
 });
 
 export class AppObjects {
+  /** Of the snapshots that were read or written here. */
+  readonly #references = new Map<ObjectId, StateReference | undefined>();
+
   constructor(private readonly bus: Bus) {}
 
   /** @throws FaultError */
@@ -49,14 +60,36 @@ export class AppObjects {
 
   /** @throws FaultError */
   async saved(id: ObjectId): Promise<Saved> {
+    const { reference, ...saved } = await this.envelope(id);
+    return reference === undefined ? saved : { ...saved, state: (await this.envelope(reference.object)).state };
+  }
+
+  /** @throws FaultError */
+  async referenceIn(id: ObjectId | null): Promise<StateReference | undefined> {
+    if (id === null) return undefined;
+    return this.#references.has(id) ? this.#references.get(id) : (await this.envelope(id)).reference;
+  }
+
+  /** Keeps whole copies in this store. @throws FaultError */
+  async retain(files: readonly ObjectId[], snapshot: ObjectId | null): Promise<void> {
+    const copy = async (id: ObjectId | null | undefined) =>
+      id && unwrap(await this.bus.ask(blocksContract, 'copies', 'create', { id, retain: true }, { timeoutMs: slowLineMsMax }));
+    await copy(snapshot);
+    await copy((await this.referenceIn(snapshot))?.object);
+    for (const file of files) await copy(file);
+  }
+
+  /** A snapshot, without the state if it only refers to it. @throws FaultError */
+  async envelope(id: ObjectId): Promise<Saved & { readonly reference?: StateReference | undefined }> {
     const parsed = parse(savedSchema, decodeWire(await this.read(id, stateBytesMax)));
     if (!parsed.success) throw new FaultError('malformed', 'The saved state of the app cannot be read.');
     const { state, rest, ...saved } = parsed.output;
+    this.#noteReference(id, saved.reference);
     return { ...saved, state: state && rest ? concatBytes([state, rest]) : state };
   }
 
   /** @throws FaultError, also where others keep fewer than `copiesMin` copies: the log is cut on the strength of this */
-  async save(app: AppId, saved: Saved, expires: number, copiesMin: number): Promise<ObjectId> {
+  async save(app: AppId, saved: Saved & { readonly reference?: StateReference }, expires: number, copiesMin: number): Promise<ObjectId> {
     const { state } = saved;
     const isLarge = state !== null && state.length > bufferBytesMax;
     const whole = encodeLarge(
@@ -70,6 +103,7 @@ export class AppObjects {
       await this.bus.ask(blocksContract, 'objects', 'insert', body, { buffers, timeoutMs: slowLineMsMax }),
     ).body;
     if (copies < copiesMin) throw new FaultError('storage', 'Nobody else has room for it.');
+    this.#noteReference(id, saved.reference);
     return id;
   }
 
@@ -92,6 +126,11 @@ export class AppObjects {
     } catch (error) {
       throw error instanceof FaultError ? new FaultError(error.code, `${path} cannot be read. ${error.message}`) : error;
     }
+  }
+
+  #noteReference(id: ObjectId, reference: StateReference | undefined): void {
+    this.#references.set(id, reference);
+    forgetOldest(this.#references, referencesMax);
   }
 
   async #manifest(id: ObjectId) {

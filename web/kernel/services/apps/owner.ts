@@ -12,19 +12,24 @@ import {
   type Revision,
 } from '../../protocol/app.ts';
 import { appsContract, type AppChange } from '../../protocol/contracts/apps.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
+import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { wouldKeepMs } from './keeper.ts';
 import { hasEnded, membersOf, opened, revised, revisionOf, signedApp, type KnownApp } from './known.ts';
 import { firstMembers } from './members.ts';
 import type { Primaries } from './primaries.ts';
 import type { AppsContext, Registry } from './registry.ts';
+import { surveyLogs } from './restart.ts';
 
 /** How long the owner looks for people who keep a new app. */
 const findMembersMs = 15_000;
 const findEveryMs = 500;
+const surveyMs = 8_000;
 /** For what may have to fetch a program or a state first. */
 const slowMs = 120_000;
+
+const noLog =
+  'Nobody who keeps this app is online, and a restart would lose its latest calls. Wait until one of them is back. If all are gone for good, restart it from its last snapshot (fromSnapshot).';
 
 export class Owner {
   /** Each change builds on the one before. */
@@ -46,10 +51,35 @@ export class Owner {
     return this.#begin(answers.some((answer) => !answer.ok && answer.fault.code === 'malformed') ? await draft(1) : latest);
   }
 
-  async restart(id: AppId): Promise<void> {
-    const { signed, standing, revision } = await this.#own(id);
-    const history = { number: signed.history.number + 1, members: [], state: standing?.state ?? signed.history.state };
-    await this.#begin(await this.#signed(signed.manifest, history, revision));
+  /** With `fromSnapshot` it also goes on where no log can be reached. */
+  async restart(id: AppId, fromSnapshot: boolean): Promise<void> {
+    const { context, registry } = this;
+    const { clock } = context.platform;
+    await context.ask(membershipContract, 'members', 'lookup', {});
+    const known = await this.#own(id);
+    let survey = await surveyLogs(context, registry, known);
+    // Tabs that have just opened need a moment to be found, and a majority to elect a leader.
+    const isUndecided = () => survey.found === 'nothing' || (survey.found === 'log' && survey.isMajority);
+    for (const until = clock.now() + surveyMs; isUndecided() && clock.now() < until;) {
+      await this.#pause();
+      survey = await surveyLogs(context, registry, known);
+    }
+    const { signed, standing, revision } = registry.living(id);
+    const number = signed.history.number + 1;
+    if (survey.found === 'leader') return;
+    if (survey.found === 'log') {
+      const { peer, log } = survey;
+      const app = this.#spread(await this.#signed(signed.manifest, { number, members: [log.member], state: log.state }, revision));
+      for (const until = clock.now() + findMembersMs; registry.living(id).standing === null; await this.#pause()) {
+        if (clock.now() > until) throw new FaultError('unreachable', 'The tab with the latest log has stopped answering. Try again.');
+        registry.tell(app, [peer]);
+        await registry.pull(id, peer);
+      }
+    } else if (survey.found === 'snapshot' || fromSnapshot)
+      await this.#begin(
+        await this.#signed(signed.manifest, { number, members: [], state: standing?.state ?? signed.history.state }, revision),
+      );
+    else throw new FaultError('unreachable', noLog);
   }
 
   async end(id: AppId): Promise<void> {
@@ -123,7 +153,7 @@ export class Owner {
       if (denied !== undefined) throw new FaultError('refused', denied);
       const members = await this.#willing(draft, firstMembers(this.registry.people, new Set()), manifest.replicas);
       if (members.length > 0) return this.#spread(await this.#signed(signed.manifest, { ...signed.history, members }, revision));
-      await new Promise<void>((resolve) => void clock.after(findEveryMs, resolve));
+      await this.#pause();
     }
     throw new FaultError(
       'unreachable',
@@ -139,6 +169,10 @@ export class Owner {
       if (answer.ok && answer.value.body.keeps) willing.push(peer);
     }
     return willing;
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => void this.context.platform.clock.after(findEveryMs, resolve));
   }
 
   #ask({ signed: app, revision }: KnownApp, peer: PeerId) {

@@ -1,5 +1,5 @@
 // Which apps there are and who leads each, as the tabs of a group tell each other. Owners and members also write it down, so that an app
-// can be restarted after all tabs were closed.
+// is still known after all tabs were closed.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -9,7 +9,9 @@ import type { AppId } from '../../protocol/app.ts';
 import { appsContract, appsMax, toldAppSchema, type ToldApp } from '../../protocol/contracts/apps.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { Call, ServiceContext } from '../../service.ts';
-import { hasEnded, isLater, membersOf, opened, revisionOf, toldOf, type KnownApp } from './known.ts';
+import type { WriteOp } from '../../platform.ts';
+import { hasEnded, isLater, isMember, membersOf, opened, revisionOf, toldOf, type KnownApp } from './known.ts';
+import { LegacyApps } from './legacy.ts';
 import { AppLocator, askedPerGroup } from './locator.ts';
 
 export type AppsContext = ServiceContext<typeof appsContract>;
@@ -33,13 +35,17 @@ export class Registry {
   /** Requests in flight to other groups, by app and peer. */
   readonly #polls = new Map<string, Promise<boolean>>();
   readonly #locator: AppLocator;
+  readonly legacy: LegacyApps;
 
   constructor(
     private readonly context: AppsContext,
     private readonly changed: (app: KnownApp, before: KnownApp | undefined) => void,
     private readonly reachabilityChanged: () => void,
+    /** The leader that this tab's own copy of an app follows. */
+    private readonly leaderOf: (id: AppId) => PeerId | undefined,
   ) {
     this.#locator = new AppLocator(context);
+    this.legacy = new LegacyApps(context);
   }
 
   get all(): KnownApp[] {
@@ -79,10 +85,15 @@ export class Registry {
     return isAliveIn(this.people, peer) || this.#isAbroad(peer) || this.#reachable.get(peer) === true;
   }
 
-  /** Polls the members of an app whose primary is in another group, and searches for it again if most of them are gone. */
+  /** Peers of other groups that may keep the app. */
+  async distantPeers(id: AppId): Promise<PeerId[]> {
+    return (await this.#locator.peersKnowing(id, Infinity)).filter((peer) => !this.#isInGroup(peer));
+  }
+
+  /** Polls the members of an app that are in other groups, and searches for it again if most of them are gone. */
   async refresh(app: KnownApp): Promise<void> {
     const members = membersOf(app);
-    if (this.people.some(({ peer }) => peer === members[0])) return;
+    if (this.#isInGroup(members[0]!) && this.problemOf(app) !== noMajority) return;
     const answered = await this.#poll(
       app.id,
       members.filter((peer) => !this.#isInGroup(peer)),
@@ -114,11 +125,11 @@ export class Registry {
 
   /** Who leads is not signed. So a stranger's word is checked with the members known so far, as long as any of them is there. */
   async hear(told: ToldApp, { from, identity }: Pick<Call, 'from' | 'identity'>): Promise<void> {
-    const app = await opened(this.context.platform, told);
+    const app = { ...(await opened(this.context.platform, told)), source: from };
     const known = this.learn(this.#apps.has(app.id) ? { ...app, standing: null } : app);
     const witnesses = membersOf(known).filter((peer) => peer !== this.context.self.peer && this.isAlive(peer));
     const isOrphan = witnesses.length === 0 && !membersOf(known).includes(this.context.self.peer);
-    if (isOrphan || membersOf(known).includes(from) || identity === app.manifest.owner) this.learn(app);
+    if (isOrphan || isMember(known, from) || from === this.leaderOf(app.id) || identity === app.manifest.owner) this.learn(app);
     else if (app.standing !== null && (known.standing === null || !isLater(known.standing, app.standing)))
       await Promise.all(witnesses.map((peer) => this.pull(app.id, peer)));
   }
@@ -131,7 +142,7 @@ export class Registry {
     if (app?.id !== id) return false;
     // Members that a distant peer names count as alive until a request to them fails.
     if (this.#reachable.has(peer)) for (const member of membersOf(app)) if (!this.#reachable.has(member)) this.#setReachable(member, true);
-    this.learn(app);
+    this.learn({ ...app, source: peer });
     return true;
   }
 
@@ -139,15 +150,24 @@ export class Registry {
   learn(told: KnownApp): KnownApp {
     const { self, platform } = this.context;
     const before = this.#apps.get(told.id);
-    const app = before === undefined ? told : merged(before, told);
+    // A member knows who leads, whatever term a stranger has claimed.
+    const isFirstHand = told.standing !== null && told.source === told.standing.primary && told.source === this.leaderOf(told.id);
+    const isRefuted =
+      isFirstHand && before?.standing?.primary !== told.source && before?.signed.history.number === told.signed.history.number;
+    const app = before === undefined ? told : merged(isRefuted ? { ...before, standing: null } : before, told);
     if (app === before || app.manifest.network !== self.network) return app;
     if (before === undefined && this.#apps.size >= appsMax) this.#forget(this.#leastNeeded());
     this.#apps.set(app.id, app);
     if (app.manifest.owner === self.identity) this.#written.add(app.id);
-    if (this.#written.has(app.id)) void platform.storage.write([{ table: 'meta', key: this.#key(app.id), value: encodeWire(toldOf(app)) }]);
+    if (this.#written.has(app.id)) void platform.storage.write([this.record(app)]);
     if (this.#written.has(app.id) && app.signed.history.number !== before?.signed.history.number) this.#announce();
     this.changed(app, before);
     return app;
+  }
+
+  /** The write that stores what is known of an app. */
+  record(app: KnownApp): WriteOp {
+    return { table: 'meta', key: this.#key(app.id), value: encodeWire(toldOf(app)) };
   }
 
   /** Writes down what is learned of it from now on. */
@@ -159,10 +179,14 @@ export class Registry {
   async load(): Promise<void> {
     const { platform } = this.context;
     const written = await platform.storage.entries('meta', this.#key(''));
+    const apps: KnownApp[] = [];
     for (const [, value] of written.ok ? written.value : []) {
       const told = parse(toldAppSchema, value instanceof Uint8Array ? decodeWire(value) : undefined);
       const app = told.success ? await opened(platform, told.output).catch(() => undefined) : undefined;
-      if (app?.manifest.network !== this.context.self.network) continue;
+      if (app?.manifest.network === this.context.self.network) apps.push(app);
+    }
+    if (written.ok) await this.legacy.load(apps);
+    for (const app of apps) {
       this.tell(this.learn(app));
       this.remember(app.id);
     }
@@ -222,9 +246,7 @@ export class Registry {
   #leastNeeded(): KnownApp {
     const { all } = this;
     const { peer } = this.context.self;
-    return (
-      all.find((app) => hasEnded(app) || !this.#written.has(app.id)) ?? all.find((app) => !membersOf(app).includes(peer)) ?? all.at(-1)!
-    );
+    return all.find((app) => hasEnded(app) || !this.#written.has(app.id)) ?? all.find((app) => !isMember(app, peer)) ?? all.at(-1)!;
   }
 
   #forget({ id }: KnownApp): void {

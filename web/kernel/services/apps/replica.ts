@@ -10,10 +10,13 @@ import { FaultError } from '../../lib/outcome.ts';
 import type { Calls, CallsTurn, Moment, Revision, Turn } from '../../protocol/app.ts';
 import type { UsageLine } from '../../protocol/usage.ts';
 import { whyNotAllowed } from './access.ts';
-import { Instance, type Answers, type InstanceNeeds } from './instance.ts';
+import { Instance, type Answers } from './instance.ts';
 import { manifestIn, revisionOf, type KnownApp } from './known.ts';
-import { ReplicatedLog, type Entry, type LogMessage } from './log.ts';
+import type { AppLog } from './log-store.ts';
+import type { Entry, MemberId, RaftMessage } from './raft-types.ts';
+import { Raft, type RaftDeps } from './raft.ts';
 import { SavePlan } from './save-plan.ts';
+import { Snapshots, type SnapshotDeps } from './snapshots.ts';
 import { messageOf, StageLost } from './stage.ts';
 import { Users, withTurns } from './usage.ts';
 
@@ -27,14 +30,13 @@ const brokenAgainMs = 10_000;
 /** Calls are held back for at most so long while another member takes over. */
 const handOverMsMax = 1_000;
 
-export type AppMessage = LogMessage<Turn, ObjectId | null>;
+export type AppMessage = RaftMessage<Turn, ObjectId | null>;
 
-export interface ReplicaNeeds extends InstanceNeeds {
-  readonly self: PeerId;
+export interface ReplicaNeeds extends SnapshotDeps, Pick<RaftDeps<Turn, ObjectId | null>, 'self' | 'persist' | 'send' | 'changed'> {
   /** The latest that this tab has heard of the app. */
   app(): KnownApp;
-  send(to: PeerId, message: AppMessage): void;
-  changed(): void;
+  /** The leader is saving its state at the entry `index`. */
+  compareReplicas(index: number, hash: Promise<string | undefined>): void;
 }
 
 /** Undefined where this member cannot answer: another may, or the same later. */
@@ -53,7 +55,7 @@ interface QueuedRevision {
 }
 
 export class Replica {
-  readonly log: ReplicatedLog<Turn, ObjectId | null>;
+  readonly raft: Raft<Turn, ObjectId | null>;
   readonly saves: SavePlan;
   answeredHere = 0;
   readonly #calls: QueuedCalls[] = [];
@@ -67,10 +69,9 @@ export class Replica {
   /** The usage in a saved state, so that it is read at most once. */
   #savedUsage: { readonly state: ObjectId | null; readonly lines: readonly UsageLine[] } = { state: null, lines: [] };
   #instance: Instance | undefined;
-  /** A second instance, for as long as it takes to try a saved state. */
-  #trial: Instance | undefined;
-  /** The code that has been seen to restore what it saves. */
-  #proven: ObjectId | undefined;
+  readonly #snapshots: Snapshots;
+  /** The instance has diverged, and is replaced once there is a snapshot of this entry. */
+  #resetAt = Infinity;
   /** The last entry that the instance has done. On the primary it may not be committed yet. */
   #applied = 0;
   /** The instance has made up for its start when it has done this entry. */
@@ -79,35 +80,36 @@ export class Replica {
   #working = false;
   #allowed = false;
   #failures = { count: 0, why: '', againAt: 0 };
-  #heir: { readonly peer: PeerId; readonly until: number } | undefined;
+  #heir: { readonly peer: MemberId; readonly until: number } | undefined;
   #at = 0;
   #usedAt: number;
 
   constructor(
     private readonly needs: ReplicaNeeds,
-    joining: boolean,
+    log: AppLog,
   ) {
     const { clock, random } = needs.platform;
-    const { signed, standing } = needs.app();
+    const { standing } = needs.app();
     this.#usedAt = clock.now();
     this.#awake = standing?.asleep !== true;
     this.saves = new SavePlan(clock);
-    this.log = new ReplicatedLog(
+    this.#snapshots = new Snapshots(needs);
+    this.raft = new Raft(
       {
         clock,
         random,
         self: needs.self,
+        persist: needs.persist,
         send: needs.send,
         committed: (entry, index) => this.#committed(entry, index),
-        restored: () => this.saves.cut([]),
+        installed: () => this.saves.cut([]),
         changed: () => {
-          if (!this.log.leads) this.#yield();
+          if (!this.raft.leads) this.#yield();
           needs.changed();
           void this.#work();
         },
       },
-      { index: 0, term: 0, members: signed.history.members, state: signed.history.state },
-      joining,
+      log,
     );
   }
 
@@ -118,7 +120,11 @@ export class Replica {
 
   /** Whether it could take over without making callers wait longer than they would anyway. */
   get isReady(): boolean {
-    return !this.log.joining && (this.asleep || this.#applied >= Math.max(this.#warmAt, this.log.committed - turnsTogetherMax));
+    return (
+      !this.raft.joining &&
+      this.#resetAt === Infinity &&
+      (this.asleep || this.#applied >= Math.max(this.#warmAt, this.raft.commitIndex - turnsTogetherMax))
+    );
   }
 
   /** Why the app does not run here; undefined if it does. */
@@ -135,14 +141,14 @@ export class Replica {
   }
 
   stop(): void {
-    this.log.stop();
+    this.raft.stop();
     this.allow(false);
   }
 
   /** Called regularly, for what depends on time: sleeping, saving, trying again. */
   tick(): void {
     const isIdle = !this.#working && this.#waiting.size === 0 && this.#now() - this.#usedAt >= sleepAfterMs;
-    if (isIdle && (this.saves.isClean || this.saves.problem !== '' || this.broken !== undefined || !this.log.leads)) {
+    if (isIdle && (this.saves.isClean || this.saves.problem !== '' || this.broken !== undefined || !this.raft.leads)) {
       this.#awake = false;
       this.#drop();
     }
@@ -158,37 +164,46 @@ export class Replica {
     return this.#enqueue((reply) => this.#revisions.push({ revision, reply }));
   }
 
-  /** Looks at the instance between two entries, once it has done the entry `from`. Undefined where none runs here. */
-  inspect<T>(from: number, look: (instance: Instance, index: number) => Promise<T>): Promise<T | undefined> {
-    if (!this.#allowed || this.broken !== undefined || this.#inspections.length >= queuedMax) return Promise.resolve(undefined);
+  /** The hash of the state at the entry `from`, or soon after. Undefined where it does not run here, or sleeps and is not to `wake`. */
+  stateHash(from: number, wake: boolean): Promise<{ index: number; hash: string } | undefined> {
+    const runs = this.#allowed && this.broken === undefined && (wake || this.#instance !== undefined);
+    if (!runs || this.#inspections.length >= queuedMax) return Promise.resolve(undefined);
+    const hashOf = async (instance: Instance) => ({
+      index: this.#applied,
+      hash: await this.#snapshots.hash((await instance.save()).state),
+    });
     return new Promise((resolve) => {
-      this.#inspections.push({
-        from,
-        look: async (instance) => resolve(instance && (await look(instance, this.#applied).catch(() => undefined))),
-      });
-      this.#wake();
+      this.#inspections.push({ from, look: async (instance) => resolve(instance && (await hashOf(instance).catch(() => undefined))) });
+      if (wake) this.#wake();
+      else void this.#work();
     });
   }
 
+  /** The state here differs from the leader's at the entry `index`. */
+  markDiverged(index: number): void {
+    if (this.#instance !== undefined) this.#resetAt = Math.min(this.#resetAt, index);
+    void this.#work();
+  }
+
   /** What the calls up to the entry `index` have used. */
-  async usage(index = this.log.committed): Promise<UsageLine[]> {
-    const { base, uncommitted } = this.log;
-    const { state } = base;
-    const turns = [...this.log.after(base.index), ...uncommitted].slice(0, index - base.index).map(({ body }) => body);
+  async usage(index = this.raft.commitIndex): Promise<UsageLine[]> {
+    const { snapshot, uncommitted } = this.raft;
+    const { state } = snapshot;
+    const turns = [...this.raft.committedAfter(snapshot.index), ...uncommitted].slice(0, index - snapshot.index).map(({ body }) => body);
     if (this.#savedUsage.state !== state)
-      this.#savedUsage = { state, lines: (state && (await this.needs.objects.saved(state)).usage) ?? [] };
+      this.#savedUsage = { state, lines: (state && (await this.needs.objects.envelope(state)).usage) ?? [] };
     return withTurns(this.#savedUsage.lines, turns, this.needs.app().manifest.owner);
   }
 
   /** Finishes the calls that run, holds back the rest, and lets `peer` lead. Their callers then send them there. */
-  handOver(peer: PeerId): void {
-    if (this.#instance === undefined) return this.log.handOver(peer);
+  handOver(peer: MemberId): void {
+    if (this.#instance === undefined) return this.raft.transferLeadership(peer);
     this.#heir = { peer, until: this.#now() + handOverMsMax };
     return void this.#work();
   }
 
   #enqueue<T>(add: (reply: (value: Reply<T>) => void) => void): Promise<Reply<T>> {
-    if (!this.log.leads || !this.#allowed || this.#waiting.size >= queuedMax) return Promise.resolve(undefined);
+    if (!this.raft.leads || !this.#allowed || this.#waiting.size >= queuedMax) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const reply = (value: Reply<T>) => {
         this.#waiting.delete(reply);
@@ -215,17 +230,19 @@ export class Replica {
     this.saves.committed(body);
     while (this.#held.length > 0 && this.#held[0]!.index <= index) this.#held.shift()!.release();
     if (body?.kind === 'saved') {
-      this.log.cut(body.index, body.state);
-      this.saves.cut(this.log.after(this.log.base.index).map((entry) => entry.body));
+      if (this.raft.leads) void this.#snapshots.release(this.raft.snapshot.state, body.state);
+      this.raft.compact(body.index, body.state);
+      this.saves.cut(this.raft.committedAfter(this.raft.snapshot.index).map((entry) => entry.body));
       this.needs.changed();
     }
+    if (body === null) this.needs.changed();
     if (changesState(body)) this.#wake();
     else void this.#work();
   }
 
   /** Nobody hears of a state before a majority could reproduce it. */
   #whenCommitted(release: () => void): void {
-    if (this.#applied <= this.log.committed) release();
+    if (this.#applied <= this.raft.commitIndex) release();
     else this.#held.push({ index: this.#applied, release });
   }
 
@@ -233,16 +250,16 @@ export class Replica {
   #yield(): void {
     this.#calls.length = this.#revisions.length = this.#held.length = 0;
     this.#heir = undefined;
-    if (this.#applied > this.log.committed) this.#drop();
+    if (this.#applied > this.raft.commitIndex) this.#drop();
     for (const reply of [...this.#waiting]) reply(undefined);
   }
 
   #drop(): void {
-    this.#trial?.kill();
+    this.#snapshots.abort();
     this.#instance?.kill();
     this.#instance = undefined;
     this.#applied = 0;
-    this.#warmAt = Infinity;
+    this.#warmAt = this.#resetAt = Infinity;
     for (const { look } of this.#inspections.splice(0)) void look(undefined);
   }
 
@@ -266,20 +283,21 @@ export class Replica {
   }
 
   #next(): Promise<void> | undefined {
-    const { log } = this;
-    if (!this.#allowed || !this.#awake || log.joining || this.#now() < this.#failures.againAt) return undefined;
-    // Whoever is slower than a save goes on from the saved state.
-    if (this.#instance !== undefined && this.#applied < log.base.index) this.#drop();
+    const { raft } = this;
+    if (!this.#allowed || !this.#awake || raft.joining || this.#now() < this.#failures.againAt) return undefined;
+    // Whoever is slower than a save, or has diverged, goes on from the saved state.
+    if (this.#instance !== undefined && (this.#applied < raft.snapshot.index || this.#resetAt <= raft.snapshot.index)) this.#drop();
     const instance = this.#instance;
     if (instance === undefined) return this.#start();
     if (this.#applied >= this.#warmAt) this.#failures.count = 0;
     const inspection = this.#inspections.findIndex(({ from }) => Math.max(from, this.#warmAt) <= this.#applied);
     if (inspection >= 0) return this.#inspections.splice(inspection, 1)[0]!.look(instance);
-    if (this.#applied < log.committed) return this.#follow(instance);
+    if (this.#applied < raft.commitIndex) return this.#follow(instance);
     // Entries that an earlier instance made are done here once they are committed.
-    if (!log.isSettled || log.uncommitted.slice(this.#applied - log.committed).some(({ body }) => changesState(body))) return undefined;
+    if (!raft.isSettled || raft.uncommitted.slice(this.#applied - raft.commitIndex).some(({ body }) => changesState(body)))
+      return undefined;
     if (this.#heir !== undefined && this.#now() < this.#heir.until) {
-      log.handOver(this.#heir.peer);
+      raft.transferLeadership(this.#heir.peer);
       return undefined;
     }
     // After a restart the saved state may be older than the owner's last change, such as a revoked credential.
@@ -291,17 +309,19 @@ export class Replica {
   }
 
   async #start(): Promise<void> {
-    const { index, state } = this.log.base;
+    const { index, state } = this.raft.snapshot;
     const instance = (this.#instance = new Instance(this.needs.app(), this.needs));
     await instance.start(state);
-    if (this.#instance === instance) [this.#applied, this.#warmAt] = [index, this.log.committed];
+    if (this.#instance === instance) [this.#applied, this.#warmAt] = [index, this.raft.commitIndex];
   }
 
   async #follow(instance: Instance): Promise<void> {
     const from = this.#applied;
-    const turns = this.log
-      .after(from)
-      .slice(0, turnsTogetherMax)
+    // It stops where somebody wants to look.
+    const count = Math.min(turnsTogetherMax, ...this.#inspections.map((one) => one.from - from).filter((ahead) => ahead > 0));
+    const turns = this.raft
+      .committedAfter(from)
+      .slice(0, count)
       .map(({ body }) => body);
     // A revision goes alone.
     const revision = turns.findIndex((turn) => turn?.kind === 'revised');
@@ -311,7 +331,7 @@ export class Replica {
     else
       await instance.call(
         turns.filter((turn) => turn?.kind === 'calls'),
-        this.#failures.count > 0,
+        { careful: this.#failures.count > 0 },
       );
     this.#at = turns.findLast(changesState)?.at ?? this.#at;
     if (this.#instance === instance) this.#applied = from + turns.length;
@@ -325,11 +345,11 @@ export class Replica {
 
   /** Appends what the instance has done in `term`. False, and it is undone, where that is over. */
   #append(instance: Instance, term: number, turn: Turn): boolean {
-    if (this.#instance !== instance || !this.log.leads || this.log.term !== term) {
+    if (this.#instance !== instance || !this.raft.leads || this.raft.term !== term) {
       this.#drop();
       return false;
     }
-    this.#applied = this.log.append(turn)!;
+    this.#applied = this.raft.append(turn)!;
     return true;
   }
 
@@ -351,11 +371,11 @@ export class Replica {
   }
 
   async #leadCalls(instance: Instance): Promise<void> {
-    const { term } = this.log;
+    const { term } = this.raft;
     const taken = this.#take(instance);
     const turns = taken.map(({ calls, failed }): CallsTurn => ({ kind: 'calls', calls, ...this.#moment(), failed }));
     try {
-      for (const [place, { answers, used }] of (await instance.call(turns)).entries()) {
+      for (const [place, { answers, used }] of (await instance.call(turns, { isNew: true })).entries()) {
         const turn = turns[place]!;
         const metered = {
           giver: this.needs.platform.signer.identity,
@@ -370,7 +390,7 @@ export class Replica {
     } catch (error) {
       if (!(error instanceof StageLost) || this.#instance !== instance) throw error;
       this.#drop();
-      if (this.log.leads) this.#calls.unshift(...withoutCulprit(taken, error));
+      if (this.raft.leads) this.#calls.unshift(...withoutCulprit(taken, error));
     }
   }
 
@@ -389,36 +409,33 @@ export class Replica {
   }
 
   async #adopt(instance: Instance, revision: Revision): Promise<void> {
-    const { term } = this.log;
+    const { term } = this.raft;
     const turn = { kind: 'revised', revision, ...this.#moment() } as const;
     await instance.revise(turn);
     this.#append(instance, term, turn);
   }
 
   async #save(instance: Instance): Promise<void> {
-    const { log } = this;
-    const [index, term, end] = [this.#applied, log.term, this.saves.begin()];
-    const { id, manifest } = instance.app;
+    const { raft } = this;
+    const [index, term, end] = [this.#applied, raft.term, this.saves.begin()];
     const saved = instance.save();
+    const hash = saved.then(({ state }) => this.#snapshots.hash(state));
+    this.needs.compareReplicas(
+      index,
+      hash.catch(() => undefined),
+    );
     // Calls wait while the state is taken, but not while it is stored.
-    void Promise.all([saved, manifest.v > 1 ? this.usage(index) : undefined])
-      .then(async ([state, usage]) => {
-        const object = await this.needs.objects.save(id, { ...state, usage }, manifest.expires, Math.min(1, log.members.length - 1));
+    void Promise.all([saved, hash, instance.app.manifest.v > 1 ? this.usage(index) : undefined])
+      .then(async ([state, stateHash, usage]) => {
+        const object = await this.#snapshots.store(instance.app, { ...state, usage }, stateHash, raft);
         if (this.#instance !== instance) return end();
-        if (this.#proven !== manifest.code) await this.#tryOut(object);
-        this.#proven = manifest.code;
+        await this.#snapshots.verify(instance.app, object, state);
         this.#savedUsage = { state: object, lines: usage ?? [] };
-        if (log.term === term) log.append({ kind: 'saved', index, state: object });
+        if (raft.term === term) raft.append({ kind: 'saved', index, state: object });
         return end();
       })
       .catch((error: unknown) => end(this.#allowed ? messageOf(error) : undefined));
     await saved.catch((error: unknown) => error instanceof StageLost && this.#drop());
-  }
-
-  /** Once the log is cut, a bug in the app's `restore` would cost all its data. */
-  async #tryOut(state: ObjectId): Promise<void> {
-    const trial = (this.#trial = new Instance(this.needs.app(), this.needs));
-    await trial.start(state).finally(() => trial.kill());
   }
 }
 

@@ -1,48 +1,47 @@
 // Programs that several people keep alive. A tab can be in any of three roles for each app:
 //
 //   owner.ts    signs the app, names its first members, changes it
-//   keeper.ts   is a member: replica.ts applies the replicated log (log.ts) to a running instance (instance.ts)
+//   keeper.ts   is a member: replica.ts applies the replicated log (raft.ts) to a running instance (instance.ts)
 //   caller.ts   sends calls to whoever leads, as registry.ts has heard
-import { hexOf } from '../../lib/bytes.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { lengthOf } from '../../lib/pieces.ts';
 import type { Cancel } from '../../platform.ts';
 import { callsStatement, passStatement, type AppId, type Calls } from '../../protocol/app.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
-import { appsContract, appsMax } from '../../protocol/contracts/apps.ts';
+import { appsContract } from '../../protocol/contracts/apps.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
 import { WithBuffers, type Call, type ServiceFactory } from '../../service.ts';
+import { findStoreNodes } from '../../store-nodes.ts';
 import { batchBytesMax, Caller } from './caller.ts';
 import { Cores } from './cores.ts';
-import { Keeper, type KeeperNeeds } from './keeper.ts';
+import type { Keeper, KeeperNeeds } from './keeper.ts';
+import { Keepers } from './keepers.ts';
 import { hasEnded, membersOf, opened, replacedState, revised, toldOf, type KnownApp } from './known.ts';
 import { AppObjects } from './objects.ts';
 import { OperatorRules } from './operator-rules.ts';
 import { Owner } from './owner.ts';
 import { olderMember, Primaries, type Redirect } from './primaries.ts';
-import { Registry } from './registry.ts';
+import { noMajority, Registry } from './registry.ts';
 
-/** How many apps one tab keeps for others and for its own person. */
-const keptMax = 8;
 const lookEveryMs = 500;
 const findOwnEveryMs = 30_000;
+const findStoresEveryMs = 15_000;
 const nothing = new Uint8Array(0);
 
 export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   const { self, platform } = context;
   const { clock, signer } = platform;
-  const kept = new Map<AppId, Keeper>();
   const callers = new Map<AppId, Caller>();
-  /** Apps that this tab has said it would keep. */
-  const promised = new Set<AppId>();
+  const stores = { peers: [] as readonly PeerId[], searchAt: -Infinity };
   const cancels: Cancel[] = [];
   let resources: ResourceState | undefined;
   let looking: Cancel | undefined;
   let findOwnAt = -Infinity;
+  let loaded: Promise<unknown> = Promise.resolve();
 
   const rules = new OperatorRules();
   const whyDenied = (app: KnownApp) => rules.whyNotRun(app);
@@ -52,6 +51,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       id,
       manifest: { owner },
     } = app;
+    if (platform.profileRole === 'store') return 'store';
     if (resources === undefined) return 'busy';
     const { donating, finishing, workersAllowed, anyway, limits } = resources;
     const isWelcome =
@@ -67,15 +67,23 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     if (history.number !== before?.signed.history.number) {
       // The owner may be in another group, and reach only the members.
       if (kept.has(app.id)) registry.tell(app);
-      giveUp(app.id);
-      if (history.members.includes(self.peer)) keep(app, false);
+      if (before !== undefined) keepers.look();
+      if (history.members.includes(self.peer)) keepers.join(app, false);
     } else {
       const replaced = replacedState(before.standing, app.standing);
-      if (replaced !== null) objects.drop(app.id, replaced);
+      if (replaced !== null && mayDropState(app.id, app.source)) objects.drop(app.id, replaced);
     }
+    // Members in other groups count as gone until they have been asked.
+    const hasNewMembers = app.standing !== null && membersOf(app).join() !== (before && membersOf(before).join());
+    if (hasNewMembers && registry.isAlive(app.standing.primary) && registry.problemOf(app) === noMajority) void registry.refresh(app);
     changed();
   };
-  const registry: Registry = new Registry(context, onLearned, () => changed());
+  const registry: Registry = new Registry(
+    context,
+    onLearned,
+    () => changed(),
+    (id) => kept.get(id)?.primary,
+  );
   const primaries = new Primaries(clock, registry);
   const owner = new Owner(context, registry, primaries, (app) => rules.whyNotHosted(app));
 
@@ -94,21 +102,6 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     });
   };
 
-  /** Being named is not enough: a copy is made only where this tab was asked and has agreed. */
-  const keep = (app: KnownApp, joining: boolean) => {
-    if (cancels.length === 0 || kept.size >= keptMax || !promised.delete(app.id)) return;
-    const keeper = new Keeper(app, { context, platform, registry, objects, cores, whyDenied, hindrance }, joining);
-    kept.set(app.id, keeper);
-    registry.remember(app.id);
-    keeper.look();
-    changed();
-  };
-
-  const giveUp = (id: AppId) => {
-    kept.get(id)?.replica.stop();
-    if (kept.delete(id)) changed();
-  };
-
   const look = () => {
     looking?.();
     looking = clock.after(lookEveryMs, look);
@@ -119,16 +112,36 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     }
     const { awaited } = primaries;
     for (const app of registry.all) if (awaited.has(app.id)) void registry.refresh(app);
-    for (const [id, keeper] of kept)
-      if (registry.get(id) === undefined || rules.whyDenied(keeper.app) !== undefined || keeper.isSpare) giveUp(id);
-      else keeper.look();
+    keepers.look();
+  };
+
+  /** As of the last search, which only a tab that leads an app asks for. */
+  const storeNodes = () => {
+    if (clock.now() >= stores.searchAt) {
+      stores.searchAt = clock.now() + findStoresEveryMs;
+      void findStoreNodes(context).then((found) => (stores.peers = found.map(({ peer }) => peer)));
+    }
+    return stores.peers;
+  };
+  const keepers: Keepers = new Keepers({ context, platform, registry, objects, cores, whyDenied, hindrance, storeNodes }, rules, changed);
+  const kept = keepers.running;
+
+  /** A store with a log gives up a snapshot only on the word of the leader that it follows. */
+  const mayDropState = (id: AppId, source: PeerId | undefined) =>
+    keepers.status(id) === null || (source !== undefined && source === kept.get(id)?.primary);
+
+  /** @throws FaultError unless the caller leads an app that this tab keeps */
+  const keptForPrimary = (id: AppId, { from }: Call): Keeper => {
+    const keeper = kept.get(id);
+    if (keeper?.primary !== from) throw new FaultError('refused', 'Only the primary of an app may do that.');
+    return keeper;
   };
 
   /** @throws FaultError where asking again is of no use */
   const redirect = (id: AppId): Redirect => {
     const keeper = kept.get(id);
     if (keeper?.isHopeless) throw new FaultError('refused', keeper.problem);
-    const primary = keeper?.replica.log.primary ?? registry.get(id)?.standing?.primary ?? null;
+    const primary = keeper?.primary ?? registry.get(id)?.standing?.primary ?? null;
     return { primary: primary === self.peer ? null : primary, why: keeper === undefined ? '' : (whyDenied(keeper.app) ?? keeper.problem) };
   };
 
@@ -159,14 +172,13 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       apps: {
         create: async ({ manifest }) => ({ app: (await owner.host({ ...manifest, owner: self.identity })).id }),
         delete: ({ app }) => owner.end(app).then(() => ({})),
-        replace: ({ app }) => owner.restart(app).then(() => ({})),
+        replace: ({ app, fromSnapshot = false }) => owner.restart(app, fromSnapshot).then(() => ({})),
         query: async (told) => {
           const app = await opened(platform, { ...told, standing: null });
-          const hasRoom = kept.has(app.id) || kept.size < keptMax;
-          const keeps = hasRoom && hindrance(app) === undefined && whyDenied(app) === undefined && app.manifest.network === self.network;
-          if (keeps) promised.add(app.id);
-          forgetOldest(promised, appsMax);
-          return { keeps };
+          await loaded;
+          const isWelcome =
+            (hindrance(app) ?? 'store') === 'store' && whyDenied(app) === undefined && app.manifest.network === self.network;
+          return { keeps: isWelcome && keepers.promise(app.id) };
         },
         update: (told, call) => registry.hear(told, call).then(() => ({})),
         get: ({ app }) => toldOf(registry.get(app) ?? registry.living(app)),
@@ -190,7 +202,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         create: async ({ app, change }) => ({ manifest: await owner.change(app, change) }),
         submit: async ({ app, revision }, call) => {
           const keeper = keptForOwner(app, call);
-          if (keeper?.replica.log.leads !== true) return { done: false, ...redirect(app) };
+          if (keeper?.replica.raft.leads !== true) return { done: false, ...redirect(app) };
           if (keeper.hasOlderMember) return { done: false, primary: null, why: olderMember };
           const next = await revised(platform, keeper.app, revision);
           const done = await keeper.replica.revise(revision);
@@ -203,7 +215,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         create: async ({ app, to }) => ({ to: await owner.move(app, to) }),
         submit: ({ app, to }, call) => {
           const keeper = keptForOwner(app, call);
-          const leads = keeper?.replica.log.leads === true;
+          const leads = keeper?.replica.raft.leads === true;
           if (leads && to !== self.peer) keeper.moveTo(to);
           return { done: leads && to === self.peer, ...redirect(app) };
         },
@@ -215,12 +227,24 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         },
         query: async ({ app }) => ({ copies: await owner.copies(app) }),
         get: async ({ app, from }, call) => {
-          const copy = await keptForOwner(app, call)?.replica.inspect(from, async (instance, index) => ({
-            index,
-            ...(await instance.save()),
-          }));
+          const copy = await keptForOwner(app, call)?.replica.stateHash(from, true);
           if (copy === undefined) throw new FaultError('not-found', 'The app does not run here now.');
-          return { peer: self.peer, index: copy.index, hash: hexOf(await platform.digest.sha256(copy.state ?? nothing)) };
+          return { peer: self.peer, ...copy };
+        },
+        lookup: async ({ app, index }, call) => {
+          const copy = await keptForPrimary(app, call).replica.stateHash(index, false);
+          if (copy?.index !== index) throw new FaultError('not-found', 'The app is not at that entry here.');
+          return { hash: copy.hash };
+        },
+        replace: ({ app, index }, call) => {
+          keptForPrimary(app, call).replica.markDiverged(index);
+          return {};
+        },
+      },
+      states: {
+        delete: ({ app, state }, { from }) => {
+          if (registry.get(app)?.standing?.primary === from && mayDropState(app, from)) objects.drop(app, state);
+          return {};
         },
       },
       calls: {
@@ -263,19 +287,27 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         },
         query: async ({ app }) => {
           const replica = kept.get(app)?.replica;
-          return replica?.log.isSettled ? { lines: await replica.usage(), primary: self.peer, why: '' } : { lines: null, ...redirect(app) };
+          return replica?.raft.isSettled
+            ? { lines: await replica.usage(), primary: self.peer, why: '' }
+            : { lines: null, ...redirect(app) };
         },
       },
       log: {
-        update: async ({ app: id, history, message }, { from }) => {
-          if (!kept.has(id) && !promised.has(id)) return {};
+        update: async ({ app: id, history, message, sender, recipient }, { from }) => {
+          if (!keepers.expects(id)) return {};
           if (message.t === 'append')
             await Promise.all(message.entries.flatMap(({ body }) => (body?.kind === 'calls' ? [checkCalls(id, body.calls)] : [])));
           const app = registry.get(id);
           if (app?.signed.history.number !== history) return {};
-          if (!kept.has(id) && message.t === 'append' && membersOf(app).includes(from)) keep(app, true);
-          kept.get(id)?.receive(from, message);
+          if (message.t === 'append' && recipient === undefined && membersOf(app).includes(from)) keepers.join(app, true);
+          kept.get(id)?.receive(from, message, sender, recipient);
           return {};
+        },
+        query: async ({ app: id, member }, { from }) => {
+          await loaded;
+          if (member !== undefined) kept.get(id)?.greet(from, member);
+          const app = registry.get(id);
+          return { log: keepers.status(id), legacy: app !== undefined && registry.legacy.includes(app) };
         },
       },
     },
@@ -301,7 +333,11 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         }),
       );
       findOwnAt = clock.now() + findOwnEveryMs;
-      void registry.load().then(() => registry.findOwn());
+      loaded = Promise.all([keepers.open(), registry.load()]);
+      void loaded.then(() => {
+        keepers.look();
+        return registry.findOwn();
+      });
       look();
       changed();
     },
@@ -309,7 +345,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       primaries.running = false;
       for (const cancel of cancels.splice(0)) cancel();
       looking?.();
-      for (const id of [...kept.keys()]) giveUp(id);
+      keepers.close();
     },
   };
 };

@@ -4,7 +4,7 @@ import { failure, success } from '../../lib/outcome.ts';
 import type { Used } from '../../lib/used.ts';
 import { encodeValue } from '../../lib/value-codec.ts';
 import type { Sandbox, SandboxInstance } from '../../platform.ts';
-import { answerBytesMax, type AppItem } from '../../protocol/app.ts';
+import { answerBytesMax, unsaveableStateError, type AppItem } from '../../protocol/app.ts';
 import type { FileRange, SandboxEvent, SandboxJob } from '../../protocol/sandbox.ts';
 import type { Cores } from './cores.ts';
 
@@ -100,7 +100,10 @@ export class Stage {
     for (const [place, end] of ends.entries()) {
       const from = ends[place - 1] ?? 0;
       const thrown = errors.find(({ index }) => index === first + place);
-      const isTooLarge = this.#items[this.#results.length]?.kind === 'call' && end - from > answerBytesMax;
+      const item = this.#items[this.#results.length];
+      // The call has changed the state, so only a new sandbox can undo it.
+      if (thrown?.name === unsaveableStateError && item?.kind === 'call' && item.isNew === true) return this.kill(thrown.message);
+      const isTooLarge = item?.kind === 'call' && end - from > answerBytesMax;
       const error = isTooLarge ? 'The answer has more than 1 MiB.' : thrown && `${thrown.name}: ${thrown.message}`;
       const used = { ...(place === 0 && metered?.used), cpuMs: tookMs[place] };
       this.#results.push({ data: bytes.slice(from, error === undefined ? end : from), error, used });

@@ -13,10 +13,13 @@ import type { Throttle } from './throttle.ts';
 /** The pause between two stores that drop the same thing: by then the first one's announcement must have arrived. */
 export const releaseSpacingMs = 5_000;
 
+const retainedMax = 4_096;
+
 export class Releases {
   /** Slots here that are held for nothing, and since when. */
   readonly #needless = new Map<ObjectId, { since: number; k: number; for: number }>();
   readonly #verified = new Set<string>();
+  readonly #retained = new Set<ObjectId>();
   /** One after the other, so that reading for this does not hold up repair. */
   #work: Promise<void> = Promise.resolve();
   #life = 0;
@@ -37,6 +40,13 @@ export class Releases {
     this.#needless.clear();
   }
 
+  /** This tab needs the object itself, so the copies of others do not replace its own while the page is open. */
+  retain(id: ObjectId): void {
+    this.#retained.delete(id);
+    this.#retained.add(id);
+    forgetOldest(this.#retained, retainedMax);
+  }
+
   forget(id: ObjectId): void {
     this.#needless.delete(id);
   }
@@ -44,7 +54,7 @@ export class Releases {
   /** Takes what the plan says about a slot here. @returns the ms after which to look again, if it is too early */
   consider(facts: Facts, release: Release | undefined): number | undefined {
     const now = this.platform.clock.now();
-    if (release === undefined || this.platform.profileRole === 'store') {
+    if (release === undefined || this.platform.profileRole === 'store' || this.#retained.has(facts.id)) {
       this.#needless.delete(facts.id);
       return undefined;
     }

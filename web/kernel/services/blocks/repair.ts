@@ -53,7 +53,7 @@ export class Repair {
   readonly #recodes = new RecodeClock(recodeUpAfterMs, calmMs);
   readonly #throttle: Throttle;
   readonly #filler: Filler;
-  readonly #releases: Releases;
+  readonly releases: Releases;
   readonly #facts = new Map<ObjectId, Known>();
   /** When to look at each object next. */
   readonly #due = new Map<ObjectId, number>();
@@ -107,11 +107,11 @@ export class Repair {
     private readonly isForeign: (id: ObjectId) => boolean,
   ) {
     this.#throttle = new Throttle(platform.clock, repairBytesPerSecond, repairBurstBytes);
-    this.#releases = new Releases(platform, store, gather, this.#throttle, lied, (facts) => {
+    this.releases = new Releases(platform, store, gather, this.#throttle, lied, (facts) => {
       this.#stance = undefined;
       return this.#planOf(facts).release;
     });
-    this.#filler = new Filler(platform, bus, store, neighbours, gather, placer, this.#throttle, (id, k) => this.#releases.lies(id, k));
+    this.#filler = new Filler(platform, bus, store, neighbours, gather, placer, this.#throttle, (id, k) => this.releases.lies(id, k));
     holdings.onChange((change) => this.#heldElsewhere(change));
   }
 
@@ -143,7 +143,7 @@ export class Repair {
     this.#queues.clear();
     this.#queuedAt.clear();
     this.#lacking.clear();
-    this.#releases.stop();
+    this.releases.stop();
   }
 
   /** This tab has stored an object. If fewer members hold it than should, this tab soon makes up for it. */
@@ -324,7 +324,7 @@ export class Repair {
     if (this.#awaitsOthers(facts, now)) return;
     if (this.#suspects.size > 0) this.#doubtful.add(id);
     const plan = this.#planOf(facts);
-    const lookAgainMs = this.#releases.consider(facts, plan.release);
+    const lookAgainMs = this.releases.consider(facts, plan.release);
     if (lookAgainMs !== undefined) this.#lookIn(id, lookAgainMs);
     if (plan.job === undefined || !this.#readable(id)) {
       this.#dequeue(id);
@@ -390,7 +390,7 @@ export class Repair {
   #forget(id: ObjectId): void {
     this.#dequeue(id);
     this.#lacking.delete(id);
-    this.#releases.forget(id);
+    this.releases.forget(id);
     this.#returning.delete(id);
     this.#short.delete(id);
     this.#justPut.delete(id);
@@ -443,7 +443,7 @@ export class Repair {
     try {
       const filled = await this.#filler.fill(id, job, () => life === this.#life, passed);
       if (life !== this.#life) return;
-      if (filled.documented) this.#releases.knownTrue(id, job.k);
+      if (filled.documented) this.releases.knownTrue(id, job.k);
       this.#gave(id, job.k, filled);
     } catch (error) {
       this.platform.report('info', 'An object could not be repaired now', String(error));

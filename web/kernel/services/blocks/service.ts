@@ -221,11 +221,12 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         },
       },
       copies: {
-        create: async ({ id, owner, groups = [] }) => {
+        create: async ({ id, owner, groups = [], retain }) => {
           await loaded;
           if (!own.keeps() && (owner !== self.identity || own.store() === null))
             throw new FaultError('refused', 'This tab does not keep data for others.');
           locations.hint([id], groups);
+          if (retain === true) repair.releases.retain(id);
           await copier.copy(await bundles.containerOf(id));
           return {};
         },

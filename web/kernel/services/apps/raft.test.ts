@@ -4,19 +4,21 @@ import { expect, test } from 'vitest';
 import { peerId, type PeerId } from '../../lib/ids.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { ReplicatedLog, silenceMs, type Base, type LogMessage } from './log.ts';
+import type { PersistentState, RaftMessage, Snapshot } from './raft-types.ts';
+import { electionTimeoutMs, Raft, type Unstable } from './raft.ts';
 
 interface Call {
   readonly caller: number;
   readonly number: number;
 }
-/** The calls up to the base: what a checkpoint has. */
+/** The calls in a snapshot. */
 type List = readonly Call[];
-type Message = LogMessage<Call, List>;
+type Disk = PersistentState<Call, List>;
+type Message = RaftMessage<Call, List>;
 
 interface Tab {
   readonly peer: PeerId;
-  readonly log: ReplicatedLog<Call, List>;
+  readonly log: Raft<Call, List>;
   list: Call[];
   /** Of the list: where each call is. */
   places: Map<string, number>;
@@ -34,28 +36,46 @@ interface Faults {
   readonly tamper?: (message: Message) => Message;
   /** A planted bug: a call that is sent again is done again. */
   readonly doesAgain?: boolean;
+  /** A planted bug: what a member reads from its disk. */
+  readonly recall?: (disk: Disk) => Disk;
 }
 
 const peerOf = (n: number) => peerId(`${n.toString(16).padStart(32, '0')}-${'0'.repeat(16)}`);
+const initial = <S>(snapshot: Snapshot<S>) => ({ term: 0, votedFor: undefined, joining: false, snapshot, entries: [] });
 const same = (a: Call, b: Call) => a.caller === b.caller && a.number === b.number;
 const keyOf = ({ caller, number }: Call) => `${caller}/${number}`;
 
-/** A minute of three callers, while the members are killed, replaced and cut off from each other. */
-async function minute(seed: string, { tamper = (message) => message, doesAgain = false }: Faults = {}) {
+/** A minute of three callers, while the members are killed, replaced, restarted and cut off from each other. */
+async function minute(seed: string, { tamper = (message) => message, doesAgain = false, recall = (disk) => disk }: Faults = {}) {
   const clock = new VirtualClock();
   const random = seededRandom(seed);
   const pick = <T>(list: readonly T[]) => list[Math.floor(random.fraction() * list.length)]!;
   const tabs = new Map<PeerId, Tab>();
   const cutOff = new Set<PeerId>();
   const done: Done[] = [];
+  const differences: string[] = [];
   /** How long the list is after each entry, and its last call. */
   const states = new Map<number, string>();
-  const first: Base<List> = { index: 0, term: 0, members: [1, 2, 3].map(peerOf), state: [] };
+  const first: Snapshot<List> = { index: 0, term: 0, members: [1, 2, 3].map(peerOf), state: [] };
   let faults = true;
   let made = 0;
 
-  const add = (): Tab => {
-    const peer = peerOf(++made);
+  const disks = new Map<PeerId, Disk>();
+  let restarts = 0;
+
+  const add = (peer = peerOf(++made)): Tab => {
+    const disk = recall(disks.get(peer) ?? initial(first));
+    const persist = ({ after, entries, ...rest }: Unstable<Call, List>) =>
+      new Promise<boolean>((resolve) => {
+        clock.after(random.fraction() * (faults && random.fraction() < 0.05 ? 400 : 10), () => {
+          if (tabs.get(peer) !== tab) return;
+          if (faults && random.fraction() < 0.002) return resolve(false);
+          const { snapshot, entries: before } = disks.get(peer) ?? initial(first);
+          const kept = before.slice(rest.snapshot.index - snapshot.index, after - snapshot.index);
+          disks.set(peer, { ...rest, entries: [...kept, ...entries] });
+          return resolve(true);
+        });
+      });
     const send = (to: PeerId, message: Message) => {
       if (cutOff.has(peer) !== cutOff.has(to) || (faults && random.fraction() < 0.03)) return;
       const sent = tamper(message);
@@ -65,17 +85,18 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
     };
     const tab: Tab = {
       peer,
-      list: [],
-      places: new Map(),
+      list: [...disk.snapshot.state],
+      places: new Map(disk.snapshot.state.map((call, place) => [keyOf(call), place])),
       waiting: new Map(),
-      log: new ReplicatedLog<Call, List>(
+      log: new Raft<Call, List>(
         {
           self: peer,
           clock,
           random,
           send,
+          persist,
           changed: () => undefined,
-          restored: ({ state }) => {
+          installed: ({ state }) => {
             tab.list = [...state];
             tab.places = new Map(state.map((call, place) => [keyOf(call), place]));
           },
@@ -86,13 +107,13 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
               tab.waiting.get(key)?.(tab.places.get(key)!);
             }
             const state = `${tab.list.length} ${JSON.stringify(tab.list.at(-1))}`;
-            if ((states.get(index) ?? state) !== state) throw new Error(`Two members differ at ${index}.`);
+            if ((states.get(index) ?? state) !== state) differences.push(`Two members differ at ${index}.`);
             states.set(index, state);
             const { list } = tab;
-            if (index % 40 === 0) tab.log.cut(index, [...list]);
+            if (index % 40 === 0) tab.log.compact(index, [...list]);
           },
         },
-        first,
+        disk,
       ),
     };
     tabs.set(peer, tab);
@@ -113,7 +134,7 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
           });
           if (tab === undefined) return;
           tab.waiting.set(keyOf({ caller, number }), (at) => {
-            if (!open || !tabs.has(tab.peer)) return;
+            if (!open || tabs.get(tab.peer) !== tab) return;
             again();
             resolve(at);
           });
@@ -134,11 +155,11 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
     if (primary === undefined) return;
     const { log } = primary;
     const gone = log.members.find((peer) => !tabs.has(peer));
-    if (gone !== undefined && log.members.length > 2) return void log.change(log.members.filter((peer) => peer !== gone));
+    if (gone !== undefined && log.members.length > 2) return void log.reconfigure(log.members.filter((peer) => peer !== gone));
     const fresh = [...tabs.values()].find(({ peer }) => !log.members.includes(peer) && !cutOff.has(peer));
     if (log.members.length >= 3 || fresh === undefined) return;
-    log.invite(fresh.peer);
-    if (log.hasCaughtUp(fresh.peer)) log.change([...log.members, fresh.peer]);
+    log.setLearner(fresh.peer);
+    if (log.hasCaughtUp(fresh.peer)) log.reconfigure([...log.members, fresh.peer]);
   };
   mend();
   const strike = () => {
@@ -148,7 +169,14 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
     // One at a time: where more than half of a configuration is gone for good, nobody may go on.
     const named = primary?.log.members.join();
     const isWhole = primary?.log.members.length === 3 && primary.log.members.every((peer) => tabs.get(peer)?.log.members.join() === named);
-    if (random.fraction() < 0.5 && isWhole && cutOff.size === 0) {
+    if (random.fraction() < 0.4) {
+      const share = pick([0.5, 1]);
+      for (const { peer, log } of [...tabs.values()].filter(() => random.fraction() < share)) {
+        log.stop();
+        add(peer);
+        restarts++;
+      }
+    } else if (random.fraction() < 0.5 && isWhole && cutOff.size === 0) {
       const victim = random.fraction() < 0.7 ? primary : tabs.get(pick(primary.log.members))!;
       victim.log.stop();
       tabs.delete(victim.peer);
@@ -162,12 +190,13 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
     cutOff.clear();
   });
   await clock.finish(calling, 120_000);
-  await clock.advance(5 * silenceMs);
-  return { done, tabs: [...tabs.values()], made };
+  await clock.advance(5 * electionTimeoutMs);
+  return { done, tabs: [...tabs.values()], made, restarts, differences };
 }
 
 /** What is wrong with the history; '' if it is linearizable. */
-function fault({ done, tabs }: Awaited<ReturnType<typeof minute>>): string {
+function fault({ done, tabs, differences }: Awaited<ReturnType<typeof minute>>): string {
+  if (differences.length > 0) return differences[0]!;
   const primary = tabs.find(({ log }) => log.leads);
   if (primary === undefined) return 'Nobody leads.';
   const { list } = primary;
@@ -194,7 +223,8 @@ const seeds = Array.from({ length: Number(process.env['SEEDS'] ?? 12) }, (_, i) 
 test('callers see one history, whoever is killed, cut off or late', async () => {
   const first = await minute('seed 0');
   expect(first.done.length).toBeGreaterThan(200);
-  expect(first.made).toBeGreaterThan(4);
+  expect(first.made).toBeGreaterThan(3);
+  expect(first.restarts).toBeGreaterThan(3);
   for (const seed of seeds) expect([seed, await judged(seed)]).toEqual([seed, '']);
 });
 
@@ -209,23 +239,50 @@ test('the history shows a call that was done twice', async () => {
   expect(found.filter((what) => what !== '').length).toBeGreaterThan(0);
 });
 
+test('the history shows members that forget their entries', async () => {
+  const found = await Promise.all(seeds.slice(0, 3).map((seed) => judged(seed, { recall: (disk) => ({ ...disk, entries: [] }) })));
+  expect(found).toContainEqual(expect.stringMatching(/differ|not at its place/));
+});
+
+test('a vote is sent only once it is on disk, and binds the member after a restart', async () => {
+  const clock = new VirtualClock();
+  const [self, first, second] = [peerOf(1), peerOf(2), peerOf(3)];
+  let disk: PersistentState<string, null> = initial({ index: 0, term: 0, members: [self, first, second], state: null });
+  const sent: RaftMessage<string, null>[] = [];
+  const ignore = () => undefined;
+  const persist = (state: typeof disk) => new Promise<boolean>((resolve) => void clock.after(100, () => resolve(Boolean((disk = state)))));
+  const deps = { self, clock, random: seededRandom(self), persist, committed: ignore, installed: ignore, changed: ignore };
+  const start = () => new Raft<string, null>({ ...deps, send: (_, message) => void sent.push(message) }, disk);
+  const request = { t: 'ask', term: 1, last: { term: 0, index: 0 }, trial: false, handed: false } as const;
+  const before = start();
+  before.receive(first, request);
+  await clock.advance(99);
+  expect(sent).toEqual([]);
+  await clock.advance(2);
+  before.stop();
+  start().receive(second, request);
+  await clock.advance(200);
+  expect(sent).toMatchObject([{ yes: true }, { yes: false }]);
+});
+
 test('a killed primary is replaced within two seconds, and without a majority nobody answers', async () => {
   const clock = new VirtualClock();
-  const tabs = new Map<PeerId, ReplicatedLog<string, null>>();
+  const tabs = new Map<PeerId, Raft<string, null>>();
   const members = [1, 2, 3].map(peerOf);
   for (const self of members) {
-    const send = (to: PeerId, message: LogMessage<string, null>) =>
+    const send = (to: PeerId, message: RaftMessage<string, null>) =>
       void clock.after(5, () => (tabs.has(self) ? tabs.get(to)?.receive(self, message) : undefined));
     const needs = {
       self,
       clock,
       random: seededRandom(self),
+      persist: () => Promise.resolve(true),
       send,
       committed: () => undefined,
-      restored: () => undefined,
+      installed: () => undefined,
       changed: () => undefined,
     };
-    tabs.set(self, new ReplicatedLog<string, null>(needs, { index: 0, term: 0, members, state: null }));
+    tabs.set(self, new Raft<string, null>(needs, initial({ index: 0, term: 0, members, state: null })));
   }
   const leader = () => [...tabs.values()].find(({ leads }) => leads);
   const kill = () => {
@@ -238,9 +295,9 @@ test('a killed primary is replaced within two seconds, and without a majority no
   await clock.until(() => leader() !== undefined, 2_000);
   const left = leader()!;
   [...tabs].filter(([, log]) => log !== left).forEach(([peer, log]) => (log.stop(), tabs.delete(peer)));
-  const before = left.committed;
+  const before = left.commitIndex;
   left.append('a call');
   await clock.advance(10_000);
   expect(left.leads).toBe(false);
-  expect(left.committed).toBe(before);
+  expect(left.commitIndex).toBe(before);
 });

@@ -1,0 +1,36 @@
+// Whenever the leader takes a snapshot, the followers hash their state at the same entry. One that differs is reset to the snapshot: callers
+// have been answered from the leader's state, so that one counts.
+import type { PeerId } from '../../lib/ids.ts';
+import { callMsMax, type AppId } from '../../protocol/app.ts';
+import { appsContract } from '../../protocol/contracts/apps.ts';
+import type { Bus } from '../../service.ts';
+
+const diverged =
+  'The replicas of this app reached different states, and were reset to that of the primary. Its code is not deterministic: it may depend on timers, or on how long something took.';
+
+export class DivergenceCheck {
+  /** '' unless the last comparison found a difference. */
+  problem = '';
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly app: AppId,
+  ) {}
+
+  /** Asks at once, before the followers get later entries. `hash` is undefined where the leader could not save its own state. */
+  async compare(index: number, hash: Promise<string | undefined>, followers: readonly PeerId[]): Promise<void> {
+    const request = { app: this.app, index };
+    const verdicts = await Promise.all(
+      followers.map(async (peer) => {
+        const reply = await this.bus.ask(appsContract, 'copies', 'lookup', request, { peer, timeoutMs: callMsMax });
+        const own = await hash;
+        if (!reply.ok || own === undefined) return 'unknown';
+        if (reply.value.body.hash === own) return 'same';
+        this.problem = diverged;
+        await this.bus.ask(appsContract, 'copies', 'replace', request, { peer });
+        return 'different';
+      }),
+    );
+    if (verdicts.includes('same') && !verdicts.includes('different')) this.problem = '';
+  }
+}

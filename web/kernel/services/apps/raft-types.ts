@@ -1,0 +1,86 @@
+// The data of raft.ts. Messages keep the field names that older tabs know.
+import type { PeerId } from '../../lib/ids.ts';
+
+/**
+ * Names one log on one disk: the id of the peer that created it. It stays the same when the page is loaded again, and a store that has lost the
+ * log can only come back as a new member.
+ */
+export type MemberId = PeerId;
+
+/** Two logs that have the same position have the same entries up to it. */
+export interface Position {
+  readonly term: number;
+  readonly index: number;
+}
+
+/** Positive if `a` is more up to date than `b` (§5.4.1). */
+export const comparePositions = (a: Position, b: Position): number => a.term - b.term || a.index - b.index;
+
+export interface Entry<T> {
+  readonly term: number;
+  /** null: a change of configuration, or the no-op that begins a term. */
+  readonly body: T | null;
+  /** The configuration from this entry on. */
+  readonly members?: readonly MemberId[] | undefined;
+}
+
+export interface Snapshot<S> extends Position {
+  readonly members: readonly MemberId[];
+  readonly state: S;
+}
+
+/** What has to be on disk before a member answers (Figure 2). */
+export interface PersistentState<T, S> {
+  readonly term: number;
+  readonly votedFor: MemberId | undefined;
+  /** Has no vote until it has caught up: it may have been a member before in this page load, and have discarded its log. */
+  readonly joining: boolean;
+  readonly snapshot: Snapshot<S>;
+  /** The first is at `snapshot.index + 1`. */
+  readonly entries: readonly Entry<T>[];
+}
+
+/** `trial`: a pre-vote. `handed`: the leader has asked for this election. */
+export interface RequestVote {
+  readonly t: 'ask';
+  readonly term: number;
+  readonly last: Position;
+  readonly trial: boolean;
+  readonly handed: boolean;
+}
+
+export interface VoteResponse {
+  readonly t: 'vote';
+  readonly term: number;
+  readonly trial: boolean;
+  readonly yes: boolean;
+}
+
+export interface AppendEntries<T> {
+  readonly t: 'append';
+  readonly term: number;
+  readonly after: Position;
+  readonly entries: readonly Entry<T>[];
+  readonly committed: number;
+}
+
+export interface InstallSnapshot<S> {
+  readonly t: 'base';
+  readonly term: number;
+  readonly base: Snapshot<S>;
+}
+
+/** `upTo`: the match index, or after a rejection the index to retry from. */
+export interface AppendResponse {
+  readonly t: 'appended';
+  readonly term: number;
+  readonly yes: boolean;
+  readonly upTo: number;
+}
+
+export interface TimeoutNow {
+  readonly t: 'lead';
+  readonly term: number;
+}
+
+export type RaftMessage<T, S> = RequestVote | VoteResponse | AppendEntries<T> | InstallSnapshot<S> | AppendResponse | TimeoutNow;

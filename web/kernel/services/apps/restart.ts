@@ -1,0 +1,42 @@
+// Chooses where a forced restart goes on from: the most up-to-date log that can be reached.
+import type { PeerId } from '../../lib/ids.ts';
+import { appsContract, type LogStatus } from '../../protocol/contracts/apps.ts';
+import { isMember, membersOf, type KnownApp } from './known.ts';
+import { comparePositions } from './raft-types.ts';
+import type { AppsContext, Registry } from './registry.ts';
+
+export type Survey =
+  /** It has a leader, so a restart could only lose calls. */
+  | { readonly found: 'leader' }
+  /** `isMajority`: the members that answered can elect a leader by themselves. */
+  | { readonly found: 'log'; readonly peer: PeerId; readonly log: LogStatus; readonly isMajority: boolean }
+  /** It was last kept by a release without logs on disk, so its snapshot is all there is. */
+  | { readonly found: 'snapshot' }
+  | { readonly found: 'nothing' };
+
+export async function surveyLogs(context: AppsContext, registry: Registry, app: KnownApp): Promise<Survey> {
+  const { id } = app;
+  const peers = new Set([context.self.peer, ...registry.people.map(({ peer }) => peer), ...(await registry.distantPeers(id))]);
+  const replies = await Promise.all(
+    [...peers].map(async (peer) => {
+      const reply = await context.ask(appsContract, 'log', 'query', { app: id }, { peer });
+      const isOlderMember = !reply.ok && reply.fault.code === 'unknown-uri' && membersOf(app).includes(peer);
+      const { log, legacy } = reply.ok ? reply.value.body : { log: null, legacy: isOlderMember };
+      if ((log !== null || legacy) && peer !== context.self.peer) await registry.pull(id, peer);
+      return { peer, log, legacy };
+    }),
+  );
+  // Anybody can claim to have a log, so one of the current history counts only from those known as members.
+  const latest = registry.get(id) ?? app;
+  const logs = replies
+    .flatMap(({ peer, log }) =>
+      log !== null && (isMember(app, peer) || isMember(latest, peer) || log.history < latest.signed.history.number) ? [{ peer, log }] : [],
+    )
+    .toSorted((a, b) => b.log.history - a.log.history || comparePositions(b.log.last, a.log.last));
+  const [best] = logs;
+  if (best === undefined) return { found: replies.some(({ legacy }) => legacy) ? 'snapshot' : 'nothing' };
+  const current = logs.filter(({ log }) => log.history === latest.signed.history.number);
+  if (current.some(({ log }) => log.leads)) return { found: 'leader' };
+  const voters = current.filter(({ log }) => best.log.members.includes(log.member));
+  return { found: 'log', ...best, isMajority: voters.length * 2 > best.log.members.length };
+}

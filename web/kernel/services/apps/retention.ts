@@ -1,0 +1,32 @@
+// Keeps whole copies of what a member needs to wake an app: its code, its programs and its snapshot. The group's coded slices are not enough,
+// because a majority of the members may be back long before their holders.
+import type { ObjectId } from '../../lib/ids.ts';
+import type { Platform } from '../../platform.ts';
+import type { AppManifest } from '../../protocol/app.ts';
+import type { AppObjects } from './objects.ts';
+
+const retryMs = 10_000;
+
+export class Retention {
+  #retained = '';
+  #notBefore = 0;
+
+  constructor(
+    private readonly objects: AppObjects,
+    private readonly platform: Pick<Platform, 'clock' | 'profileRole'>,
+  ) {}
+
+  /** Called regularly. */
+  retain({ code, shared = [] }: AppManifest, snapshot: ObjectId | null): void {
+    const { clock, profileRole } = this.platform;
+    // A tab fetches data files as they are read.
+    const files = [code, ...shared.filter(({ role }) => role !== 'data' || profileRole === 'store').map(({ object }) => object)];
+    const wanted = [snapshot, ...files].join();
+    if (wanted === this.#retained || clock.now() < this.#notBefore) return;
+    this.#notBefore = Infinity;
+    void this.objects.retain(files, snapshot).then(
+      () => ([this.#retained, this.#notBefore] = [wanted, 0]),
+      () => (this.#notBefore = clock.now() + retryMs),
+    );
+  }
+}

@@ -1,0 +1,66 @@
+// How the leader stores snapshots. A large state is an object of its own, so that the next snapshot can refer to it if it has not changed.
+import { hexOf } from '../../lib/bytes.ts';
+import type { ObjectId } from '../../lib/ids.ts';
+import { Instance, type InstanceNeeds, type Saved } from './instance.ts';
+import type { KnownApp } from './known.ts';
+
+/** A smaller state is not worth a second object. */
+const inlineBytesMax = 64 * 1024;
+
+export interface SnapshotDeps extends InstanceNeeds {
+  /** Whether a member could not read a snapshot that refers to its state. */
+  hasOlderRelease(): Promise<boolean>;
+  /** Has the group drop a state object. */
+  dropState(state: ObjectId): void;
+}
+
+interface LogView {
+  readonly members: readonly unknown[];
+  readonly snapshot: { readonly state: ObjectId | null };
+}
+
+export class Snapshots {
+  /** A second instance, for as long as it takes to try a snapshot. */
+  #trial: Instance | undefined;
+  /** The code that has been seen to restore what it saves, and from how many bytes. */
+  #verified: { readonly code: ObjectId; readonly bytes: number } | undefined;
+
+  constructor(private readonly deps: SnapshotDeps) {}
+
+  async hash(state: Uint8Array | null): Promise<string> {
+    return hexOf(await this.deps.platform.digest.sha256(state ?? new Uint8Array(0)));
+  }
+
+  /** @throws FaultError */
+  async store({ id, manifest }: KnownApp, saved: Saved, hash: string, { members, snapshot }: LogView): Promise<ObjectId> {
+    const { objects, hasOlderRelease } = this.deps;
+    const put = (content: Parameters<typeof objects.save>[1]) =>
+      objects.save(id, content, manifest.expires, Math.min(1, members.length - 1));
+    if ((saved.state?.length ?? 0) <= inlineBytesMax || (await hasOlderRelease())) return put(saved);
+    const previous = await objects.referenceIn(snapshot.state).catch(() => undefined);
+    // Dropped objects are not accepted again, so a state that recurs must get a new id: the callers' numbers differ.
+    const numbers = saved.answered.map(([caller, number]) => [caller, number, []] as const);
+    const reference = previous?.hash === hash ? previous : { hash, object: await put({ state: saved.state, answered: numbers }) };
+    return put({ ...saved, state: null, reference });
+  }
+
+  /** Once the log is compacted, a `restore` that fails would cost all the app's data. So it is tried for new code, and as the state grows. */
+  async verify(app: KnownApp, snapshot: ObjectId, { state }: Saved): Promise<void> {
+    const [{ code }, bytes] = [app.manifest, state?.length ?? 0];
+    if (this.#verified?.code === code && bytes <= Math.max(inlineBytesMax, 1.25 * this.#verified.bytes)) return;
+    const trial = (this.#trial = new Instance(app, this.deps));
+    await trial.start(snapshot).finally(() => trial.kill());
+    this.#verified = { code, bytes };
+  }
+
+  abort(): void {
+    this.#trial?.kill();
+  }
+
+  /** Drops the state of a snapshot that has been replaced, unless the next refers to it too. */
+  async release(before: ObjectId | null, next: ObjectId): Promise<void> {
+    const { objects, dropState } = this.deps;
+    const [old, current] = await Promise.all([before, next].map((id) => objects.referenceIn(id))).catch(() => []);
+    if (old !== undefined && old.object !== current?.object) dropState(old.object);
+  }
+}

@@ -1,0 +1,228 @@
+// Apps outlive the tabs that keep them: whole kernels on a virtual clock, whose stores survive a crash.
+import { expect, test } from 'vitest';
+import { failure, unwrap } from '../kernel/lib/outcome.ts';
+import type { Storage } from '../kernel/platform.ts';
+import { appsContract } from '../kernel/protocol/contracts/apps.ts';
+import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
+import { hosted, upTo } from './testing/hosted-app.ts';
+
+type World = Awaited<ReturnType<typeof hosted>>;
+
+/** 20 calls that are in a snapshot, and 10 that are only in the log. */
+async function written({ app, done, clock }: World) {
+  for (const n of upTo(20)) await done(app.call(n));
+  await clock.advance(35_000);
+  for (const n of upTo(10)) await done(app.call(20 + n));
+}
+
+async function closeAll({ group, owner, donors }: World) {
+  // At the same instant, so that nobody is replaced in between.
+  for (const { peer } of donors) group.network.crash(peer);
+  for (const tab of [owner, ...donors]) await group.crash(tab);
+}
+
+const keepersOf = ({ app, donors }: World) => app.info!.members.flatMap((member) => donors.filter(({ peer }) => peer === member));
+const logKeys = async ({ storage }: { storage: Storage }) =>
+  unwrap(await storage.keys('meta', 'raft/')).filter((key) => !key.endsWith('legacy'));
+
+test('any majority wakes the app without its owner, even if the tabs were closed one after the other', async () => {
+  const world = await hosted(3);
+  const { app, done, clock, group, owner, start } = world;
+  await written(world);
+  const [last, ...early] = keepersOf(world);
+  for (const tab of [owner, ...early, last!]) {
+    await done(tab.kernel.stop());
+    await clock.advance(10_000);
+  }
+  await clock.advance(3_600_000);
+  const back = [await start(early[0]!.name), await start(early[1]!.name)];
+  expect(await done(back[0]!.lull.app(app.id).call('all'))).toEqual(upTo(30));
+  for (const tab of back) await group.crash(tab);
+  await start(early[0]!.name);
+  expect(await done((await start(last!.name)).lull.app(app.id).call(31))).toBe(31);
+});
+
+test('in a large group the members wake it without those who hold the slices of its snapshot', { timeout: 60_000 }, async () => {
+  const world = await hosted(7);
+  const { app, done, clock, start } = world;
+  for (const n of upTo(12)) await done(app.call(String(n).repeat(60_000)));
+  await clock.advance(300_000);
+  const keepers = keepersOf(world);
+  await closeAll(world);
+  await start(keepers[1]!.name);
+  expect(await done((await start(keepers[2]!.name)).lull.app(app.id).call('size'))).toBe(12);
+});
+
+test('members that come back into different groups find each other', { timeout: 60_000 }, async () => {
+  const world = await hosted(3, {}, 'first', 4);
+  const { app, done, clock, start, donors } = world;
+  await written(world);
+  await closeAll(world);
+  const back = [];
+  for (const donor of donors) {
+    for (const n of upTo(4)) await start(`visitor ${n} before ${donor.name}`);
+    back.push(await start(donor.name));
+    await clock.advance(3_000);
+  }
+  expect(new Set(back.map(({ bus }) => bus.self.group())).size).toBeGreaterThan(1);
+  for (const { lull } of back) expect(await done(lull.app(app.id).call('all'))).toEqual(upTo(30));
+  expect(await done((await start('stranger')).lull.app(app.id).call(31))).toBe(31);
+});
+
+test('a store node votes and runs nothing, and with one donor wakes the app', async () => {
+  const world = await hosted(3);
+  const { app, done, clock, start, group } = world;
+  const store = await start('store', { profileRole: 'store' });
+  await clock.until(() => app.info!.members.includes(store.peer) && app.info!.members.length === 3, 30_000);
+  const [, stale] = keepersOf(world);
+  await group.crash(world.donors.find((donor) => !keepersOf(world).includes(donor))!);
+  await group.crash(stale!);
+  await written(world);
+  for (const tab of [world.owner, world.primary(), store]) await group.crash(tab);
+  // Only the store node has the calls, so it must win the election, and then hand over.
+  const [again, donor] = [await start('store', { profileRole: 'store' }), await start(stale!.name)];
+  expect(await done(donor.lull.app(app.id).call('all'))).toEqual(upTo(30));
+  expect([store.sandbox.alive(), again.sandbox.alive()]).toEqual([0, 0]);
+});
+
+test('a store that has lost its disk has no vote, and joins as a new member', async () => {
+  const world = await hosted(3);
+  const { app, done, clock, start, group, owner } = world;
+  await done(app.call('first'));
+  const [leader, wiped, stale] = keepersOf(world);
+  await group.crash(stale!);
+  await done(app.call('second'));
+  for (const tab of [leader!, wiped!]) await group.crash(tab);
+  await start(stale!.name);
+  const fresh = await start('donor anew', { identityOf: wiped!.name });
+  await expect(done(app.call('all'))).rejects.toThrow(/Not enough of the people/);
+  await start(leader!.name);
+  await clock.until(() => app.info!.members.includes(fresh.peer) && app.info!.members.length === 3, 30_000);
+  expect(await done(owner.lull.app(app.id).call('all'))).toEqual(['first', 'second']);
+});
+
+test('a member that was replaced while it was away discards its log, and so do all when the app ends', async () => {
+  const world = await hosted(4);
+  const { app, done, clock, start, group, donors } = world;
+  await done(app.call(1));
+  const away = keepersOf(world)[1]!;
+  await group.crash(away);
+  await clock.until(() => !app.info!.members.includes(away.peer), 20_000);
+  expect(await logKeys(away)).not.toEqual([]);
+  await start(away.name);
+  await clock.until(async () => (await logKeys(away)).length === 0, 20_000);
+  await done(app.end());
+  await clock.advance(2_000);
+  expect((await Promise.all(donors.map(logKeys))).flat()).toEqual([]);
+});
+
+test('a stranger cannot talk a returning member out of its log', async () => {
+  const world = await hosted(3);
+  const { app, done, clock, start, donors, owner } = world;
+  await written(world);
+  const told = unwrap(await done(owner.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
+  await closeAll(world);
+  const [member, stranger] = [await start(donors[0]!.name), await start('stranger')];
+  await clock.advance(2_000);
+  const standing = { ...told.standing!, term: 99, primary: stranger.peer, members: [stranger.peer] };
+  const { peer } = member;
+  for (const claim of [standing, { ...standing, index: 100, state: null }])
+    unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing: claim }, { peer })));
+  const message = { t: 'base', term: 99, base: { term: 99, index: 99, members: standing.members, state: null } } as const;
+  stranger.bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message, recipient: donors[0]!.peer }, peer);
+  await clock.advance(20_000);
+  await start(donors[1]!.name);
+  expect(await done(member.lull.app(app.id).call('all'))).toEqual(upTo(30));
+});
+
+test('a call is not answered while the disk is full, and the app says why', async () => {
+  const world = await hosted(1);
+  const { app, done, start, group, donors } = world;
+  await done(app.call(1));
+  await group.crash(donors[0]!);
+  const disk = { isFull: false };
+  const storage = (real: Storage): Storage => ({
+    ...real,
+    write: (ops) => (disk.isFull ? Promise.resolve(failure('storage', 'No room.')) : real.write(ops)),
+  });
+  await start(donors[0]!.name, { storage });
+  expect(await done(app.call(2))).toBe(2);
+  disk.isFull = true;
+  await expect(done(app.call(3))).rejects.toThrow(/log cannot be written. No room/);
+  disk.isFull = false;
+  expect(await done(app.call('all'))).toEqual([1, 2, 3]);
+});
+
+test('a restart is refused while no log is online, and then takes the best one and fences the others', async () => {
+  const world = await hosted(5, { replicas: 5 });
+  const { app, done, clock, start, group, owner } = world;
+  await written(world);
+  const [ahead, best, stale, ...rest] = keepersOf(world);
+  await group.crash(stale!);
+  await done(app.configure({ access: 'invited' }));
+  await done(app.call(31));
+  for (const tab of [owner, ahead!, best!, ...rest]) await group.crash(tab);
+  const again = (await start('owner')).lull.app(app.id);
+  await expect(done(again.restart())).rejects.toThrow(/Nobody who keeps this app is online/);
+  const [guest] = [await start(stale!.name), await start(best!.name)];
+  await done(again.restart());
+  expect(await done(again.call(32))).toBe(32);
+  await expect(done(guest.lull.app(app.id).call('all'))).rejects.toThrow(/invited/);
+  for (const { name } of [ahead!, ...rest]) await start(name);
+  await clock.until(() => again.info!.members.length === 5, 60_000);
+  await done(again.restart());
+  expect(await done(again.call('all'))).toEqual(upTo(32));
+});
+
+test('when all keepers are gone for good, the owner can choose the last snapshot', async () => {
+  const world = await hosted(2, { replicas: 1 });
+  const { app, done, group, primary } = world;
+  await written(world);
+  await group.crash(primary());
+  await expect(done(app.restart())).rejects.toThrow(/fromSnapshot/);
+  await done(app.restart({ fromSnapshot: true }));
+  expect(await done(app.call('all'))).toEqual(upTo(20));
+});
+
+test('an app of a release without logs on disk restarts from its snapshot', async () => {
+  const world = await hosted(1);
+  const { app, done, start, owner, donors } = world;
+  await written(world);
+  await closeAll(world);
+  for (const { storage } of [owner, ...donors])
+    await storage.write(unwrap(await storage.keys('meta', 'raft/')).map((key) => ({ table: 'meta', key, delete: true })));
+  await start(donors[0]!.name);
+  const again = (await start('owner')).lull.app(app.id);
+  await done(again.restart());
+  expect(await done(again.call('all'))).toEqual(upTo(20));
+});
+
+test('a state that has not changed is not stored again, and one that has is dropped', async () => {
+  const { app, done, clock, primary } = await hosted(2);
+  const states = async () => {
+    await clock.advance(35_000);
+    const { objects } = unwrap(await done(primary().bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 }))).body;
+    return objects.filter(({ size }) => size > 100_000).map(({ id }) => id);
+  };
+  await done(app.call('x'.repeat(100_000)));
+  const first = await states();
+  expect(first).toHaveLength(1);
+  await done(app.call('size'));
+  expect(await states()).toEqual(first);
+  await done(app.call('more'));
+  expect(await states()).toEqual([expect.not.stringMatching(first[0]!)]);
+  await clock.until(() => app.info!.asleep, 60_000);
+  expect(await done(app.call('size'))).toBe(2);
+});
+
+test('replicas that diverge are reported unasked, and reset to the state of the primary', async () => {
+  const { app, done, clock, group, primary } = await hosted(3);
+  await done(app.call('drift'));
+  const answered = await done(app.call('all'));
+  await clock.until(() => app.info!.problem.includes('different states'), 35_000);
+  await clock.advance(2_000);
+  await group.crash(primary());
+  expect(await done(app.call('all'))).toEqual(answered);
+  await clock.advance(35_000);
+  expect(app.info!.problem).toBe('');
+});

@@ -1,0 +1,129 @@
+// The state of a JavaScript app as a snapshot. Encoded values are trees, so a state with shared references, cycles or keys that the decoder
+// refuses is flattened into a table of nodes first. Older releases refuse that form, instead of restoring something else.
+import { decode, ExtData } from '@msgpack/msgpack';
+import { refusalOf } from '../../web/kernel/lib/unsendable.ts';
+import { decodeUnbounded, encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { appStateBytesMax } from '../../web/kernel/protocol/app.ts';
+
+/** Shared with the value codec's later types, whose first element names the kind. */
+const graphExtension = 7;
+const extensionHeads = [0xc7, 0xc8, 0xc9];
+/** Well within the encoder's limit. */
+const treeDepthMax = 64;
+
+type Kind = 'array' | 'object' | 'map' | 'set' | 'leaf';
+/** A child that is a list is the index of another node. */
+type Node = readonly [kind: Kind, children: readonly unknown[]];
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+const tagOf = (value: object) => Object.prototype.toString.call(value).slice(8, -1);
+const kinds: Readonly<Record<string, Kind>> = { Array: 'array', Object: 'object', Map: 'map', Set: 'set' };
+const kindOf = (value: object): Kind => kinds[tagOf(value)] ?? 'leaf';
+
+function childrenOf(value: object, kind: Kind): readonly unknown[] {
+  if (kind === 'array') return value as unknown[];
+  if (kind === 'set') return [...(value as Set<unknown>)];
+  if (kind === 'leaf') return [];
+  const children: unknown[] = [];
+  if (kind === 'map') for (const [key, child] of value as Map<unknown, unknown>) children.push(key, child);
+  else for (const key of Object.keys(value)) children.push(key, (value as Record<string, unknown>)[key]);
+  return children;
+}
+
+function hasMethods(value: object): boolean {
+  for (
+    let above: unknown = Object.getPrototypeOf(value);
+    isObject(above) && above !== Object.prototype;
+    above = Object.getPrototypeOf(above)
+  )
+    if (Reflect.ownKeys(above).some((key) => key !== 'constructor')) return true;
+  return false;
+}
+
+export interface Inspection {
+  /** What would not survive saving; undefined if all would. */
+  readonly problem: string | undefined;
+  readonly isTree: boolean;
+  /** How many values were visited. */
+  readonly count: number;
+}
+
+/** `revives`: the app's own `restore` gives objects their classes back. */
+export function inspectState(state: unknown, revives: boolean): Inspection {
+  const seen = new Set<object>();
+  let [isTree, count, bytes] = [true, 0, 0];
+  const failed = (problem: string) => ({ problem, isTree, count });
+  for (let depth = 0, level: (readonly unknown[])[] = [[state]]; level.length > 0; depth++) {
+    const next: typeof level = [];
+    if (depth > treeDepthMax) isTree = false;
+    for (const siblings of level)
+      for (const value of siblings) {
+        count++;
+        if (typeof value === 'string') bytes += value.length;
+        else if (typeof value === 'function' || typeof value === 'symbol') return failed(`a ${typeof value}`);
+        else if (!isObject(value)) continue;
+        else if (seen.has(value)) isTree = false;
+        else {
+          seen.add(value);
+          const kind = kindOf(value);
+          if (kind === 'object' && !revives && hasMethods(value))
+            return failed(`an instance of the class ${value.constructor.name}, which would lose its methods`);
+          const refusal = kind === 'object' && Object.hasOwn(value, '__proto__') ? void (isTree = false) : refusalOf(value);
+          if (refusal !== undefined) return failed(refusal);
+          if (kind !== 'leaf') next.push(childrenOf(value, kind));
+          else if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) bytes += value.byteLength;
+        }
+      }
+    level = next;
+  }
+  return { problem: bytes > appStateBytesMax ? `more than ${appStateBytesMax / 2 ** 20} MiB` : undefined, isTree, count };
+}
+
+/** A value whose encoding `decodeState` turns into `state` again. */
+export function flattened(state: unknown): unknown {
+  const indexes = new Map<object, number>([[[state], 0]]);
+  const nodes: Node[] = [];
+  const link = (child: unknown) => {
+    if (!isObject(child)) return child;
+    if (!indexes.has(child)) indexes.set(child, indexes.size);
+    return [indexes.get(child)];
+  };
+  // The map grows while it is iterated.
+  for (const value of indexes.keys()) {
+    const kind = kindOf(value);
+    // The empty list stands for undefined, which would become null in a list.
+    nodes.push([
+      kind,
+      kind === 'leaf' ? [value] : Array.from(childrenOf(value, kind), (child) => (child === undefined ? [] : link(child))),
+    ]);
+  }
+  return new ExtData(graphExtension, encodeValue(['graph', nodes]));
+}
+
+export function decodeState(bytes: Uint8Array): unknown {
+  const extension = extensionHeads.includes(bytes[0]!) ? decode(bytes) : undefined;
+  if (extension instanceof ExtData && extension.type === graphExtension) {
+    const [kind, nodes] = decodeUnbounded(extension.data as Uint8Array) as [string, Node[]];
+    if (kind === 'graph') return unflattened(nodes);
+  }
+  return decodeUnbounded(bytes);
+}
+
+function unflattened(nodes: readonly Node[]): unknown {
+  const empty = { array: () => [], object: () => ({}), map: () => new Map(), set: () => new Set() };
+  const values = nodes.map(([kind, [leaf]]) => (kind === 'leaf' ? leaf : empty[kind]()));
+  for (const [index, [kind, links]] of nodes.entries()) {
+    if (kind === 'leaf') continue;
+    const value = values[index];
+    const children = links.map((child) => (Array.isArray(child) ? values[child[0] as number] : child));
+    if (Array.isArray(value)) for (const child of children) value.push(child);
+    else if (value instanceof Set) for (const child of children) value.add(child);
+    else
+      for (let i = 0; i < children.length; i += 2) {
+        const [key, child] = [children[i], children[i + 1]];
+        if (value instanceof Map) value.set(key, child);
+        else Object.defineProperty(value, key as string, { value: child, writable: true, enumerable: true, configurable: true });
+      }
+  }
+  return (values[0] as unknown[])[0];
+}

@@ -1,0 +1,101 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { unsaveableStateError } from '../../web/kernel/protocol/app.ts';
+import { appOf, type AppModule } from './js-app.ts';
+
+type State = Record<string, unknown>;
+const moment = { at: 1_000, chance: 'ab'.repeat(32) };
+const native = { random: Math.random, now: Date.now };
+
+afterEach(() => {
+  vi.unstubAllGlobals();
+  [Math.random, Date.now] = [native.random, native.now];
+});
+
+/** An app whose calls are functions of its state. */
+async function started(module: AppModule = {}) {
+  vi.stubGlobal('Date', Date);
+  vi.stubGlobal('crypto', { getRandomValues: (array: unknown) => array });
+  let next: (state: State) => unknown;
+  const program = await appOf(() => Promise.resolve({ onCall: (_, state) => next(state as State), ...module }), moment);
+  const run = async (item: object) => program.run(item, {} as never);
+  return {
+    call(act: (state: State) => unknown, isNew = true) {
+      next = act;
+      return run({ kind: 'call', call: encodeValue(0), caller: '', place: 0, isNew, ...moment });
+    },
+    save: async () => encodeValue(await run({ kind: 'save' })),
+    restore: (state: Uint8Array) => run({ kind: 'restore', state }),
+  };
+}
+
+async function afterSleep(fill: (state: State) => unknown): Promise<State> {
+  const before = await started();
+  await before.call(fill);
+  const saved = await before.save();
+  const after = await started();
+  await after.restore(saved);
+  return (await after.call((state) => state, false)) as State;
+}
+
+class Board {
+  n = 1;
+  size() {
+    return this.n;
+  }
+}
+
+test('shared references, cycles and a key called __proto__ survive saving', async () => {
+  const state = await afterSleep((s) => {
+    const player = { score: 1, bytes: Float32Array.of(1), unset: undefined };
+    Object.assign(s, { list: [player, null], map: new Map([[player, new Set([player])]]), doc: JSON.parse('{"__proto__": 1}'), self: s });
+  });
+  const [player, nothing] = state['list'] as unknown[];
+  expect([player, nothing]).toStrictEqual([{ score: 1, bytes: Float32Array.of(1), unset: undefined }, null]);
+  expect((state['map'] as Map<unknown, Set<unknown>>).get(player)!.has(player)).toBe(true);
+  expect(Object.entries(state['doc'] as object)).toEqual([['__proto__', 1]]);
+  expect(state['self']).toBe(state);
+});
+
+test('a plain state is saved as older releases read it', async () => {
+  const app = await started();
+  await app.call((state) => (state['rows'] = [{ a: 1 }]));
+  expect(await app.save()).toEqual(encodeValue({ rows: [{ a: 1 }] }));
+});
+
+test('an array of 66 MiB and an object of 1.1 million keys wake', { timeout: 60_000 }, async () => {
+  const state = await afterSleep((s) => {
+    const table: Record<number, number> = (s['table'] = {});
+    for (let i = 0; i < 1.1e6; i++) table[i] = i;
+    s['grid'] = new Float64Array(66 << 17);
+  });
+  expect([(state['table'] as number[])[1_099_999], (state['grid'] as Float64Array).length]).toEqual([1_099_999, 66 << 17]);
+});
+
+test.each([
+  ['class Board', () => new Board()],
+  ['a function', () => () => 1],
+  ['a RegExp', () => /a/],
+  ['more than 128 MiB', () => new Uint8Array(129 << 20)],
+])('a new call is refused if it leaves %s in the state, even if it throws', async (what, make) => {
+  const spoil = (state: State) => {
+    state['deep'] = [new Map([[1, make()]])];
+    throw new Error('its own');
+  };
+  await expect((await started()).call(spoil)).rejects.toMatchObject({ name: unsaveableStateError, message: expect.stringContaining(what) });
+  const follower = await started();
+  await expect(follower.call(spoil, false)).rejects.toThrow('its own');
+  await expect(follower.save()).rejects.toThrow(what);
+  expect(await follower.call(() => 'goes on')).toBe('goes on');
+});
+
+test('an app that restores its own classes may keep them', async () => {
+  expect(await (await started({ restore: (saved) => saved })).call((state) => (state['board'] = new Board()).size())).toBe(1);
+});
+
+test('crypto gives the same values on every replica', async () => {
+  const draw = () => [crypto.randomUUID(), ...crypto.getRandomValues(new Uint32Array(2))];
+  const first = (await (await started()).call(draw)) as unknown[];
+  expect(await (await started()).call(draw)).toEqual(first);
+  expect(new Set(first).size).toBe(3);
+});
