@@ -226,3 +226,11 @@ test('replicas that diverge are reported unasked, and reset to the state of the 
   await clock.advance(35_000);
   expect(app.info!.problem).toBe('');
 });
+
+test('an app that keeps data outside its state is told so, and wakes from its log', async () => {
+  const { app, done, clock } = await hosted(1);
+  await done(app.call('count'));
+  await clock.until(() => app.info!.asleep, 90_000);
+  expect(app.info!.problem).toMatch(/variables outside `state`/);
+  expect(await done(app.call('count'))).toBe(2);
+});

@@ -1,7 +1,7 @@
 // A sandbox on a virtual clock in which every app is a list. A call is appended and answered with its place, except for these:
 //
 //   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
-//   'size'  its length      'drift'  appends a number that differs between sandboxes
+//   'size'  its length      'drift'  appends a number that differs between sandboxes      'count'  counts in a variable that is not saved
 //
 // The code 'unloadable' does not load, 'choosy' takes no state from another version, and 'unsaveable' cannot restore what it saves.
 import { success, unwrap } from '../lib/outcome.ts';
@@ -61,6 +61,7 @@ export function listSandbox(clock: Clock): ListSandbox {
 
 function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: AppItem) => Promise<unknown> {
   let list: unknown[] = [];
+  let count = 0;
   return async (item) => {
     if (item.kind === 'inherit' && code === 'choosy') throw new Error('That is not my kind of list.');
     if (item.kind === 'restore' && code === 'unsaveable') throw new Error('That is no list.');
@@ -69,6 +70,7 @@ function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: A
     const call = decodeValue(item.call) as string | number | { readonly read: number };
     if (typeof call === 'object') return unwrap(await host.read!({ file: 0, from: call.read, end: call.read + 1 }))[0]![0];
     if (call === 'code') return [code, decodeValue(job.args)];
+    if (call === 'count') return ++count;
     if (call === 'size') return list.length;
     if (call === 'drift') return list.push(++drifts);
     return call === 'all' ? list : list.push(call);

@@ -187,9 +187,8 @@ export class Replica {
 
   /** What the calls up to the entry `index` have used. */
   async usage(index = this.raft.commitIndex): Promise<UsageLine[]> {
-    const { snapshot, uncommitted } = this.raft;
-    const { state } = snapshot;
-    const turns = [...this.raft.committedAfter(snapshot.index), ...uncommitted].slice(0, index - snapshot.index).map(({ body }) => body);
+    const { state } = this.raft.snapshot;
+    const turns = this.#turnsUpTo(index);
     if (this.#savedUsage.state !== state)
       this.#savedUsage = { state, lines: (state && (await this.needs.objects.envelope(state)).usage) ?? [] };
     return withTurns(this.#savedUsage.lines, turns, this.needs.app().manifest.owner);
@@ -214,6 +213,12 @@ export class Replica {
       else reply(undefined);
       this.#wake();
     });
+  }
+
+  /** Those after the snapshot. */
+  #turnsUpTo(index: number): (Turn | null)[] {
+    const { snapshot, uncommitted } = this.raft;
+    return [...this.raft.committedAfter(snapshot.index), ...uncommitted].slice(0, index - snapshot.index).map(({ body }) => body);
   }
 
   #now(): number {
@@ -418,6 +423,8 @@ export class Replica {
   async #save(instance: Instance): Promise<void> {
     const { raft } = this;
     const [index, term, end] = [this.#applied, raft.term, this.saves.begin()];
+    // A long log is compacted even if variables are lost by it: else the app would stop when the log is full.
+    const replaced = this.saves.isLong ? undefined : { snapshot: raft.snapshot.state, turns: this.#turnsUpTo(index) };
     const saved = instance.save();
     const hash = saved.then(({ state }) => this.#snapshots.hash(state));
     this.needs.compareReplicas(
@@ -429,7 +436,7 @@ export class Replica {
       .then(async ([state, stateHash, usage]) => {
         const object = await this.#snapshots.store(instance.app, { ...state, usage }, stateHash, raft);
         if (this.#instance !== instance) return end();
-        await this.#snapshots.verify(instance.app, object, state);
+        await this.#snapshots.verify(instance.app, object, state, replaced);
         this.#savedUsage = { state: object, lines: usage ?? [] };
         if (raft.term === term) raft.append({ kind: 'saved', index, state: object });
         return end();

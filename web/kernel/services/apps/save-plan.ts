@@ -24,6 +24,10 @@ export class SavePlan {
     return this.#bytes === 0;
   }
 
+  get isLong(): boolean {
+    return this.#bytes > saveAfterBytes;
+  }
+
   get isFull(): boolean {
     return this.#bytes > logBytesMax;
   }
