@@ -1,6 +1,7 @@
 // Which code the operator has approved, and the lowest version at which an app may take calls. It is a signed list of its own because older
 // tabs refuse the other two lists if they have unknown fields.
 import * as v from 'valibot';
+import { modulePathsOf, type Layer } from '../lib/layer.ts';
 import { denyEntriesMax } from '../limits.ts';
 import type { SharedFile } from './job-manifest.ts';
 import { amount, hashSchema, listOf, positive, text } from './schemas.ts';
@@ -22,12 +23,13 @@ export interface Code {
   readonly codeHash: string;
   readonly runtime: string;
   readonly shared?: readonly Pick<SharedFile, 'role'>[] | undefined;
+  readonly layers?: readonly Layer[] | undefined;
   readonly comparator?: string | undefined;
 }
 
-/** Whether the hash covers all that donors execute. It does not cover compiled programs, wheels, pickled input or a comparator. */
-export const isApprovable = ({ runtime, shared = [], comparator }: Code): boolean =>
-  runtime === 'js' && comparator === undefined && shared.every(({ role }) => role === 'data');
+/** Whether the hash covers all that donors execute. It does not cover compiled programs, wheels, pickles, layer modules or a comparator. */
+export const isApprovable = ({ runtime, shared = [], layers, comparator }: Code): boolean =>
+  runtime === 'js' && comparator === undefined && modulePathsOf(layers).length === 0 && shared.every(({ role }) => role === 'data');
 
 export const withoutApproval = ({ approved }: CodePolicy, hash: string): Pick<CodePolicy, 'approved'> => ({
   approved: approved.filter((entry) => entry.hash !== hash),
