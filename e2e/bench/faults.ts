@@ -46,10 +46,12 @@ function score(what: string, values: readonly number[][]): void {
       const [ever, later] = [found, found.filter(({ day }) => day >= 2)].map((some) => (100 * shareFound(some)).toFixed(1));
       return `${factor} times: ${ever} % (${later} % from the third day on)`;
     });
-    const alarms = all.flatMap((points) => alarmsIn(points, fit)).length;
+    const alarms = all.flatMap((points) => alarmsIn(points, fit));
+    // A job's findings name only times that are longer.
+    const longer = alarms.filter(({ side }) => side === 'more').length;
     console.log(
       `${what}, trend and rhythm ${how}: found within ten samples (target 95 %) at ${shares.join(', ')}; ` +
-        `${alarms} false alarms in ${all.length * samples} samples (target 1 in 10 000)`,
+        `${alarms.length} false alarms in ${all.length * samples} samples, ${longer} of them for longer times (target 1 in 10 000)`,
     );
   }
 }

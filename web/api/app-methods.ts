@@ -1,5 +1,6 @@
 // The methods of an app that every front end forwards. /sdk.js includes this table, so it holds only plain data.
 import type { AppCopy, AppInfo, AppSource, Upgraded } from '../sdk/app-types.ts';
+import type { Finding } from '../sdk/usage-types.ts';
 import type { AppSettings, UpgradeOptions } from './app-spec.ts';
 import type { Method } from './method.ts';
 
@@ -8,6 +9,8 @@ export interface AppMethods {
   find(): Promise<AppInfo>;
   /** Each call is done once, in the order in which this page makes them. Rejects with what the app throws, or with why nobody answers. */
   call(value: unknown): Promise<unknown>;
+  /** Calls that deviate from those before, as far as this page has watched them. */
+  findings(): Promise<Finding[]>;
   /** By its owner: replaces the code between two calls. Rejects if the new version does not start; the old one then goes on. */
   upgrade(code: AppSource, options?: UpgradeOptions): Promise<Upgraded>;
   /** By its owner. The state stays. */
@@ -38,6 +41,7 @@ const callerName = { type: 'string', description: "The caller's name." };
 export const appMethods: Readonly<Record<AppMethod, Method>> = {
   find: { costly: true },
   call: { arity: 1 },
+  findings: { costly: true },
   upgrade: { arity: 2, costly: true },
   configure: { arity: 1, costly: true, http: { summary: 'Changes its settings', body: 'AppSettings' } },
   grant: {

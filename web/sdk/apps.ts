@@ -11,6 +11,7 @@ import { firstManifest, settingsOf, storedImage } from './app-manifest.ts';
 import { streamOf } from './app-stream.ts';
 import type { App, AppInfo, Apps } from './app-types.ts';
 import { badInput, LullError, valueOf } from './errors.ts';
+import { findingsOfApp } from './findings.ts';
 import type { KernelHost } from './lull.ts';
 import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 
@@ -68,6 +69,7 @@ export function createApps(host: KernelHost): Apps {
       },
       call,
       stream: (calls) => streamOf(call, calls),
+      findings: () => host.started.then(() => findingsOfApp(host.bus(), id)),
       ...ownersMethods(host, id),
     };
   };
@@ -97,7 +99,7 @@ export function createApps(host: KernelHost): Apps {
   };
 }
 
-function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' | 'find' | 'call' | 'stream'> {
+function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'call' | 'stream'> {
   const bus = () => host.started.then(() => host.bus());
   const revise = async (change: AppChange, failed = 'The app could not be changed') =>
     valueOf(await (await bus()).ask(appsContract, 'revisions', 'create', { app, change }, patiently), failed).body.manifest;

@@ -1,4 +1,4 @@
-// job.findings(): what stands out, in words.
+// job.findings() and app.findings(): what stands out, in words.
 import type { JobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { usageContract } from '../kernel/protocol/contracts/usage.ts';
@@ -22,17 +22,31 @@ function timesOf(factor: number): string {
   return rounded === 2 ? 'twice' : `${(factor >= 2.8 && smallNumbers[Math.round(factor) - 3]) || count(rounded)} times`;
 }
 
-export function sentenceOf({ donor, measure, than, factor, items, range, ongoing }: Omit<Finding, 'sentence'>): string {
+export function sentenceOf(
+  { donor, measure, than, factor, items, range, ongoing, running }: Omit<Finding, 'sentence'>,
+  unit = 'items',
+): string {
   const [now, then, what] = wording[measure];
   const which = donor === null ? `between #${count(range[0])} and #${count(range[1] - 1)}` : `with ${nameOf(donor)}`;
-  return `${count(items)} items ${which} ${ongoing ? now : then} ${timesOf(factor)} as ${what} as ${than}.`;
+  if (running) return `An item ${which} is still running, after ${timesOf(factor)} as long as others took.`;
+  return `${count(items)} ${unit} ${which} ${ongoing ? now : then} ${timesOf(factor)} as ${what} as ${than}.`;
 }
 
-/** The largest deviation first. */
+const largestFirst = (findings: readonly Omit<Finding, 'sentence'>[], unit: string): Finding[] =>
+  findings
+    .map((finding) => ({ sentence: sentenceOf(finding, unit), ...finding }))
+    .toSorted((a, b) => Math.abs(Math.log(b.factor)) - Math.abs(Math.log(a.factor)));
+
+export async function findingsOfApp(bus: Bus, app: string): Promise<Finding[]> {
+  const reply = await bus.ask(usageContract, 'findings', 'get', { app }, { timeoutMs: 60_000 });
+  return largestFirst(valueOf(reply, 'The calls to the app could not be compared').body.findings, 'calls');
+}
+
 export async function findingsOf(bus: Bus, job: JobId, ended: boolean): Promise<Finding[]> {
   const reply = await bus.ask(usageContract, 'findings', 'query', { job }, { timeoutMs: 60_000 });
-  return valueOf(reply, 'The parts of the job could not be compared')
-    .body.findings.map((finding) => ({ ...finding, ongoing: finding.ongoing && !ended }))
-    .map((finding) => ({ sentence: sentenceOf(finding), ...finding }))
-    .toSorted((a, b) => Math.abs(Math.log(b.factor)) - Math.abs(Math.log(a.factor)));
+  const { findings } = valueOf(reply, 'The parts of the job could not be compared').body;
+  return largestFirst(
+    findings.map((finding) => ({ ...finding, ongoing: finding.ongoing && !ended })),
+    'items',
+  );
 }

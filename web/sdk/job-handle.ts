@@ -40,6 +40,7 @@ import { standingOf } from './standing.ts';
 import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from './types.ts';
 import type { Finding } from './usage-types.ts';
 import { unreadableReason } from './unreadable-reason.ts';
+import { findingsOf } from './findings.ts';
 import { resolveLayersFor } from './layers.ts';
 import { settleUsage } from './usage.ts';
 
@@ -270,7 +271,7 @@ export class JobHandle implements Job {
 
   async findings(): Promise<Finding[]> {
     const summary = await this.#known();
-    return (await import('./findings.ts')).findingsOf(this.host.bus(), this.#id(), hasEnded(summary));
+    return findingsOf(this.host.bus(), this.#id(), hasEnded(summary));
   }
 
   inputs(from: number, max: number): Promise<unknown[]> {

@@ -61,7 +61,7 @@ export interface Usage {
   readonly complete: boolean;
 }
 
-/** Something that stands out among a job's items. */
+/** Something that stands out among a job's items, or an app's calls. */
 export interface Finding {
   /** "14 items with quiet-otter take nine times as long as elsewhere." */
   readonly sentence: string;
@@ -75,4 +75,8 @@ export interface Finding {
   /** The items are among [first, end). */
   readonly range: readonly [number, number];
   readonly ongoing: boolean;
+  /** It is about an item that has no result yet. */
+  readonly running?: true | undefined;
+  /** The period of the rhythm that was taken out before comparing, if one was found. */
+  readonly periodMs?: number | undefined;
 }

@@ -231,3 +231,37 @@ test('an app has a line for each caller, and its owner keeps the statement when 
   await clock.finish(app.end());
   expect(await usage(owner)).toEqual(given);
 });
+
+test('an item that hangs is named while it runs', async () => {
+  const script = (item: number) => ({ ms: item === 50 ? 50_000 : 1_000, value: 'result' });
+  const { group, taker } = await groupOf('overdue', {}, { script });
+  const job = await group.submit(taker, 60, undefined, true, { itemMs: 60_000 });
+  const running = async () => (await findingsOf(taker.kernel.bus, job, false)).filter((finding) => finding.running);
+  let found: Awaited<ReturnType<typeof running>> = [];
+  for (let looks = 0; looks < 30 && found.length === 0; looks++) {
+    await group.clock.advance(2_000);
+    found = await group.clock.finish(running());
+  }
+  expect(found.map(({ range }) => range[0])).toEqual([50]);
+  expect(found[0]!.sentence).toMatch(/^An item with \S+ is still running, after 1\d times as long as others took\.$/);
+  await group.ended(taker, job, 120_000);
+  expect(await group.clock.finish(running())).toEqual([]);
+});
+
+test("an app's calls are watched unasked", async () => {
+  const group = new TestGroup({ seed: 'watched', script: () => 'hang' });
+  const { clock } = group;
+  const keeper = await group.start('keeper', { sandbox: listSandbox(clock) });
+  await group.donate(keeper);
+  const app = await clock.finish(lullOf(group, keeper).host('first'));
+  const callEachMinute = async (minutes: number, value: unknown) => {
+    for (let minute = 0; minute < minutes; minute++) {
+      await clock.finish(app.call(value));
+      await clock.advance(60_000);
+    }
+  };
+  await callEachMinute(20, 'x'.repeat(100));
+  expect(await clock.finish(app.findings())).toEqual([]);
+  await callEachMinute(4, 'all');
+  expect(await clock.finish(app.findings())).toMatchObject([{ measure: 'output', sentence: expect.stringMatching(/^4 calls with /) }]);
+});

@@ -11,6 +11,7 @@ import { PageLinkDialog } from '../share/share-dialog.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
+import { StandsOut } from '../usage/stands-out.tsx';
 import { StatementCard } from '../usage/statement.tsx';
 import { AppCode } from './app-code.tsx';
 import { AppState, Owner } from './app-table.tsx';
@@ -115,6 +116,7 @@ function Found({ app, info }: { app: App; info: AppInfo }) {
         )}
         <div className="app-side">
           <KeepersCard app={app} info={info} />
+          <StandsOut of={app} everyMs={lookEveryMs} />
           <OtherWays id={app.id} />
         </div>
       </div>

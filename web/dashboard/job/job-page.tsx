@@ -169,7 +169,7 @@ function FoundJob({ job }: { job: Job }) {
         </div>
       )}
       {overview === null ? null : <Failures job={job} overview={overview} mine={mine} />}
-      <StandsOut job={job} />
+      <StandsOut of={job} />
       <ResultsCard key={reading} job={job} overview={overview} />
       {job.state === 'uploading' ? null : <TimelineCard key={job.id} job={job.id} ended={ended} />}
       <LogsCard job={job} overview={overview} />

@@ -6,9 +6,9 @@ import { count } from '../view/format.ts';
 const shownMax = 5;
 
 /** Nothing, unless something does. */
-export function StandsOut({ job }: { job: Job }) {
-  const ask = useCallback(() => job.findings(), [job]);
-  const findings = usePolled(ask, 2_000).value ?? [];
+export function StandsOut({ of, everyMs = 2_000 }: { of: Pick<Job, 'findings'>; everyMs?: number }) {
+  const ask = useCallback(() => of.findings(), [of]);
+  const findings = usePolled(ask, everyMs).value ?? [];
   if (findings.length === 0) return null;
   return (
     <section className="card stack" aria-label="What stands out">

@@ -51,6 +51,7 @@ const hosted = {
   upgrade: async () => ({ version: 2, from: 'state' }),
   grant: async () => 'secret',
   copies: async () => [],
+  findings: async () => [],
   ...Object.fromEntries(['configure', 'revoke', 'restart', 'end'].map((method) => [method, nothing])),
 } as unknown as App;
 

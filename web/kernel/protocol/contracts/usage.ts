@@ -33,6 +33,10 @@ const findingSchema = v.strictObject({
   items: natural,
   range: rangeSchema,
   ongoing: v.boolean(),
+  /** The item has no result yet. */
+  running: v.optional(v.literal(true)),
+  /** Of the rhythm that was taken out before comparing. */
+  periodMs: v.optional(amount),
 });
 export type Finding = v.InferOutput<typeof findingSchema>;
 
@@ -83,7 +87,11 @@ export const usageContract = contract({
     },
     /** The ledger's `teams query`, and the gifts in bundles. */
     teams: { query: operation('local', empty, v.strictObject({ gifts: v.array(teamGiftSchema) })) },
-    findings: { query: operation('local', ofJob, v.strictObject({ findings: v.array(findingSchema) })) },
+    findings: {
+      query: operation('local', ofJob, v.strictObject({ findings: v.array(findingSchema) })),
+      /** Of an app: its items are calls, and its donors the keepers who answered them. */
+      get: operation('local', v.strictObject({ app: hashSchema }), v.strictObject({ findings: v.array(findingSchema) })),
+    },
     /** Who is much slower than the others at this job just now. Asks nobody. */
     suspects: { query: operation('local', ofJob, v.strictObject({ slow: v.array(identityIdSchema) })) },
   },

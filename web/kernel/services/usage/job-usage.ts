@@ -1,12 +1,16 @@
 // Gathers what is known of one job's parts: events from the ledger, and readings from the result objects.
 import type { IdentityId, JobId } from '../../lib/ids.ts';
+import { hasEnded } from '../../lib/job-ends.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import type { Platform } from '../../platform.ts';
 import { ledgerContract, partsPerAnswerMax, type ComputedPart, type DecidedSpan } from '../../protocol/contracts/ledger.ts';
-import type { Contributions, Finding, Statement } from '../../protocol/contracts/usage.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import { measures, type Contributions, type Finding, type Statement } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
 import type { Bus } from '../../service.ts';
 import { Detector } from './faults/detector.ts';
+import { Overdue, type ObservedRun } from './faults/overdue.ts';
+import type { HistoryStore } from './history-store.ts';
 import { mergeFiles, mergeLines, Meters, type Files } from './meters.ts';
 import { ShardUsage } from './shard-usage.ts';
 import { creditsOf, type Credit } from './statement.ts';
@@ -20,10 +24,11 @@ const partsPerTurn = 64;
 /** Some measures, and how many of the job's parts they have seen. */
 interface Watch {
   readonly detector: Detector;
+  readonly overdue: Overdue;
   seen: number;
   done: Promise<void>;
 }
-const watchOf = (detector: Detector): Watch => ({ detector, seen: 0, done: Promise.resolve() });
+const watchOf = (detector: Detector): Watch => ({ detector, overdue: new Overdue(), seen: 0, done: Promise.resolve() });
 
 export class JobUsage {
   readonly #parts: ComputedPart[] = [];
@@ -32,12 +37,13 @@ export class JobUsage {
   readonly shards: ShardUsage;
   // A steward judges the times in this group's events, so that it need not wait for readings or bundles.
   readonly #local = watchOf(new Detector(['time']));
-  readonly #all = watchOf(new Detector(['time', 'calls', 'memory', 'output']));
+  #all: Promise<Watch> | undefined;
 
   constructor(
     private readonly bus: Bus,
     private readonly platform: Platform,
     private readonly job: JobId,
+    private readonly histories: HistoryStore,
   ) {
     this.#meters = new Meters(bus, platform, job);
     this.shards = new ShardUsage(bus, platform, job);
@@ -68,9 +74,29 @@ export class JobUsage {
   }
 
   async findings(until: number): Promise<Finding[]> {
+    const [{ detector, overdue }, runs] = await Promise.all([this.sample(until), this.#runs()]);
+    return [...detector.findings(), ...overdue.observe(runs, this.platform.clock.now())];
+  }
+
+  /** Brings the series up to date, and saves their histories. */
+  async sample(until: number): Promise<Watch> {
+    const watch = await (this.#all ??= this.histories.load(this.job).then((kept) => watchOf(new Detector(measures, kept))));
     // Half of the time is left for the readings.
     const delivered = await this.shards.takeDeliveredParts((this.platform.clock.now() + until) / 2);
-    return (await this.#judge(this.#all, delivered, until)).findings();
+    await this.histories.save(this.job, (await this.#judge(watch, delivered, until)).histories());
+    return watch;
+  }
+
+  async #runs(): Promise<ObservedRun[]> {
+    const known = await this.bus.ask(ledgerContract, 'jobs', 'query', {});
+    const job = known.ok ? known.value.body.jobs.find(({ id }) => id === this.job) : undefined;
+    if (job === undefined || hasEnded(job)) return [];
+    const reply = await this.bus.ask(schedulerContract, 'standings', 'query', { job: this.job });
+    return (reply.ok ? reply.value.body.members : []).flatMap(({ identity, standing }) =>
+      (standing?.runs ?? [])
+        .filter(({ phase }) => phase === 'running')
+        .map(({ range, finished }) => ({ donor: identity, range, finished })),
+    );
   }
 
   async slow(): Promise<IdentityId[]> {
@@ -91,6 +117,7 @@ export class JobUsage {
         );
       for (const [i, part] of fresh.entries()) {
         watch.detector.add(part, readings.known.get(part.result)?.used);
+        watch.overdue.add(part);
         if ((i + 1) % partsPerTurn === 0) await this.#pause();
       }
       for (const { result } of ofShards) readings.known.delete(result);

@@ -8,10 +8,14 @@ import type { Cancel } from '../../platform.ts';
 import { roundUsed } from '../../lib/used.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { usageContract, type Statement } from '../../protocol/contracts/usage.ts';
+import { measures, usageContract, type Statement } from '../../protocol/contracts/usage.ts';
 import { WithBuffers, type Service, type ServiceFactory } from '../../service.ts';
 import { Archive } from './archive.ts';
+import { AppSamples } from './faults/app-samples.ts';
+import { Detector } from './faults/detector.ts';
+import { binMs } from './faults/history.ts';
 import { FinalStatements } from './final-statements.ts';
+import { HistoryStore } from './history-store.ts';
 import { JobUsage } from './job-usage.ts';
 import { callsIn } from './statement.ts';
 
@@ -24,6 +28,8 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
   const { platform, self } = context;
   const { clock } = platform;
   const inMemory = new Map<JobId, JobUsage>();
+  const histories = new HistoryStore(platform);
+  const appSamples = new Map<string, Promise<AppSamples>>();
   const finding = new Semaphore(4, 64);
   /** Own jobs that were cancelled while this page was open, so that it still has their events in memory. */
   const cancelledHere = new Set<JobId>();
@@ -38,7 +44,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
   const allJobs = async () => unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
 
   function usageOf(job: JobId): JobUsage {
-    const usage = inMemory.get(job) ?? new JobUsage(context, platform, job);
+    const usage = inMemory.get(job) ?? new JobUsage(context, platform, job, histories);
     inMemory.delete(job);
     inMemory.set(job, usage);
     forgetOldest(inMemory, jobsInMemoryMax);
@@ -94,6 +100,14 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
       );
   }
 
+  function samplesOf(app: string): Promise<AppSamples> {
+    const samples = appSamples.get(app) ?? histories.load(app).then((kept) => new AppSamples(new Detector(measures, kept)));
+    appSamples.delete(app);
+    appSamples.set(app, samples);
+    forgetOldest(appSamples, jobsInMemoryMax);
+    return samples;
+  }
+
   /** An app's counters are with its keepers. While they do not answer, the last statement stands. */
   async function updateApp({ id, manifest: { name }, history, problem }: AppView): Promise<void> {
     const filed = await archive();
@@ -105,6 +119,10 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
       ? { id, name, lines: reply.value.body.lines.map((line) => ({ ...line, used: roundUsed(line.used) })), pending: 0 }
       : { id, name, lines: before?.lines ?? [], pending: ended ? (before?.pending ?? 1) : 1 };
     if (JSON.stringify(made) !== JSON.stringify(before)) await filed.keep(made, 0);
+    if (!reply?.ok) return;
+    const samples = await samplesOf(id);
+    samples.add(reply.value.body.lines, clock.wall());
+    await histories.save(id, samples.detector.histories());
   }
 
   /** Unasked, only the submitter reads bundles, and goes on for as long as that makes progress. */
@@ -125,6 +143,10 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
       const jobs = await allJobs();
       for (const job of jobs)
         if ((job.committed + job.failed > 0 || cancelledHere.has(job.id)) && which(job, entries.get(job.id)?.events)) await fileJob(job);
+      // Only a job that lasts has a rhythm to learn.
+      for (const { id, manifest, state } of jobs)
+        if (state === 'running' && manifest.submitter === self.identity && clock.wall() - manifest.createdAt > binMs)
+          await usageOf(id).sample(deadline());
       const isOpen = (statement?: Statement) =>
         statement?.lines.some(({ giver }) => giver === self.identity) && (!statement.final || statement.pending > 0 || statement.unread);
       await pullFinals(jobs.filter(({ id }) => isOpen(entries.get(id)?.statement)));
@@ -186,7 +208,14 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
           return { gifts: gifts.flat() };
         },
       },
-      findings: { query: async ({ job }) => ({ findings: await usageOf(job).findings(deadline()) }) },
+      findings: {
+        query: async ({ job }) => ({ findings: await usageOf(job).findings(deadline()) }),
+        get: async ({ app }) => {
+          if (!apps.some(({ id }) => id === app)) unwrap(await context.ask(appsContract, 'usage', 'get', { app }));
+          await Promise.all(apps.filter(({ id }) => id === app).map(updateApp));
+          return { findings: (await samplesOf(app)).detector.findings() };
+        },
+      },
       suspects: { query: async ({ job }) => ({ slow: await usageOf(job).slow() }) },
     },
     start: () => {

@@ -7,6 +7,8 @@ export interface Point {
   readonly value: number;
 }
 export type Curve = (at: number) => number;
+/** `period`: of the dominant rhythm, in the unit of `at`; undefined if there is none. */
+export type Baseline = Curve & { readonly period?: number | undefined };
 
 const rhythmsMax = 3;
 const peaksTried = 3;
@@ -19,7 +21,7 @@ const significance = 20;
 const trendReach = 0.25;
 
 /** `points` are in the order of time. */
-export function fitBaseline(points: readonly Point[]): Curve {
+export function fitBaseline(points: readonly Point[]): Baseline {
   const first = points[0]!.at;
   const span = points.at(-1)!.at - first;
   if (span <= 0) return () => points[0]!.value;
@@ -30,15 +32,17 @@ export function fitBaseline(points: readonly Point[]): Curve {
     curves.push(curve);
     rest = rest.map(({ at, value }) => ({ at, value: value - curve(at) }));
   };
+  let period: number | undefined;
   takeOut(trendOf(rest));
   for (let i = 0; i < rhythmsMax; i++) {
     const rhythm = rhythmOf(rest);
     if (rhythm === undefined) break;
-    takeOut(rhythm);
+    period ??= span / rhythm.cycles;
+    takeOut(rhythm.curve);
     // An unfinished cycle has tilted the line.
     takeOut(trendOf(rest));
   }
-  return (at) => curves.reduce((sum, curve) => sum + curve((at - first) / span), 0);
+  return Object.assign((at: number) => curves.reduce((sum, curve) => sum + curve((at - first) / span), 0), { period });
 }
 
 const meanOf = (points: readonly Point[], of: (point: Point) => number): number =>
@@ -51,7 +55,7 @@ function trendOf(points: readonly Point[]): Curve {
   return (at) => level + slope * (Math.min(at, 1 + trendReach) - centre);
 }
 
-function rhythmOf(points: readonly Point[]): Curve | undefined {
+function rhythmOf(points: readonly Point[]): Band | undefined {
   const variance = meanOf(points, ({ value }) => value ** 2);
   if (variance < 1e-6) return undefined;
   const bins = Array.from({ length: Math.min(binsMax, points.length) }, (): Point[] => []);
@@ -59,7 +63,7 @@ function rhythmOf(points: readonly Point[]): Curve | undefined {
   const peaks = spectralPeaks(bins.map((bin) => meanOf(bin, ({ value }) => value))).slice(0, peaksTried);
   const coarse = strongest(points, peaks, 1 / 3);
   if (coarse === undefined || coarse.energy < significance * variance) return undefined;
-  return strongest(points, [coarse.cycles], 1 / 24)?.curve;
+  return strongest(points, [coarse.cycles], 1 / 24);
 }
 
 interface Band {

@@ -5,6 +5,8 @@ import type { Used } from '../../../lib/used.ts';
 import type { ComputedPart } from '../../../protocol/contracts/ledger.ts';
 import type { Finding, Measure } from '../../../protocol/contracts/usage.ts';
 import { Alarm, type Alarms } from './alarm.ts';
+import type { Point } from './baseline.ts';
+import { History } from './history.ts';
 import { Neighbours } from './neighbours.ts';
 import { median } from './robust.ts';
 import { Series } from './series.ts';
@@ -36,11 +38,28 @@ interface Track {
   readonly donors: Map<IdentityId, { readonly before: Series; readonly elsewhere: Alarms }>;
 }
 
+/** What outlives a page of one donor's series. */
+export interface SeriesHistory {
+  readonly donor: IdentityId;
+  readonly measure: Measure;
+  readonly bins: readonly Point[];
+}
+
 export class Detector {
   readonly #tracks: Track[];
 
-  constructor(measures: readonly Measure[]) {
-    this.#tracks = measures.map((measure) => ({ measure, neighbours: new Neighbours(), donors: new Map() }));
+  constructor(measures: readonly Measure[], histories: readonly SeriesHistory[] = []) {
+    this.#tracks = measures.map((measure) => ({
+      measure,
+      neighbours: new Neighbours(),
+      donors: new Map(histories.filter((one) => one.measure === measure).map(({ donor, bins }) => [donor, alarmsFrom(bins)])),
+    }));
+  }
+
+  histories(): SeriesHistory[] {
+    return this.#tracks.flatMap(({ measure, donors }) =>
+      [...donors].map(([donor, { before }]) => ({ donor, measure, bins: before.history.bins })),
+    );
   }
 
   add(part: Part, used: Used = {}): void {
@@ -50,7 +69,7 @@ export class Detector {
     for (const { measure, neighbours, donors } of this.#tracks) {
       const value = Math.log(valueOf[measure](part, used) ?? 0);
       if (!Number.isFinite(value)) continue;
-      const donor = donors.get(by) ?? { before: new Series(), elsewhere: { more: new Alarm(), less: new Alarm() } };
+      const donor = donors.get(by) ?? alarmsFrom([]);
       donors.delete(by);
       donors.set(by, donor);
       forgetOldest(donors, donorsMax);
@@ -70,12 +89,29 @@ export class Detector {
   }
 }
 
+const alarmsFrom = (bins: readonly Point[]) => ({
+  before: new Series(new History([...bins])),
+  elsewhere: { more: new Alarm(), less: new Alarm() },
+});
+
 function findingsOf({ measure, donors }: Track, side: keyof Alarms): Finding[] {
   const compared = (than: Finding['than']): Finding[] =>
     [...donors].flatMap(([donor, alarms]) => {
       const { episode, raised: ongoing } = alarms[than][side];
+      const periodMs = than === 'before' ? alarms.before.periodMs : undefined;
       return episode
-        ? [{ donor, measure, than, factor: Math.exp(episode.deviation), items: episode.items, range: episode.range, ongoing }]
+        ? [
+            {
+              donor,
+              measure,
+              than,
+              factor: Math.exp(episode.deviation),
+              items: episode.items,
+              range: episode.range,
+              ongoing,
+              ...(periodMs !== undefined && { periodMs }),
+            },
+          ]
         : [];
     });
   const elsewhere = compared('elsewhere').filter(({ factor }) => measure !== 'time' || factor >= slowFactor);

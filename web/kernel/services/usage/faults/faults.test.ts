@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { identityId } from '../../../lib/ids.ts';
 import type { Used } from '../../../lib/used.ts';
 import { measures, type Finding } from '../../../protocol/contracts/usage.ts';
+import { seededRandom } from '../../../testing/seeded-random.ts';
 import { alarmsIn, faultsFound, flat, noise, overDays, shareFound } from '../testing/planted-faults.ts';
 import { fitBaseline } from './baseline.ts';
 import { Detector } from './detector.ts';
@@ -22,6 +23,16 @@ describe('trend and rhythm', () => {
     for (let hour = 480; hour < 496; hour++) expect(Math.abs(baseline(hour) - truth(hour))).toBeLessThan(0.2);
   });
 
+  test('the dominant rhythm sets the window of the fit', () => {
+    const windowFor = (period: number) => {
+      let window = 0;
+      const points = Array.from({ length: 512 }, (_, at) => ({ at, value: Math.sin((2 * Math.PI * at) / period) }));
+      alarmsIn(points, (some) => ((window = some.length), fitBaseline(some)));
+      return window;
+    };
+    expect(windowFor(40) / windowFor(20)).toBeCloseTo(2, 1);
+  });
+
   test('a change that lasts is reported once, and then is how things are', () => {
     const points = overDays('step', noise('step', 800, 0.1)).map(({ at, value }, i) => ({ at, value: value + (i < 400 ? 0 : 2) }));
     expect(alarmsIn(points)).toEqual([{ sample: 402, side: 'more' }]);
@@ -35,6 +46,38 @@ describe('trend and rhythm', () => {
     expect(found()).toBeGreaterThanOrEqual(0.95);
     expect(found(flat)).toBeLessThan(0.85);
   });
+});
+
+test('a series with a sample every four minutes finds its daily rhythm, and still knows it after a reload and a night off', () => {
+  const hourMs = 3_600_000;
+  const by = identityId('a'.repeat(64));
+  const chance = noise('dense', 8 * 1_440, 0.1);
+  const feed = (detector: Detector, fromHour: number, toHour: number, factor = 1) => {
+    for (let minute = 60 * fromHour; minute < 60 * toHour; minute += 4) {
+      const tookMs = factor * 1_000 * Math.exp(0.8 * Math.sin((2 * Math.PI * minute) / 1_440) + chance[minute]!);
+      detector.add({ by, at: 60_000 * minute, range: [minute, minute + 1], partial: false, tookMs });
+    }
+    return detector;
+  };
+  const histories = feed(new Detector(['time']), 0, 144).histories();
+  const morning = (detector: Detector, factor: number) => feed(feed(detector, 160, 162), 174, 174.5, factor).findings();
+  expect(morning(new Detector(['time'], histories), 1)).toEqual([]);
+  const [finding] = morning(new Detector(['time'], histories), 3);
+  expect(finding!.periodMs! / hourMs).toBeCloseTo(24, 0);
+  expect(finding!.factor).toBeCloseTo(3, 0);
+  expect(morning(new Detector(['time']), 3)).toEqual([]);
+});
+
+test('a machine that is often slow for a while raises few alarms, and still shows a large fault', () => {
+  const { fraction } = seededRandom('bursts');
+  let isBusy = false;
+  const values = noise('bursts', 2_000, 0.1).map((value) => {
+    if (fraction() < 0.04) isBusy = !isBusy;
+    return value + (isBusy ? Math.log(2) : 0);
+  });
+  const points = overDays('bursts', values);
+  expect(alarmsIn(points).length).toBeLessThanOrEqual(3);
+  expect(shareFound(faultsFound(points, 9))).toBeGreaterThanOrEqual(0.7);
 });
 
 describe('among three donors', () => {

@@ -1,7 +1,8 @@
 // Compares one machine's samples with its own past, after taking out trend and rhythm.
 import type { Range } from '../../../protocol/schemas.ts';
 import { Alarm, spreadMin, type Alarms } from './alarm.ts';
-import { fitBaseline, type Curve, type Point } from './baseline.ts';
+import { fitBaseline, type Baseline, type Point } from './baseline.ts';
+import { History } from './history.ts';
 import { median, remember, spreadOf } from './robust.ts';
 
 // All in samples.
@@ -12,6 +13,10 @@ const levelFrom = 15;
 const spreadFrom = 64;
 /** A change that lasts this long is how things are now. */
 const normalAfter = 24;
+const batchSamples = 5;
+/** A fit looks back this many periods of the dominant rhythm, so that it follows one that changes, but at no fewer than `windowMin` points. */
+const windowPeriods = 8;
+const windowMin = 128;
 
 const hourMs = 3_600_000;
 /** A daily rhythm is known after two days. Until then it is allowed for: it may move a value by this much in an hour. */
@@ -27,16 +32,30 @@ export class Series implements Alarms {
   readonly #errors: number[] = [];
   /** The same for samples that count towards an alarm. Nothing adapts to those yet, or a fault would hide itself. */
   readonly #doubtful: number[] = [];
-  #baseline: Curve | undefined;
+  /** The latest deviations, whether or not they raised an alarm, and the medians of their batches. */
+  readonly #batch: number[] = [];
+  readonly #batchMedians: number[] = [];
+  #baseline: Baseline | undefined;
+  /** Fitted to the history, while the samples in `#past` cover too short a time for a daily rhythm. */
+  #slow: { readonly baseline: Baseline; readonly until: number } | undefined;
   #level = 0;
   #fitIn = warmUp / 2;
 
-  constructor(private readonly fit: (points: readonly Point[]) => Curve = fitBaseline) {}
+  constructor(
+    readonly history = new History(),
+    private readonly fit: typeof fitBaseline = fitBaseline,
+  ) {}
+
+  /** Of the dominant rhythm, if one was found. */
+  get periodMs(): number | undefined {
+    return this.#baseline?.period;
+  }
 
   add(range: Range, { at: said, value }: Point): void {
     // Clocks are set back now and then.
     const at = Math.max(said, this.#past.at(-1)?.at ?? said);
     remember(this.#past, { at, value }, pastMax);
+    this.history.add({ at, value });
     this.#fitIn--;
     if (this.#baseline !== undefined && !this.#judge(range, value - this.#baseline(at))) return;
     if (this.#fitIn <= 0) this.#refit();
@@ -49,7 +68,10 @@ export class Series implements Alarms {
     const alarms = [this.more, this.less];
     const wasRaised = alarms.some(({ raised }) => raised);
     if (this.#past.length > warmUp) {
-      const [deviation, spread, drift] = [error - this.#level, spreadOf(this.#errors), this.#drift()];
+      const [deviation, spread, drift] = [error - this.#level, Math.max(spreadOf(this.#errors), this.#longRunSpread()), this.#drift()];
+      remember(this.#batch, deviation, batchSamples);
+      // A rhythm that is still unknown would pass for noise.
+      if (drift < spreadMin) remember(this.#batchMedians, median(this.#batch), pastMax);
       this.more.add(range, deviation - drift, spread, deviation);
       this.less.add(range, -deviation - drift, spread, deviation);
     }
@@ -61,11 +83,21 @@ export class Series implements Alarms {
     return true;
   }
 
+  /**
+   * Machines are slow in bursts, so errors are correlated, and a sum of them strays further than their spread suggests. This is the spread
+   * of independent errors whose batches would vary as much (the method of batch means). The latest batches may be the fault in question.
+   */
+  #longRunSpread(): number {
+    const earlier = this.#batchMedians.slice(0, Math.max(0, this.#batchMedians.length - this.#doubtful.length));
+    // The standard error of a median is 1.25 times that of a mean, and the level is such a median too.
+    return spreadOf(earlier) / (1.25 * Math.sqrt(1 / batchSamples + 1 / levelFrom));
+  }
+
   /** How far an unknown rhythm can have moved since the level was taken. */
   #drift(): number {
     const { at } = this.#past.at(-1)!;
     const levelAt = this.#past.at(-1 - this.#doubtful.length - Math.ceil(levelFrom / 2))!.at;
-    return at - this.#past[0]!.at < learningMs ? (driftPerHour * (at - levelAt)) / hourMs : 0;
+    return this.#slow === undefined && spanOf(this.#past) < learningMs ? (driftPerHour * (at - levelAt)) / hourMs : 0;
   }
 
   /** If the change came as a step, the past is moved by as much, so that its rhythm is still of use. */
@@ -78,13 +110,26 @@ export class Series implements Alarms {
     this.less.end();
   }
 
-  /** Twice, the second time without the faults and strays that the first one shows. */
   #refit(): void {
-    const rough = this.fit(this.#past);
-    const errors = this.#past.map(({ at, value }) => Math.abs(value - rough(at)));
-    const most = 2 * Math.max(spreadOf(errors), spreadMin);
-    const usual = this.#past.filter((_, i) => errors[i]! <= most);
-    this.#baseline = usual.length === errors.length ? rough : this.fit(usual);
+    const { bins } = this.history;
+    const until = bins.at(-1)?.at ?? 0;
+    if (spanOf(this.#past) >= learningMs || spanOf(bins) < learningMs || bins.length < 2 * warmUp) this.#slow = undefined;
+    else if (this.#slow?.until !== until) this.#slow = { baseline: this.#robustFit(bins), until };
+    const slow = this.#slow?.baseline;
+    const fast = this.#robustFit(slow ? this.#past.map(({ at, value }) => ({ at, value: value - slow(at) })) : this.#past);
+    this.#baseline = slow ? Object.assign((at: number) => slow(at) + fast(at), { period: slow.period ?? fast.period }) : fast;
     this.#fitIn = Math.min(fitEveryMax, this.#past.length / 8);
   }
+
+  /** Twice: the second time without the faults and strays that the first fit shows, and within the window that its dominant rhythm sets. */
+  #robustFit(points: readonly Point[]): Baseline {
+    const rough = this.fit(points);
+    const errors = points.map(({ at, value }) => Math.abs(value - rough(at)));
+    const most = 2 * Math.max(spreadOf(errors), spreadMin);
+    const from = points.at(-1)!.at - windowPeriods * (rough.period ?? Infinity);
+    const usual = points.filter(({ at }, i) => errors[i]! <= most && (at >= from || i >= points.length - windowMin));
+    return usual.length === points.length ? rough : this.fit(usual);
+  }
 }
+
+const spanOf = (points: readonly Point[]): number => (points.at(-1)?.at ?? 0) - (points[0]?.at ?? 0);

@@ -33,7 +33,7 @@ export const flat: typeof fitBaseline = () => () => 0;
 
 /** The samples at which an alarm is raised. */
 export function alarmsIn(points: readonly Point[], fit?: typeof fitBaseline): { sample: number; side: 'more' | 'less' }[] {
-  const series = new Series(fit);
+  const series = new Series(undefined, fit);
   return points.flatMap((point, sample) => {
     const quiet = (['more', 'less'] as const).filter((side) => !series[side].raised);
     series.add([sample, sample + 1], point);

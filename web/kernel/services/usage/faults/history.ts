@@ -1,0 +1,26 @@
+// The long memory of a series: one median for each half hour, of two weeks. It is small enough to store, and long enough for a daily rhythm.
+import type { Point } from './baseline.ts';
+import { median, remember } from './robust.ts';
+
+export const binMs = 1_800_000;
+export const binsMax = 14 * 48;
+const samplesPerBinMax = 2_048;
+
+const binOf = ({ at }: Point): number => Math.floor(at / binMs);
+
+export class History {
+  #open: Point[] = [];
+
+  /** `bins`: those that are closed, the oldest first. */
+  constructor(readonly bins: Point[] = []) {}
+
+  add(point: Point): void {
+    // After a reload, the latest parts are seen a second time.
+    if (this.bins.length > 0 && binOf(point) <= binOf(this.bins.at(-1)!)) return;
+    if (this.#open.length > 0 && binOf(point) > binOf(this.#open[0]!)) {
+      remember(this.bins, { at: median(this.#open.map(({ at }) => at)), value: median(this.#open.map(({ value }) => value)) }, binsMax);
+      this.#open = [];
+    }
+    remember(this.#open, point, samplesPerBinMax);
+  }
+}
