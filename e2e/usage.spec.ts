@@ -45,7 +45,9 @@ test("an app's calls are debited to who made them", async () => {
 });
 
 test("an app's page says when its answers change", async () => {
-  const id = await taker.evaluate(async () => (await globalThis.lull.host('export const onCall = (n) => "x".repeat(n);', { name: 'Pad' })).id);
+  const id = await taker.evaluate(
+    async () => (await globalThis.lull.host('export const onCall = (n) => "x".repeat(n);', { name: 'Pad' })).id,
+  );
   await taker.goto(`${cluster.server.url}/apps/${id}`);
   await taker.evaluate(async (of) => {
     await globalThis.lull.ready;
@@ -53,7 +55,9 @@ test("an app's page says when its answers change", async () => {
     // Each look takes one sample.
     for (let n = 0; n < 30; n++) await app.call(n < 25 ? 1_000 : 9_000).then(app.findings);
   }, id);
-  await expect(taker.getByRole('region', { name: 'What stands out' })).toContainText('give nine times as much output as before', { timeout: 20_000 });
+  await expect(taker.getByRole('region', { name: 'What stands out' })).toContainText('give nine times as much output as before', {
+    timeout: 20_000,
+  });
   await taker.evaluate((of) => globalThis.lull.app(of).end(), id);
 });
 
