@@ -26,7 +26,7 @@ export const standingSchema = v.strictObject({
   index: natural,
   primary: peerIdSchema,
   members: listOf(peerIdSchema, 8),
-  /** The last state that was saved: what is left if all members go. */
+  /** The last snapshot: what is left if all logs are lost. */
   state: v.nullable(objectIdSchema),
   /** Nobody has called for a while: it has no sandbox until somebody does. */
   asleep: v.boolean(),

@@ -1,4 +1,4 @@
-// When the primary saves an app's state. Saving cuts the log, and bounds what is lost if all members go at once; but calls wait while the state is copied.
+// When the primary saves an app's state. Saving compacts the log, but calls wait while the state is copied.
 import type { Clock } from '../../platform.ts';
 import type { Turn } from '../../protocol/app.ts';
 
