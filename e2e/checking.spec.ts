@@ -25,7 +25,7 @@ test(
         const job = await globalThis.lull.submit({ name: 'Doubles', code, inputs: { range: [0, items] }, redundancy: 'adaptive' });
         return { id: job.id, values: await job.values(), overview: await job.overview() };
       },
-      [waitingCode(200), sized({ ci: 700, soak: 1_000 })] as const,
+      [waitingCode(200), sized({ ci: 1_000, soak: 1_500 })] as const,
     );
     console.log(`${overview.checks!.price.toFixed(2)} computations an item; computed again: ${overview.caught?.[0]?.items} items`);
     expect(values.filter((value, item) => value !== 2 * item)).toEqual([]);

@@ -36,6 +36,7 @@ export const soak = [
   { name: 'seeds', command: [...simulator, '--seeds', '300'] },
   { name: 'plants', command: [...simulator, '--plants', '--seeds', '1000'] },
   { name: 'sharded', command: [...simulator, '--sharded', '--seeds', '100'] },
+  { name: 'checked', command: [...simulator, '--checked', '--seeds', '50'] },
   { name: 'scale', command: [...simulator, '--peers', '10000', '--groups', '500', '--churn', '0.3'] },
   { name: 'browser', command: [...playwright, '--workers', '1', '--grep', '@soak'], env },
   { name: 'browser-repeated', command: [...playwright, '--workers', '1', '--grep-invert', '@soak', '--repeat-each', '3'] },

@@ -53,9 +53,12 @@ export interface JobSpec {
   readonly expiresAt?: Date;
   /**
    * How many different people must agree on each result, up to 5. 'adaptive': two, and later on one whose answers have agreed with others'
-   * often enough, with spot checks. 'intervals': samples of a long compiled program are repeated. Default: 1, and nothing is checked.
+   * often enough, with spot checks. 'intervals': samples of a long compiled program are repeated. 'audited': donors compute each item once,
+   * and your own machine recomputes a random sample. Default: 1, and nothing is checked.
    */
-  readonly redundancy?: number | 'adaptive' | 'intervals';
+  readonly redundancy?: number | 'adaptive' | 'intervals' | 'audited';
+  /** With 'audited': a job with this share of wrong results passes less than 1 time in 20. Default: 0.01, which takes a sample of 370. */
+  readonly wrongMax?: number;
   /**
    * How results are compared, by one of these. `close`: numbers agree within this relative tolerance. `module`: an ES module,
    * `export default (a, b, task) => boolean`. `sameEngine`: only browsers whose `Math` equals this one's compute. Default: byte by byte.
@@ -85,7 +88,7 @@ export interface JobSpec {
   readonly layers?: readonly LayerSpec[];
 }
 
-const checkedBy = ['adaptive', 'intervals'] as const;
+const checkedBy = ['adaptive', 'intervals', 'audited'] as const;
 
 export const jobOptions = {
   name: {
@@ -142,9 +145,15 @@ export const jobOptions = {
   },
   redundancy: {
     schema: v.union([integer(1, limits.redundancyMax).schema, v.picklist(checkedBy)]),
-    expected: `${integer(1, limits.redundancyMax).expected}, "adaptive" or "intervals"`,
-    description: 'How many donors must agree on each result, or "adaptive", or "intervals". Default: 1.',
+    expected: `${integer(1, limits.redundancyMax).expected}, "adaptive", "intervals" or "audited"`,
+    description: 'How many donors must agree on each result, or "adaptive", "intervals" or "audited". Default: 1.',
     flag: { usage: '--redundancy <n>', parse: parseNumber },
+  },
+  wrongMax: {
+    schema: v.pipe(v.number(), v.minValue(limits.wrongMaxRange[0]), v.maxValue(limits.wrongMaxRange[1])),
+    expected: `a number from ${limits.wrongMaxRange.join(' to ')}`,
+    description: `The share of wrong results that an audit must detect. Default: ${limits.wrongMaxDefault}.`,
+    flag: { usage: '--wrong-max <share>', parse: parseNumber },
   },
   compare: {
     description: 'How results are compared, by one of these. Default: byte by byte.',
@@ -214,10 +223,12 @@ function runtimeProblem(spec: JobSpec): string | undefined {
   return option && `"${option}" needs the runtime ${runtimesWhere(({ options }) => options.includes(option)).join(' or ')}.`;
 }
 
-function checkingProblem({ redundancy = 1, compare, runtime, checkpoints }: JobSpec): string | undefined {
+function checkingProblem({ redundancy = 1, wrongMax, compare, runtime, checkpoints }: JobSpec): string | undefined {
   if (redundancy === 'intervals' && (descriptorOf(runtime).checkpoints !== 'transparent' || checkpoints === false))
     return 'The redundancy "intervals" is for compiled programs with checkpoints. Use "adaptive" for other jobs.';
+  if (wrongMax !== undefined && redundancy !== 'audited') return '"wrongMax" needs the redundancy "audited".';
   if (compare === undefined) return undefined;
+  if (redundancy === 'audited' && compare.module !== undefined) return 'An audit compares results exactly, or by "close" or "sameEngine".';
   if (redundancy === 1) return 'Results are compared only if several donors compute them: add the redundancy "adaptive".';
   if (redundancy === 'intervals') return 'Intervals are compared bit by bit, so leave out "compare".';
   const ways = Object.values(compare).filter((value) => value !== undefined);

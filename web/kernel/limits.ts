@@ -242,6 +242,19 @@ export const itemAttemptsOfAnyMax = 9;
 // Answers that are checked against each other (rule 14)
 /** The most people that a job may ask to agree on an item. */
 export const redundancyMax = 5;
+/** A disputed part is split into at most this many. */
+export const splitFanOut = 16;
+/** A job fails as nondeterministic once most of its first 64, 128, 256... items have. */
+export const nondeterministicItemsMin = 64;
+/** The probability that an honest donor of a flaky function is ever convicted in one ledger is below this. */
+export const falseConvictionRate = 1e-6;
+/** How many donors one lane may have. */
+export const laneAuthorsMax = 256;
+/** The share of wrong results that an audit must detect. */
+export const wrongMaxDefault = 0.01;
+export const wrongMaxRange = [0.0001, 0.5] as const;
+/** How many donors the audit of one job excludes. */
+export const auditExcludedMax = 512;
 /** After so many answers that all differ, an item fails. */
 export const differingMax = 5;
 /** Who has agreed with others in this many parts of a job is believed alone there, and how many of them may be with one and the same person. */

@@ -5,7 +5,9 @@ import { badInput, LullError, throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../sdk/remote/net.ts';
 import { netOver } from '../sdk/remote/remote-net.ts';
 import type { JobSpec } from '../sdk/types.ts';
+import { auditLocally } from './auditing.ts';
 import { defaultIdentityFile, identityOf, secretForm } from './identity-file.ts';
+import type { LocalDonors } from './local-donors.ts';
 import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
@@ -16,7 +18,7 @@ export interface NodeConnectOptions extends ConnectOptions {
   readonly local?: boolean;
   /** Whether to start a site of its own if none is named and none is running. Default: true. */
   readonly embed?: boolean;
-  /** Hears that a site of its own is started. Default: a line on standard error. */
+  /** Hears that a site of its own is started, or that an audit cannot run. Default: a line on standard error. */
   readonly onNotice?: (message: string) => void;
 }
 
@@ -30,6 +32,7 @@ export interface NodeNet extends Omit<Net, 'close'> {
 }
 
 const timeoutMsDefault = 20_000;
+const printNotice = (message: string) => console.error(`lull: ${message}`);
 
 /** Things to close, in the reverse order of their opening. */
 type Cleanups = (() => Promise<void>)[];
@@ -90,10 +93,20 @@ async function open(
     signal?.removeEventListener('abort', abort);
   });
 
+  let local: Promise<LocalDonors> | undefined;
+  const localDonors = () =>
+    (local ??= import('./local-donors.ts').then(({ LocalDonors }) => new LocalDonors(opened.address, net.self.identity, identity)));
+  const stopAuditing = auditLocally(net, localDonors, options.onNotice ?? printNotice);
+  cleanups.push(async () => {
+    stopAuditing();
+    await local?.then(
+      (donors) => donors.close(!embedded),
+      () => undefined,
+    );
+  });
   if (embedded || options.local === true) {
-    const { LocalDonors, quorumOf } = await import('./local-donors.ts');
-    const donors = new LocalDonors(opened.address, net.self.identity);
-    cleanups.push(() => donors.close(!embedded));
+    const { quorumOf } = await import('./local-donors.ts');
+    const donors = await localDonors();
     // On somebody else's site, a check is meant to be made by somebody else.
     if (embedded) ensureDonors = (spec) => donors.ensure(quorumOf(spec));
     await donors.ensure(1).catch((error: unknown) => {
@@ -111,7 +124,7 @@ async function open(
 
 async function findSite(
   url: string | URL | undefined,
-  { signal, embed = true, onNotice = (message) => console.error(`lull: ${message}`) }: NodeConnectOptions,
+  { signal, embed = true, onNotice = printNotice }: NodeConnectOptions,
   cleanups: Cleanups,
 ): Promise<OpenedSite & { readonly embedded: boolean }> {
   try {

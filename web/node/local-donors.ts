@@ -10,14 +10,16 @@ const unlimitedMiB = 2 ** 30;
 
 /** How many different donors a job needs. */
 export const quorumOf = ({ redundancy = 1 }: Pick<JobSpec, 'redundancy'>): number =>
-  typeof redundancy === 'number' ? Math.min(redundancy, redundancyMax) : 2;
+  typeof redundancy === 'number' ? Math.min(redundancy, redundancyMax) : redundancy === 'audited' ? 1 : 2;
 
 export class LocalDonors {
   readonly #donors: Promise<Donor>[] = [];
+  #auditor: Promise<Donor> | undefined;
 
   constructor(
     private readonly address: SiteAddress,
     private readonly submitter: IdentityId,
+    private readonly secret: string,
   ) {}
 
   /** The first donor takes all cores. Those that a checked job needs in addition share them with it. @throws LullError 'unreachable' */
@@ -29,13 +31,19 @@ export class LocalDonors {
     await Promise.all(this.#donors);
   }
 
+  /** Only the submitter's identity can audit, so this donor has it. @throws LullError 'unreachable' */
+  auditor(): Promise<Donor> {
+    return (this.#auditor ??= Donor.start(this.address, this.#limits(availableParallelism()), undefined, this.secret));
+  }
+
   /** With `handsOver`, unfinished items first go to other donors. */
   async close(handsOver: boolean): Promise<void> {
     const close = async (donor: Donor) => {
       if (handsOver) await donor.handOver(() => undefined).catch(() => undefined);
       await donor.close();
     };
-    await Promise.allSettled(this.#donors.splice(0).map((starting) => starting.then(close)));
+    const all = [...this.#donors.splice(0), ...(this.#auditor ? [this.#auditor] : [])];
+    await Promise.allSettled(all.map((starting) => starting.then(close)));
   }
 
   /** The user has asked for this work, so the limits that spare a volunteer do not apply. */

@@ -238,7 +238,7 @@ export class JobHandle implements Job {
     if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     const bus = this.host.bus();
     const code = new TextDecoder().decode(await bytesOfObject(bus, manifest.reduce));
-    const program = { ...reduceProgram(manifest, code), ...(manifest.v === 3 && { semantics: reduceSemanticsOf(id, manifest) }) };
+    const program = { ...reduceProgram(manifest, code), ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }) };
     return runReduceStep(bus, program, manifest.args, await allValues(this, options.onProgress, this.encodedResults()));
   }
 

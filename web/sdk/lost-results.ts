@@ -26,7 +26,8 @@ export class LostResults {
     // A short outage is forgotten. A long one is not, since the reader will meet more results of the same holders.
     if (unreadable.length === 0)
       for (const [holders, { since, at }] of this.#failing) if (at - since < lostAfterMs) this.#failing.delete(holders);
-    const fresh = unreadable.filter(({ accepted }) => !accepted);
+    // An audit accepts results that nobody has read. Recomputed ones are audited again.
+    const fresh = unreadable.filter(({ accepted }) => !accepted || job.audit !== undefined);
     const invalid = fresh.filter(({ shard }) => shard?.problem === 'invalid');
     const overdue = fresh.length > 0 && !wasStopped(job) && (await hasDonors(bus)) ? fresh.filter((span) => this.#isOverdue(span)) : [];
     const ranges = union([...invalid, ...overdue].map(({ range, shard }) => (shard?.problem === undefined ? range : shard.range)));

@@ -67,3 +67,11 @@ test('a job says so while every donor rejects its manifest, until a current one 
   await group.donate(await group.start('reloaded'));
   await group.clock.until(() => seeded.reason === '', 10_000, 'the reason to clear');
 });
+
+test('a checked job is not downgraded for older tabs, whose rules ban honest donors', async () => {
+  const { group, submitter, donor } = await groupOf(50_000);
+  const lull = lullOf(group, submitter, withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer));
+  const [plain, checked] = await group.clock.finish(Promise.all([lull.submit(spec), lull.submit({ ...spec, redundancy: 2 })]));
+  await group.clock.advance(2_000);
+  expect([plain.reason, checked.reason]).toEqual(['', outdatedDonorsReason]);
+});

@@ -8,7 +8,7 @@ import { preloadedModulesOf } from '../kernel/protocol/layer-modules.ts';
 import type { Bus } from '../kernel/service.ts';
 
 const needsCurrentDonor = ({ manifest, state, away, sharding }: JobSummary) =>
-  manifest.v === 3 && !away && !sharding?.active && (state === 'queued' || state === 'running');
+  manifest.v >= 3 && !away && !sharding?.active && (state === 'queued' || state === 'running');
 
 const needsVersion4 = ({ manifest }: JobSummary) => manifest.v > 3 || preloadedModulesOf(manifest).length > 0;
 

@@ -173,7 +173,7 @@ describe('reading checked results', () => {
     const checked = { how: 'agreed', near: hashOfPacked(rounded(packed(0.3), 1e-9)), range: [0, 1], others };
     world.decide([0, 1], 1, world.blob(0, []));
     Object.assign(world.spans[0]!, stored(world, 666), { checked });
-    const reader = new ResultReader(() => world.bus, someJob, { ...world.manifest, v: 2, close: 1e-9 });
+    const reader = new ResultReader(() => world.bus, someJob, { ...world.manifest, v: 2, redundancy: 2, close: 1e-9 });
     expect((await reader.read(0, 1)).results).toMatchObject([{ value: 0.1 + 0.2, checked: 'agreed' }]);
   });
 });

@@ -12,7 +12,7 @@ import { bufferBytesMax, slowLineMsMax } from '../kernel/limits.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../kernel/protocol/event.ts';
-import { checkingOf, type JobManifest } from '../kernel/protocol/job-manifest.ts';
+import { checkingOf, isAudited, votesByItem, type JobManifest } from '../kernel/protocol/job-manifest.ts';
 import type { Range } from '../kernel/protocol/schemas.ts';
 import type { Bus } from '../kernel/service.ts';
 import { LullError, valueOf } from './errors.ts';
@@ -250,7 +250,9 @@ export class ResultReader {
 
   /** Whoever said this alone may still be caught while the job runs. */
   #mayChange({ checked, shard }: DecidedSpan): boolean {
-    if (shard !== undefined || checked === undefined || checked.unsteady) return false;
+    if (shard !== undefined || checked === undefined) return false;
+    // In older jobs, accepting the event would accept its value.
+    if (checked.unsteady) return !votesByItem(this.manifest);
     // The span may have been replaced, and the job have ended, while its blob was fetched.
     return checked.provisional || (checked.how !== 'agreed' && !this.hasEnded());
   }
@@ -258,7 +260,8 @@ export class ResultReader {
   /** Only the submitter accepts results. If that is refused, nothing is lost: the fold stays as it is, and the next reading asks again. */
   async #accept(spans: readonly DecidedSpan[]): Promise<void> {
     const bus = this.bus();
-    if (bus.self.identity !== this.manifest.submitter) return;
+    // In an audited job, accepting a result says that it has passed.
+    if (bus.self.identity !== this.manifest.submitter || isAudited(this.manifest)) return;
     // A delivery is accepted as a whole, or a large job would fill its root ledger.
     const coalesced = new Map(spans.map((span) => ({ ...span, ...span.shard })).map((span) => [acceptanceKey(span), span]));
     const fresh = [...coalesced.values()].filter(
@@ -267,7 +270,14 @@ export class ResultReader {
     for (let at = 0; at < fresh.length; at += acceptedSpansMax) {
       const some = fresh.slice(at, at + acceptedSpansMax);
       for (const span of some) this.#accepting.add(acceptanceKey(span));
-      const body = { kind: 'accepted' as const, spans: some.map(({ range, event }) => ({ range, event })) };
+      const body = {
+        kind: 'accepted' as const,
+        spans: some.map(({ range, event, checked, shard }) => ({
+          range,
+          event,
+          ...(checked?.unsteady && !shard && { unsteady: true as const }),
+        })),
+      };
       const outcome = await bus.ask(ledgerContract, 'events', 'create', { job: this.job, body });
       if (!outcome.ok) for (const span of some) this.#accepting.delete(acceptanceKey(span));
     }

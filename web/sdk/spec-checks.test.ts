@@ -24,7 +24,7 @@ it.each([
   [{ limits: { cores: 2 } }, 'bad-input', 'Unknown option "limits.cores".'],
   [{ toString: 1 }, 'bad-input', 'Unknown option "toString".'],
   [{ comparator: 'x' }, 'not-built', 'There is no comparator'],
-  [{ redundancy: 9 }, 'bad-input', '"redundancy" must be an integer from 1 to 5, "adaptive" or "intervals", not 9.'],
+  [{ redundancy: 9 }, 'bad-input', '"redundancy" must be an integer from 1 to 5, "adaptive", "intervals" or "audited", not 9.'],
   [{ redundancy: 2, compare: { close: 0 } }, 'bad-input', '"compare.close" must be a number'],
   [{ compare: { close: 1e-9 } }, 'bad-input', 'add the redundancy "adaptive"'],
   [{ redundancy: 'intervals' }, 'bad-input', 'is for compiled programs'],

@@ -14,7 +14,7 @@ export interface Submission extends Pick<JobManifest, Origin | Stored> {
   readonly files: readonly SharedFile[];
   readonly columns: readonly string[] | undefined;
   readonly checking: Checking;
-  /** Older tabs compute only the versions that they know, but only version 3 spreads over several groups. */
+  /** Older tabs compute only the versions that they know, but only version 3 and later spread over several groups. */
   readonly suitsOlderTabs: boolean;
 }
 
@@ -55,11 +55,12 @@ export function toManifest(spec: ResolvedSpec, submission: Submission): JobManif
   const version3 = {
     ...(spec.seed !== undefined && { seed: String(spec.seed) }),
   };
+  // Earlier versions ban honest donors for a flaky function, so a checked job is left to current tabs.
+  if (redundancy !== 1)
+    return { v: 4, ...version1, ...version2, ...version3, ...(spec.wrongMax !== undefined && { wrongMax: spec.wrongMax }) };
   if (runtime !== 'js' || Object.keys(version3).length > 0 || !submission.suitsOlderTabs)
-    return { v: 3, ...version1, ...version2, ...version3 };
-  return redundancy === 1 && Object.keys(version2).length === 0
-    ? { v: 1, ...version1, runtime, redundancy }
-    : { v: 2, ...version1, ...version2 };
+    return { v: 3, ...version1, ...version2, ...version3, redundancy };
+  return Object.keys(version2).length === 0 ? { v: 1, ...version1, runtime, redundancy } : { v: 2, ...version1, ...version2, redundancy };
 }
 
 /** Whether its code saves the state of items: as the job says, else if it mentions that. Stored code says nothing of itself. */

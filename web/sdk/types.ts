@@ -42,9 +42,10 @@ interface Outcome {
   readonly by: readonly string[];
   /**
    * Only in jobs with `redundancy`. 'agreed': everybody in `by` got this result. 'trusted': one donor with a good record did. 'intervals':
-   * another donor repeated samples of it. 'pending': checks that may replace it are still to come. 'disputed': all got different ones.
+   * another donor repeated samples of it. 'audited': it was among results whose random sample passed on the submitter's machine.
+   * 'pending': checks that may replace it are still to come. 'disputed': all got different ones.
    */
-  readonly checked?: 'agreed' | 'trusted' | 'intervals' | 'pending' | 'disputed';
+  readonly checked?: 'agreed' | 'trusted' | 'intervals' | 'audited' | 'pending' | 'disputed';
   readonly tookMs: number;
   /** What `task.log` and `console` wrote while the item ran, one entry per line. Absent if nothing was written. */
   readonly logs?: readonly string[];

@@ -31,6 +31,7 @@ export function sourceBytes(seed: string, job: number, plan: JobPlan): Uint8Arra
 
 /** An item that is run on other bytes than its own has a value that is nobody's. */
 export function scriptOf(jobs: readonly SimJob[], liar?: number): (index: number, span: SandboxSpan, tab: number) => Scripted {
+  const dice = seededRandom('flakes');
   return (index, span, tab) => {
     const bytes = bytesOf(index, span);
     const job = jobs[bytes === undefined ? Math.round(span.offset / 1_000_000) - 1 : bytes[0]!];
@@ -42,7 +43,10 @@ export function scriptOf(jobs: readonly SimJob[], liar?: number): (index: number
     if (plan.hangs.has(index)) return 'hang';
     const ms = plan.itemMs * (0.5 + ((index * 7) % 11) / 10);
     if (plan.throws.has(index)) return { ms, error: messageOf(index) };
-    if (tab === liar && plan.shardable?.redundancy === 2) return { ms, value: 'a lie' };
+    // An adaptive job lets some lies through by design.
+    const redundancy = plan.shardable?.redundancy ?? 1;
+    if (tab === liar && redundancy !== 1 && redundancy !== 'adaptive') return { ms, value: 'a lie' };
+    if (plan.flaky && (plan.flaky.unsteady.has(index) || dice.fraction() < plan.flaky.share)) return { ms, value: dice.fraction() };
     return plan.saves ? chainOf(job, index) : { ms, value: valueOf(job, index) };
   };
 }

@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
 import { bundled } from './bundle.ts';
+import { runAudited, sybils } from './liars/audited-run.ts';
 import { liars } from './liars/liars.ts';
 import { runLiars, type LiarsResult } from './liars/liars-run.ts';
 import { run, type RunResult } from './run.ts';
@@ -22,6 +23,7 @@ const usage = `Simulates groups of tabs under faults.
   --liars      what liars get through, and what checking costs: a table, for one person in five who lies
   --apps       an app under cuts, crashes, moves and upgrades: is what its callers saw linearizable? With --seeds, --first and --plants
   --sharded    jobs that are sharded over several groups, which are cut apart and lost. With --seeds and --first, or --seed
+  --checked    the same for checked and flaky jobs, in one group or several, while any number of tabs crash at once
   --seed S     one run of this seed, told line by line with --trace
   --jobs N     processes (default: one for each core)
 
@@ -43,6 +45,7 @@ const { values } = asGiven(() =>
       plants: { type: 'boolean', default: false },
       apps: { type: 'boolean', default: false },
       sharded: { type: 'boolean', default: false },
+      checked: { type: 'boolean', default: false },
       liars: { type: 'boolean', default: false },
       /** Of the process that started this one: run these and answer line by line. */
       part: { type: 'boolean', default: false },
@@ -191,16 +194,23 @@ async function hunted(seedsMax: number): Promise<number> {
 }
 
 function tellLiars(): void {
-  const [people, parts, share, jobs] = [30, 5_000, 0.2, 4];
+  const [people, parts, share, jobs] = [30, 5_000, 0.2, 1];
   const tell = (name: string, cells: readonly (string | number)[]) =>
-    process.stdout.write(`${name.padEnd(36)}${cells.map((cell) => String(cell).padStart(16)).join('')}\n`);
-  tell('one in five', [`wrong of ${jobs * parts}`, 'price', 'liars caught', 'honest caught', 'jobs ended']);
+    process.stdout.write(`${name.padEnd(40)}${cells.map((cell) => String(cell).padStart(16)).join('')}\n`);
+  tell('adaptive', [`wrong of ${jobs * parts}`, 'price', 'liars caught', 'honest caught', 'jobs done']);
   for (const [name, some] of Object.entries(liars)) {
     const results = Array.from({ length: jobs }, (_, job) =>
       runLiars({ seed: `${name} ${job}`, people, parts, share, liars: some, redundancy: 'adaptive' }),
     );
     const sum = (field: keyof LiarsResult) => results.reduce((total, result) => total + Number(result[field]), 0);
     tell(name, [sum('wrong'), (sum('computed') / jobs / parts).toFixed(2), sum('caught'), sum('innocent'), sum('ended')]);
+  }
+  const audits = 20;
+  tell('audited', ['wrong in a job', 'price', 'jobs done', 'jobs failed']);
+  for (const [name, sybil] of Object.entries(sybils)) {
+    const results = Array.from({ length: audits }, (_, job) => runAudited({ seed: `${name} ${job}`, people, parts, share }, sybil));
+    const sum = (field: keyof LiarsResult) => results.reduce((total, result) => total + Number(result[field]), 0);
+    tell(name, [(sum('wrong') / audits).toFixed(1), (sum('computed') / audits / parts).toFixed(2), sum('ended'), audits - sum('ended')]);
   }
 }
 
@@ -231,9 +241,13 @@ else if (values.help) process.stdout.write(`${usage}\n`);
 else if (values.apps) {
   const { tellApps } = await import('./apps/tell.ts');
   process.exitCode = await tellApps(number('first', 0, 1e9), number('seeds', 1, 1e6), values.plants);
-} else if (values.sharded) {
+} else if (values.sharded || values.checked) {
   const seeds = Array.from({ length: number('seeds', 1, 1e6) }, (_, n) => String(number('first', 0, 1e9) + n));
-  process.exitCode = await reportSeeds(values.seed === undefined ? seeds : [values.seed], values.trace);
+  process.exitCode = await reportSeeds(
+    values.seed === undefined ? seeds : [values.seed],
+    values.trace,
+    values.checked ? 'checked' : 'sharded',
+  );
 } else if (values.groups !== undefined) {
   const [peers, groups, churn] = [number('peers', 10, 100_000), number('groups', 1, 5_000), Number(values.churn)];
   if (!(churn >= 0 && churn <= 1)) throw new RangeError('--churn is a share from 0 to 1.');

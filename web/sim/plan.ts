@@ -64,8 +64,12 @@ export interface JobPlan {
   readonly saves: boolean;
   /** They do so whenever they are asked, and later states hold only what has changed. The first item takes `stoppableItemMs`. */
   readonly stoppable: boolean;
-  /** Makes it a version 3 job, which can be sharded. */
-  readonly shardable?: { readonly redundancy: 1 | 2 };
+  /** Makes it a job of a version that can be sharded. */
+  readonly shardable?:
+    | { readonly v: 3; readonly redundancy: 1 | 2 }
+    | { readonly v: 4; readonly redundancy: 2 | 3 | 'adaptive' | 'audited' };
+  /** This share of all calls returns a value that no other call does, and the `unsteady` items always do. */
+  readonly flaky?: { readonly share: number; readonly unsteady: ReadonlySet<number> };
 }
 
 /** An object that somebody, not always the submitter, puts so that a job runs over it. */

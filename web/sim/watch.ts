@@ -2,7 +2,7 @@
 import type { EventLog } from './event-log.ts';
 
 /** What each says stands in docs/architecture.md, "Invariants". */
-export type Invariant = 'S1' | 'S2' | 'S3' | 'S4' | 'S5' | 'S6' | 'S7' | 'S8' | 'S9' | 'S10' | 'S11' | 'S12' | 'S13' | 'L';
+export type Invariant = 'S1' | 'S2' | 'S3' | 'S4' | 'S5' | 'S6' | 'S7' | 'S8' | 'S9' | 'S10' | 'S11' | 'S12' | 'S13' | 'S14' | 'L';
 
 export interface Violation {
   readonly invariant: Invariant;

@@ -98,7 +98,10 @@ export async function submitJob(world: World, tab: Tab, job: SimJob, source: Sim
       };
       const { shardable } = job.plan;
       const created = await bus.ask(ledgerContract, 'jobs', 'create', {
-        manifest: shardable === undefined ? manifest : { ...manifest, ...shardable, v: 3, itemMs: 2 * stoppableItemMs },
+        manifest:
+          shardable === undefined
+            ? manifest
+            : { ...manifest, ...shardable, ...(shardable.v === 4 && { votes: 2 as const }), itemMs: 2 * stoppableItemMs },
       });
       if (created.ok && created.value.body.acknowledged > 0) {
         const id = created.value.body.job;

@@ -9,7 +9,7 @@ import { when } from '../view/when.ts';
 export function JobFacts({ job, summary, mine }: { job: Job; summary: JobSummary | undefined; mine: boolean }) {
   const now = useWall();
   const endedAt = summary?.endedAt ?? null;
-  const seed = summary?.manifest.v === 3 ? summary.manifest.seed : undefined;
+  const seed = summary !== undefined && 'seed' in summary.manifest ? summary.manifest.seed : undefined;
   return (
     <p className="mute sm job-facts">
       <span>{when(job.createdAt, Math.max(now, job.createdAt))}</span>

@@ -1,6 +1,6 @@
 import { useMemo } from 'react';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
-import { isChecked } from '../../kernel/protocol/job-manifest.ts';
+import { isChecked, isVoted } from '../../kernel/protocol/job-manifest.ts';
 import type { Job, Span } from '../../sdk/types.ts';
 import { GuideStep } from '../guide/guide.tsx';
 import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
@@ -30,6 +30,7 @@ import { Situation } from './situation.tsx';
 import { SourceCard } from './source-card.tsx';
 import { useJob, useOverview } from './use-job.ts';
 import { useStanding } from './use-standing.ts';
+import { AuditCard } from './audit-card.tsx';
 import { ChecksCard } from './checks-card.tsx';
 import { WhereItRuns } from './where-it-runs.tsx';
 import { TimelineCard } from '../timeline/timeline-card.tsx';
@@ -109,8 +110,9 @@ function FoundJob({ job }: { job: Job }) {
   );
   const tiles = picture === null || overview === null ? null : { overview, size: picture };
   const whole = job.state === 'done';
-  // Checks replace results that were shown, so these are read again when somebody is caught, and at the end.
-  const reading = overview?.checks === undefined ? '' : `${overview.caught?.length} ${ended}`;
+  // Checks replace results that were shown, so these are read again when somebody is caught or an audit fails, and at the end.
+  const reading =
+    manifest === undefined || !isChecked(manifest) ? '' : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
   const order = (
     <section className="card stack" aria-label="Items in order">
       <h2>Items, in order</h2>
@@ -153,8 +155,9 @@ function FoundJob({ job }: { job: Job }) {
       {mine ? <GuideStep at={ended ? 'done' : job.progress.committed > 0 && shown?.state === 'running' ? 'running' : 'waiting'} /> : null}
       <Situation job={job} mine={mine} waitsFor={idle ? (standing?.sentence ?? '') : ''} />
       {whole ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
-      <LongItemsCard job={job} standing={standing} mayMove={mine && manifest !== undefined && !isChecked(manifest)} />
+      <LongItemsCard job={job} standing={standing} mayMove={mine && manifest !== undefined && !isVoted(manifest)} />
       {overview === null || manifest === undefined ? null : <ChecksCard job={job} manifest={manifest} overview={overview} own={own} />}
+      {summary === undefined ? null : <AuditCard summary={summary} />}
       {mine && job.open && job.state !== 'uploading' ? <MoreInput job={job} /> : null}
       {picture === null && job.hasReduce && whole ? <ReducedCard job={job} mine={mine} /> : null}
       {tiles === null && whole ? null : (

@@ -32,6 +32,7 @@ const checkedWords = {
   agreed: 'They got the same result.',
   trusted: 'Believed for this donor’s good record.',
   intervals: 'Its end and a sample of its intervals were repeated.',
+  audited: 'A random sample of the results passed on the submitter’s own machine.',
   pending: 'Checks may still replace this result.',
   disputed: 'Every donor got another result.',
 } as const;

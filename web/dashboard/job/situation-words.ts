@@ -1,4 +1,5 @@
 // What a job that is under way waits for, in a sentence, and what its person can do about it. Pure.
+import { auditReason } from '../../kernel/lib/audit-reason.ts';
 import type { Job } from '../../sdk/types.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
@@ -44,9 +45,11 @@ export const mayInsist = ({ donating, reasons, limits }: Pick<ResourceState, 'do
 /** null where there is nothing to say. */
 export function waitingOf({ job, mine, left, resources, donors, hasOtherGroups, behind, waitsFor }: WaitingFacts): Waiting | null {
   const own = job.reason === '' || (job.open && left === 0) ? null : { words: job.reason, wayOut: null };
-  if (job.state === 'paused' || left === 0 || resources === null) return own;
+  const awaitsAudit = mine && job.reason === auditReason;
+  if (job.state === 'paused' || (left === 0 && !awaitsAudit) || resources === null) return own;
   const { donating, reason } = resources;
   const wayOut: WayOut = donating ? (mine && mayInsist(resources) ? 'anyway' : null) : reason.code === 'other-tab' ? null : 'donate';
+  if (awaitsAudit) return { words: 'Before you get the results, this machine has to recompute a random sample of them.', wayOut };
   const lacksDonor = job.reason === noIdleDonorReason || job.reason.startsWith(noDonorRunningReason);
   // Of its own group the page knows more than the job's reason says; of other groups it knows less.
   const isGeneral = ['', noDonorReason, noDonorRunningReason].includes(job.reason) || (lacksDonor && !hasOtherGroups);

@@ -2,17 +2,18 @@
 import * as v from 'valibot';
 import { descriptorOf, type Runtime } from '../../api/runtimes.ts';
 import { closeMax, closeMin } from '../../kernel/lib/rounded.ts';
-import { comparatorCharsMax } from '../../kernel/limits.ts';
+import { comparatorCharsMax, wrongMaxDefault } from '../../kernel/limits.ts';
 import type { Checking, JobManifest } from '../../kernel/protocol/job-manifest.ts';
 import type { JobSpec } from '../../sdk/types.ts';
 import { moduleProblem } from './code-problems.ts';
 import type { Draft } from './draft.ts';
 
 export const checkingSchema = v.strictObject({
-  method: v.picklist(['adaptive', 'intervals', '2', '3', '4', '5']),
+  method: v.picklist(['adaptive', 'intervals', 'audited', '2', '3', '4', '5']),
   compare: v.picklist(['exact', 'close', 'sameEngine', 'module']),
   close: v.string(),
   module: v.string(),
+  wrongMax: v.optional(v.string()),
 });
 export type CheckingDraft = v.InferOutput<typeof checkingSchema>;
 
@@ -29,16 +30,24 @@ export const offersIntervals = (runtime: Runtime): boolean => descriptorOf(runti
 /** Intervals may have been chosen while the draft was a compiled program. */
 export function redundancyOf({ checking: { method }, runtime }: Draft): JobManifest['redundancy'] {
   if (method === 'intervals') return offersIntervals(runtime) ? method : 'adaptive';
-  return method === 'adaptive' ? method : Number(method);
+  return method === 'adaptive' || method === 'audited' ? method : Number(method);
 }
 
-export function checkingOptions(draft: Draft): Pick<JobSpec, 'redundancy' | 'compare'> {
+/** A module may have been chosen before the audit was, which cannot use one. */
+export const comparisonOf = ({ method, compare }: CheckingDraft): CheckingDraft['compare'] =>
+  method === 'audited' && compare === 'module' ? 'exact' : compare;
+
+export const wrongMaxOf = ({ wrongMax }: CheckingDraft): number => Number(wrongMax ?? wrongMaxDefault);
+
+export function checkingOptions(draft: Draft): Pick<JobSpec, 'redundancy' | 'wrongMax' | 'compare'> {
   if (!draft.checked) return {};
   const redundancy = redundancyOf(draft);
-  const { compare, close, module } = draft.checking;
-  if (redundancy === 'intervals' || compare === 'exact') return { redundancy };
+  const { close, module } = draft.checking;
+  const compare = comparisonOf(draft.checking);
+  const method = { redundancy, ...(redundancy === 'audited' && { wrongMax: wrongMaxOf(draft.checking) }) };
+  if (redundancy === 'intervals' || compare === 'exact') return method;
   const ways = { close: { close: Number(close) }, module: { module }, sameEngine: { sameEngine: true } } as const;
-  return { redundancy, compare: ways[compare] };
+  return { ...method, compare: ways[compare] };
 }
 
 export function comparisonProblem(draft: Draft): string | null {
@@ -56,12 +65,14 @@ export function checkingOfJob({
   close,
   comparator,
   math,
-}: Checking & Partial<Pick<JobManifest, 'redundancy'>>): CheckingDraft {
+  wrongMax,
+}: Checking & Partial<Pick<JobManifest, 'redundancy'>> & { readonly wrongMax?: number | undefined }): CheckingDraft {
   return {
     ...usualChecking,
     ...(redundancy !== 1 && { method: String(redundancy) as CheckingDraft['method'] }),
     ...(close !== undefined && { compare: 'close', close: String(close) }),
     ...(comparator !== undefined && { compare: 'module', module: comparator }),
+    ...(wrongMax !== undefined && { wrongMax: String(wrongMax) }),
     ...(math !== undefined && { compare: 'sameEngine' }),
   };
 }

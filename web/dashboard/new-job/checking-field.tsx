@@ -2,8 +2,8 @@
 import { useEffect, useState } from 'react';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { membersMet } from '../snapshots.ts';
-import { offersIntervals, redundancyOf, type CheckingDraft } from './checking-draft.ts';
-import { checkingWords } from './checking-words.ts';
+import { comparisonOf, offersIntervals, redundancyOf, wrongMaxOf, type CheckingDraft } from './checking-draft.ts';
+import { checkingWords, percentOf, recommendsAudit } from './checking-words.ts';
 import { codeOf, type Draft } from './draft.ts';
 import { checkInput, isBlank } from './input-draft.ts';
 import type { Tried } from './trials.ts';
@@ -23,6 +23,9 @@ interface Props {
 
 export function CheckingField({ trial, ...props }: Props & { readonly trial: Trial | undefined }) {
   const { draft, onChange } = props;
+  const current = trial !== undefined && codeOf(trial.draft) === codeOf(draft) ? trial : undefined;
+  const items = itemsOf(draft) || (current?.items ?? 0);
+  const isAudited = draft.checked && redundancyOf(draft) === 'audited';
   return (
     <div className="check">
       <input
@@ -34,14 +37,21 @@ export function CheckingField({ trial, ...props }: Props & { readonly trial: Tri
       />
       <label htmlFor="job-checked">Check the results</label>
       <span id="job-checked-hint" className="hint">
-        {draft.checked ? <Price draft={draft} trial={trial} /> : 'Each item is computed once, and whoever does it is believed.'}
+        {draft.checked ? (
+          <Price draft={draft} trial={current} items={items} />
+        ) : (
+          'Each item is computed once, and whoever does it is believed.'
+        )}
+        {recommendsAudit(items) && !isAudited
+          ? ' For thousands of items an audit is recommended: it costs little, and holds however many donors lie.'
+          : null}
       </span>
       {draft.checked ? <Choices {...props} /> : null}
     </div>
   );
 }
 
-function Price({ draft, trial }: { draft: Draft; trial: Trial | undefined }) {
+function Price({ draft, trial, items }: { draft: Draft; trial: Trial | undefined; items: number }) {
   const { lull, trials } = useDeps();
   const [trusted, setTrusted] = useState<readonly string[]>([]);
   useEffect(() => {
@@ -50,20 +60,24 @@ function Price({ draft, trial }: { draft: Draft; trial: Trial | undefined }) {
   }, [lull, trials]);
   const members = useSnapshot(membersMet) ?? [];
   const donors = new Set<string>(members.filter(({ offer }) => offer !== null && offer.state !== 'off').map(({ identity }) => identity));
-  const current = trial !== undefined && codeOf(trial.draft) === codeOf(draft) ? trial : undefined;
-  const times = current?.tried.items.filter(({ error }) => error === null).map(({ tookMs }) => tookMs) ?? [];
-  return checkingWords(redundancyOf(draft), {
-    people: donors.size,
-    known: new Set(trusted.filter((identity) => donors.has(identity))).size,
-    items: itemsOf(draft) || (current?.items ?? 0),
-    itemMs: times.length === 0 ? undefined : times.reduce((sum, ms) => sum + ms) / times.length,
-  });
+  const times = trial?.tried.items.filter(({ error }) => error === null).map(({ tookMs }) => tookMs) ?? [];
+  return checkingWords(
+    redundancyOf(draft),
+    {
+      people: donors.size,
+      known: new Set(trusted.filter((identity) => donors.has(identity))).size,
+      items,
+      itemMs: times.length === 0 ? undefined : times.reduce((sum, ms) => sum + ms) / times.length,
+    },
+    wrongMaxOf(draft.checking),
+  );
 }
 
 function Choices({ draft, problem, onChange }: Props) {
   const { checking } = draft;
   const redundancy = redundancyOf(draft);
-  const compare = redundancy === 'intervals' ? undefined : checking.compare;
+  const compare = redundancy === 'intervals' ? undefined : comparisonOf(checking);
+  const wrongMax = wrongMaxOf(checking);
   const bound = (key: keyof CheckingDraft) => ({
     id: `job-checking-${key}`,
     value: checking[key],
@@ -76,6 +90,7 @@ function Choices({ draft, problem, onChange }: Props) {
         <label htmlFor="job-checking-method">Checked by</label>
         <select {...bound('method')} value={redundancy}>
           <option value="adaptive">pairs, then spot checks</option>
+          <option value="audited">an audit on my machine</option>
           {[2, 3, 4, 5].map((people) => (
             <option key={people} value={people}>
               {people} donors for every item
@@ -84,14 +99,26 @@ function Choices({ draft, problem, onChange }: Props) {
           {offersIntervals(draft.runtime) ? <option value="intervals">intervals of long items</option> : null}
         </select>
       </div>
+      {redundancy === 'audited' ? (
+        <div className="field">
+          <label htmlFor="job-checking-wrongMax">Detects</label>
+          <select {...bound('wrongMax')} value={wrongMax}>
+            {[...new Set([0.05, 0.01, 0.001, wrongMax])].map((share) => (
+              <option key={share} value={share}>
+                {percentOf(share)} wrong results
+              </option>
+            ))}
+          </select>
+        </div>
+      ) : null}
       {compare === undefined ? null : (
         <div className="field">
           <label htmlFor="job-checking-compare">Results agree if</label>
-          <select {...bound('compare')}>
+          <select {...bound('compare')} value={compare}>
             <option value="exact">they are equal</option>
             <option value="sameEngine">equal, on one engine only</option>
             <option value="close">their numbers are close</option>
-            <option value="module">my function says so</option>
+            {redundancy === 'audited' ? null : <option value="module">my function says so</option>}
           </select>
           {compare === 'close' ? <input type="text" aria-label="Tolerance" autoComplete="off" {...bound('close')} {...typed} /> : null}
           {compare === 'module' ? (

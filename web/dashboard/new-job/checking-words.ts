@@ -1,3 +1,5 @@
+import { auditSampleSize } from '../../kernel/lib/audit-sample.ts';
+import { wrongMaxDefault } from '../../kernel/limits.ts';
 import { quorumOf, type JobManifest } from '../../kernel/protocol/job-manifest.ts';
 import { count, duration } from '../view/format.ts';
 import { adaptivePrice, intervalsPrice, type Forecast } from './checking-price.ts';
@@ -6,7 +8,8 @@ const exampleItemMs = 120_000;
 const league = 'Donors who work together can get wrong results through.';
 
 /** The price and the bound, in sentences. */
-export function checkingWords(redundancy: JobManifest['redundancy'], forecast: Forecast): string {
+export function checkingWords(redundancy: JobManifest['redundancy'], forecast: Forecast, wrongMax = wrongMaxDefault): string {
+  if (redundancy === 'audited') return auditWords(forecast, wrongMax);
   const { people } = forecast;
   const needed = quorumOf({ redundancy });
   if (people < needed)
@@ -14,6 +17,26 @@ export function checkingWords(redundancy: JobManifest['redundancy'], forecast: F
   if (redundancy === 'intervals') return intervalsWords(forecast);
   if (redundancy === 'adaptive') return `${recordWords(forecast)} ${adaptiveWords(forecast)} ${league}`;
   return `Each item is computed ${times(needed)}. A wrong result takes ${needed} donors who work together.`;
+}
+
+/** From this many items on, an audit is cheaper than pairs of donors. */
+const auditItemsMin = 2_000;
+
+export const recommendsAudit = (items: number): boolean => items >= auditItemsMin;
+
+export const percentOf = (share: number): string => `${Number((100 * share).toPrecision(3))} %`;
+
+function auditWords({ items, itemMs }: Forecast, wrongMax: number): string {
+  const sample = auditSampleSize(0, wrongMax);
+  const time = itemMs === undefined ? '' : `, about ${duration(Math.min(sample, items || sample) * itemMs)} on one core`;
+  const needs = 'Results arrive after that, and this tab must be computing.';
+  if (items > 0 && items <= sample)
+    return `Your own machine recomputes all of them${time}, so donors save you nothing on a job this small. ${needs}`;
+  const price = items === 0 ? '' : ` Each item is computed ${times(1 + sample / items, 2)} on average.`;
+  return (
+    `Your own machine recomputes ${count(sample)} random items${time}.${price} ` +
+    `A job with ${percentOf(wrongMax)} wrong results passes less than 1 time in 20, however many donors lie. ${needs}`
+  );
 }
 
 const times = (computations: number, digits = 1): string => {

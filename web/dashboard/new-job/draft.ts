@@ -93,7 +93,7 @@ export type Checked =
       readonly ok: true;
       readonly inputs: ReadyInputs;
       readonly args: unknown;
-      readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy' | 'compare' | 'seed'>;
+      readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy' | 'wrongMax' | 'compare' | 'seed'>;
       /** From the submission on; null for as long as usual. */
       readonly keepMs: number | null;
     }

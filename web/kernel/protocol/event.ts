@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import {
   actorsPerJobMax,
+  auditExcludedMax,
   eventBytesMax,
   eventsAheadMax,
   itemAttemptsMax,
@@ -28,6 +29,7 @@ import {
   text,
 } from './schemas.ts';
 import { jobInputSchema } from './job-manifest.ts';
+import { laneSchema } from './lane.ts';
 import { layerSchema, layersMax } from './layers.ts';
 import { deliverySchema, gapsSchema, homesSchema, leaseFields, shardRangesSchema } from './shard.ts';
 
@@ -45,6 +47,19 @@ export const sealsNamedMax = 16;
 export const problemCharsMax = 300;
 
 export const aboutPart = { part: v.optional(eventIdSchema), range: rangeSchema, round: natural };
+
+/** The state of a job's audit, as its submitter has recorded it (rule 17). */
+export const auditStateSchema = v.strictObject({
+  /** Samples with a mismatch since the last one that passed. */
+  failedSamples: natural,
+  /** Donors whose results were voided. They get no more of the job's parts. */
+  excluded: listOf(identityIdSchema, auditExcludedMax),
+  /** The item of the latest mismatch. */
+  mismatch: v.optional(natural),
+  /** The job has failed its audit. */
+  abandoned: v.optional(v.literal(true)),
+});
+export type AuditState = v.InferOutput<typeof auditStateSchema>;
 
 export const eventBodySchema = v.variant('kind', [
   /**
@@ -77,13 +92,22 @@ export const eventBodySchema = v.variant('kind', [
     opens: v.optional(v.strictObject({ salt: bytes(sealSaltBytes), seals: listOf(eventIdSchema, sealsNamedMax) })),
     /** With 'intervals': the author went on from states of somebody else, and has checked only samples of them. */
     resumed: v.optional(v.literal(true)),
-    /** Makes it a delivery (rule 13): `result` is a bundle whose signed events decide `range`, except for `gaps`. */
-    shard: v.optional(v.strictObject({ lease: eventIdSchema, gaps: gapsSchema, groups: deliverySchema.entries.groups })),
+    /** Present if the author went on from checkpoints of others. */
+    lane: v.optional(laneSchema),
+    /**
+     * Makes it a delivery (rule 13): `result` is a bundle whose signed events decide `range`, except for `gaps`. `unsteady`: the failed
+     * items on which donors could not agree.
+     */
+    shard: v.optional(
+      v.strictObject({ lease: eventIdSchema, gaps: gapsSchema, groups: deliverySchema.entries.groups, unsteady: v.optional(gapsSchema) }),
+    ),
   }),
   /**
    * The author has computed these items, and keeps the answer until enough others have as well. So nobody can copy it. `seal`: lib/seal.ts.
    */
   v.strictObject({ kind: v.literal('sealed'), ...aboutPart, seal: hashSchema }),
+  /** The answers to this part reach no quorum, and the author sees no further donor who could break the tie. */
+  v.strictObject({ kind: v.literal('tied'), ...aboutPart }),
   /** What the job's comparator says of the author's own answer and the one with `resultHash`. `problem`: it failed to say anything. */
   v.strictObject({
     kind: v.literal('compared'),
@@ -109,10 +133,10 @@ export const eventBodySchema = v.variant('kind', [
   v.strictObject({ kind: v.literal('unloadable'), message: text(2_000) }),
   /** A donor came back to the machine while this item was running, after this long. */
   v.strictObject({ kind: v.literal('interrupted'), item: natural, round: natural, ranMs: amount }),
-  /** The submitter has accepted these results, so they never change again. */
+  /** The submitter has accepted these results, so they never change again. `unsteady`: as failures, whatever the event says. */
   v.strictObject({
     kind: v.literal('accepted'),
-    spans: listOf(v.strictObject({ range: rangeSchema, event: eventIdSchema }), acceptedSpansMax),
+    spans: listOf(v.strictObject({ range: rangeSchema, event: eventIdSchema, unsteady: v.optional(v.literal(true)) }), acceptedSpansMax),
   }),
   /** The home group leases a shard, or takes items of it back (rule 13). */
   v.strictObject({ kind: v.literal('leased'), ...leaseFields }),
@@ -148,6 +172,7 @@ export const eventBodySchema = v.variant('kind', [
     append: v.optional(v.strictObject({ after: v.nullable(eventIdSchema), first: natural, input: jobInputSchema })),
     /** What stands between the job's programs and their machine from now on, also of items that run. Only for a job that has such a list. */
     layers: v.optional(listOf(layerSchema, layersMax)),
+    audit: v.optional(auditStateSchema),
     /** The job takes no more input behind the append `after`. */
     close: v.optional(v.strictObject({ after: v.nullable(eventIdSchema) })),
   }),

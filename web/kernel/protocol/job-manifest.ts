@@ -17,6 +17,8 @@ import {
   sharedFilesMax,
   tableColumnCharsMax,
   tableColumnsMax,
+  wrongMaxDefault,
+  wrongMaxRange,
 } from '../limits.ts';
 import { closeMax, closeMin } from '../lib/rounded.ts';
 import { runtimes } from '../lib/runtimes.ts';
@@ -145,6 +147,12 @@ const version2Fields = {
   layers: v.optional(listOf(layerSchema, layersMax)),
 };
 
+const version3Fields = {
+  ...version2Fields,
+  /** Replaces the job's id and creation time as the origin of its random numbers and clock. An integer is stored in decimal. */
+  seed: v.optional(v.pipe(text(seedCharsMax), v.minLength(1))),
+};
+
 /**
  * Tabs refuse a manifest with a version or fields that they do not know, and leave the job to others. So new fields, and whatever changes a
  * donor's answer, need a new version.
@@ -152,11 +160,13 @@ const version2Fields = {
 export const jobManifestSchema = v.variant('v', [
   v.strictObject({ v: v.literal(1), ...fieldsWith(v.literal('js'), v.literal(1)) }),
   v.strictObject({ v: v.literal(2), ...version2Fields }),
+  v.strictObject({ v: v.literal(3), ...version3Fields }),
   v.strictObject({
-    v: v.literal(3),
-    ...version2Fields,
-    /** Replaces the job's id and creation time as the origin of its random numbers and clock. An integer is stored in decimal. */
-    seed: v.optional(v.pipe(text(seedCharsMax), v.minLength(1))),
+    v: v.literal(4),
+    ...version3Fields,
+    redundancy: v.union([redundancySchema, v.literal('audited')]),
+    /** With 'audited': the share of wrong results that the audit must detect. Absent: `wrongMaxDefault`. */
+    wrongMax: v.optional(v.pipe(v.number(), v.minValue(wrongMaxRange[0]), v.maxValue(wrongMaxRange[1]))),
   }),
 ]);
 export type JobManifest = v.InferOutput<typeof jobManifestSchema>;
@@ -169,10 +179,25 @@ export const sharedFilesOf = (manifest: JobManifest): readonly SharedFile[] => (
 export const isStoppableWith = (shared: readonly Pick<SharedFile, 'role'>[] = []): boolean =>
   shared.some(({ role }) => role === 'stoppable');
 
-/** Whether answers are checked against each other. */
+/** Whether results are checked, by votes or by an audit. */
 export const isChecked = ({ redundancy }: Pick<JobManifest, 'redundancy'>): boolean => redundancy !== 1;
 
-export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): number => (typeof redundancy === 'number' ? redundancy : 2);
+export const isAudited = ({ redundancy }: Pick<JobManifest, 'redundancy'>): boolean => redundancy === 'audited';
+
+export const wrongMaxOf = (manifest: JobManifest): number => (manifest.v === 4 ? manifest.wrongMax : undefined) ?? wrongMaxDefault;
+
+export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): number =>
+  typeof redundancy === 'number' ? redundancy : redundancy === 'audited' ? 1 : 2;
+
+/** Whether donors' answers are checked against each other. */
+export const isVoted = (manifest: Pick<JobManifest, 'redundancy'>): boolean => quorumOf(manifest) > 1;
+
+/** Before version 4, a disputed part fails as a whole, and one lost vote bans a donor. */
+export const votesByItem = (manifest: JobManifest): boolean => manifest.v >= 4 && isVoted(manifest);
+
+/** Whether a long item's copies run in lanes, which any donor may resume (rule 14). */
+export const hasLanes = (manifest: JobManifest): boolean =>
+  votesByItem(manifest) && hasCheckpoints(manifest) && manifest.redundancy !== 'intervals';
 
 export type Checking = Pick<Extract<JobManifest, { v: 2 }>, 'close' | 'comparator' | 'math' | 'votes' | 'known'>;
 export const checkingOf = (manifest: JobManifest): Checking => (manifest.v !== 1 ? manifest : {});

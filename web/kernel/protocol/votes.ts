@@ -1,6 +1,7 @@
 // What the ledger tells its own tab about a job whose answers are checked (rule 14).
 import * as v from 'valibot';
 import { aboutPart, problemCharsMax } from './event.ts';
+import { laneSchema } from './lane.ts';
 import { amount, eventIdSchema, hashSchema, identityIdSchema, listOf, natural, objectIdSchema, positive, text } from './schemas.ts';
 
 /** How many people one answer lists for a part. */
@@ -15,6 +16,10 @@ export const saidSchema = v.strictObject({
   disputed: v.boolean(),
   /** Enough people have computed it, and are still opening or comparing their answers. */
   settling: v.boolean(),
+  /** It is a piece of a larger part on which donors could not agree. */
+  split: v.optional(v.literal(true)),
+  /** Lanes of several authors that have reached an answer. Their last authors are not among `answered`. */
+  lanes: v.optional(listOf(laneSchema, saidMax)),
 });
 export type Said = v.InferOutput<typeof saidSchema>;
 

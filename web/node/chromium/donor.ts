@@ -4,6 +4,7 @@ import { defaultLimits } from '../../kernel/protocol/default-limits.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Limits } from '../../sdk/types.ts';
 import { linkOf, type SiteAddress } from '../site.ts';
+import { adoptIdentity } from './identity.ts';
 import { followInvite } from './invite.ts';
 import { donate, Profile } from './profile.ts';
 import { argsFor } from './site-args.ts';
@@ -15,11 +16,12 @@ export class Donor {
     readonly name: string,
   ) {}
 
-  /** Without a `folder`, its identity and data end with it. @throws LullError 'unreachable' */
-  static async start(address: SiteAddress, limits: Partial<Limits>, folder?: string): Promise<Donor> {
+  /** Without a `folder`, its identity and data end with it. With a `secret`, it has that identity. @throws LullError 'unreachable' */
+  static async start(address: SiteAddress, limits: Partial<Limits>, folder?: string, secret?: string): Promise<Donor> {
     let profile: Profile | undefined;
     try {
       profile = await Profile.open({ extraArgs: argsFor(address), leavesSignals: true, folder });
+      if (secret !== undefined) await adoptIdentity(profile, address.origin, secret);
       const page = address.networkKey === null ? await profile.tab(address.origin) : await followInvite(profile, linkOf(address));
       await donate(page, { ...(await initialLimits(page)), ...limits });
       return new Donor(profile, page, await page.evaluate(() => globalThis.lull.self.name));
@@ -28,6 +30,11 @@ export class Donor {
       const [why] = (error instanceof Error ? error.message : String(error)).split('\n');
       throw new LullError('unreachable', `No donor could be started at ${address.origin}: ${why}`);
     }
+  }
+
+  /** Makes it keep up with a job whose home is another group. */
+  async follow(job: string): Promise<void> {
+    await this.page.evaluate(async (id) => void (await globalThis.lull.find(id)), job);
   }
 
   /** Stops donating, and waits until others have what long items have reached here. `onWait` is called if that takes a while. */

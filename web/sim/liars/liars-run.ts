@@ -55,7 +55,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   let computations = 0;
   let innocent = 0;
   let caught = 0;
-  const fold = new JobFold({ ...manifestOf(parts), v: 2, votes: 2, redundancy } as JobManifest);
+  const fold = new JobFold({ ...manifestOf(parts), v: 4, votes: 2, redundancy } as JobManifest);
   const friends = new Set<string>();
   const arrive = (number: number, liar: Liar | undefined, lives = liar?.comesBack ?? 0): Person => {
     const identity = someIdentity(++identities);
@@ -116,7 +116,8 @@ export function runLiars(options: LiarsOptions): LiarsResult {
     const mine: { part: number; said: Said | undefined }[] = [];
     for (const { range, said } of open) {
       const taken =
-        said?.answered.includes(person.identity) === true || said?.seals.some(({ identity }) => identity === person.identity) === true;
+        said?.answered.includes(person.identity) === true ||
+        sealedOf.get(range[0])?.some(({ identity }) => identity === person.identity) === true;
       for (let part = range[0]; part < range[1] && !taken && mine.length < 2 * count; part++) mine.push({ part, said });
     }
     const next = mine[Math.floor(chance() * mine.length)];
@@ -132,7 +133,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
       for (const one of [person, partner]) seal(one, part, resultHash);
       return true;
     }
-    const known = fold.votes!.standing(person.identity).known;
+    const { known } = fold.votes!.standing(person.identity);
     const waiting = said?.seals.some(({ identity }) => !said.answered.includes(identity)) === true;
     if (said?.disputed !== true && (!known || waiting)) {
       seal(person, part, resultHash);

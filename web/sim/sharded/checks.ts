@@ -1,11 +1,13 @@
 // The invariants of sharded jobs. Results are read through the public API, which resolves bundles and has lost results recomputed.
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { quorumOf } from '../../kernel/protocol/job-manifest.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
 import type { Result } from '../../sdk/types.ts';
 import { leftOver, summaryOf, until } from '../checks.ts';
 import { valueOf } from '../items.ts';
 import { checkShown, type SimJob } from '../work.ts';
 import type { Process, World } from '../world.ts';
+import { isNondeterministic } from './checked-plan.ts';
 
 const retryMs = 3_000;
 const readMsMax = 240_000;
@@ -14,10 +16,15 @@ const cleanUpMsMax = 120_000;
 function checkResult({ violations }: World, job: SimJob, result: Result): void {
   const { index, by } = result;
   const item = `item ${index} of job ${job.number}`;
+  const { flaky, shardable } = job.plan;
+  // An item may fail if it is flaky, or if only the liar and one other donor are there. The submitter's own flake is final.
+  if (shardable?.v === 4 && result.checked === 'disputed' && 'error' in result) return;
+  if (flaky !== undefined && result.checked === 'trusted') return;
   const actual = 'error' in result ? result.error.message : result.value;
   const expected = job.plan.throws.has(index) ? `item ${index} throws` : valueOf(job, index);
   if (actual !== expected) violations.add('S1', `${item} is "${String(actual)}" instead of "${expected}"`);
-  if (new Set(by).size < job.plan.shardable!.redundancy) violations.add('S2', `${item} was decided by too few identities`);
+  if (new Set(by).size < quorumOf(shardable!) && result.checked !== 'trusted')
+    violations.add('S2', `${item} was decided by too few identities`);
 }
 
 /** Reads and checks a job's results in order, as they arrive. */
@@ -36,7 +43,7 @@ export class Reader {
   async #run(): Promise<void> {
     const { world, process, job } = this;
     const lull = lullOf(process, { name: process.kernel.self.peer, kernel: process.kernel });
-    while (!job.cancelAsked) {
+    while (!job.cancelAsked && !isNondeterministic(job.plan)) {
       try {
         let next = 0;
         for await (const result of await lull.find(job.id!)) {
@@ -83,13 +90,26 @@ export async function checkReadable(world: World, jobs: readonly SimJob[]): Prom
   return read([...onePerGroup.values()].flatMap((process) => kept.map((job) => new Reader(world, process, job))));
 }
 
+/** S14: nobody but the liar is caught. */
+export async function checkAccusations(world: World, jobs: readonly SimJob[], liar: number): Promise<void> {
+  for (const job of jobs.filter(({ plan }) => plan.shardable?.v === 4)) {
+    const caught = (await summaryOf(world.tabs[job.plan.submitter]!.process!, job.id!))?.caught ?? [];
+    for (const { number, process } of world.live)
+      if (number !== liar && caught.includes(process!.kernel.self.identity))
+        world.violations.add('S14', `honest tab ${number} is caught in job ${job.number}`);
+  }
+}
+
+const hasEndedRightly = ({ plan }: SimJob, { state, reason }: JobSummary): boolean =>
+  isNondeterministic(plan) ? state === 'failed' && reason.includes('nondeterministic') : state === 'done';
+
 /** L: no home goes on with a job that has ended. S11: no shard, record or lock of it remains. */
 export async function checkCleanUp(world: World, jobs: readonly SimJob[]): Promise<void> {
   await until(world, cleanUpMsMax, 'every home knows the end', async () => {
     for (const { number, process } of world.live)
       for (const job of jobs) {
         const summary = await summaryOf(process!, job.id!);
-        if (summary === undefined || summary.away || summary.state === 'done') continue;
+        if (summary === undefined || summary.away || hasEndedRightly(job, summary)) continue;
         if (!(job.cancelAsked && summary.state === 'cancelled')) return `job ${job.number} is ${summary.state} in tab ${number}`;
       }
     return undefined;

@@ -11,6 +11,8 @@ export interface ShardedPlan extends Plan {
   readonly groupFaults: readonly (readonly [atMs: number, fault: GroupFault])[];
   /** This tab returns wrong values for checked jobs. */
   readonly liar: number;
+  /** What else the run covers. */
+  readonly labels?: readonly string[];
 }
 
 const kinds = ['plain', 'checked', 'checkpoints', 'open'] as const;
@@ -23,12 +25,14 @@ const calmMs = 100_000;
 export const kindOf = ({ saves, appends, shardable }: JobPlan): (typeof kinds)[number] =>
   saves ? 'checkpoints' : appends.length > 0 ? 'open' : shardable?.redundancy === 2 ? 'checked' : 'plain';
 
-export function shardedPlanOf(seed: string): ShardedPlan {
+export function shardedPlanOf(seed: string, shape?: readonly [groups: number, groupSize: number]): ShardedPlan {
   const draw = new Draw(`sharded ${seed}`);
-  const [groups, groupSize] = draw.pick([
-    [3, 4],
-    [4, 3],
-  ] as const);
+  const [groups, groupSize] =
+    shape ??
+    draw.pick([
+      [3, 4],
+      [4, 3],
+    ] as const);
   const peers = groups * groupSize;
   const base = planOf(seed, peers);
   const anyTab = () => draw.int(0, peers - 1);
@@ -47,7 +51,7 @@ export function shardedPlanOf(seed: string): ShardedPlan {
       hangs: new Set(),
       source: job.source && { ...job.source, itemBytes: 100 },
       saves: kind === 'checkpoints',
-      shardable: { redundancy },
+      shardable: { v: 3, redundancy },
     };
   });
   const groupFaults: [number, GroupFault][] = [];

@@ -23,7 +23,7 @@ function smallPlan(groupSize: number, job: Partial<JobPlan> = {}): ShardedPlan {
     ...base,
     groupSize,
     tabs: base.tabs.slice(0, 2 * groupSize).map((tab, number) => ({ ...tab, startMs: 200 * number, cores: 1, donates: true })),
-    jobs: [{ ...base.jobs[0]!, ...plain, shardable: { redundancy: 1 }, ...job }],
+    jobs: [{ ...base.jobs[0]!, ...plain, shardable: { v: 3, redundancy: 1 }, ...job }],
     faults: [],
     groupFaults: [],
     liar: groupSize,
@@ -33,7 +33,7 @@ function smallPlan(groupSize: number, job: Partial<JobPlan> = {}): ShardedPlan {
 
 const plans = {
   plain: smallPlan(2),
-  checked: smallPlan(3, { shardable: { redundancy: 2 } }),
+  checked: smallPlan(3, { shardable: { v: 3, redundancy: 2 } }),
   // Items with checkpoints are never repeated speculatively, so only the expiry of their lease frees them.
   groupLost: { ...smallPlan(2, { saves: true, items: 6, itemMs: 25_000 }), groupFaults: [[20_000, { kind: 'group lost', tab: 2 }]] },
 } satisfies Record<string, ShardedPlan>;

@@ -1,4 +1,5 @@
 // Runs sharded jobs on several groups of whole kernels through the faults of a plan, and checks the invariants.
+import { quorumOf } from '../../kernel/protocol/job-manifest.ts';
 import { finished, summaryOf } from '../checks.ts';
 import { Draw } from '../draw.ts';
 import { Faults } from '../faults.ts';
@@ -8,7 +9,7 @@ import { checkUsage } from '../usage-check.ts';
 import type { Violation } from '../watch.ts';
 import { appendRest, putSource, submitJob, type SimJob } from '../work.ts';
 import { World, type Process, type WorldOptions } from '../world.ts';
-import { checkAccepted, checkCleanUp, checkReadable, Reader } from './checks.ts';
+import { checkAccepted, checkAccusations, checkCleanUp, checkReadable, Reader } from './checks.ts';
 import { kindOf, shardedPlanOf, type GroupFault } from './plan.ts';
 
 const inspectEveryMs = 2_500;
@@ -54,7 +55,7 @@ export async function runSharded(seed: string, options: WorldOptions = {}, plan 
   const { clock } = world;
   const faults = new Faults(world, jobs);
   const history = new HistoryWatch(world.violations);
-  const covered = new Set<string>(plan.groupFaults.map(([, { kind }]) => kind));
+  const covered = new Set<string>([...plan.groupFaults.map(([, { kind }]) => kind), ...(plan.labels ?? [])]);
   const attendedBy = new Map<SimJob, Process>();
   const readsEarly = new Draw(`${seed} reader`).chance(0.6);
 
@@ -92,9 +93,10 @@ export async function runSharded(seed: string, options: WorldOptions = {}, plan 
   if (hasEnded) {
     // Before anybody reads, because a reader would tell its group that the job has ended.
     await checkCleanUp(world, submitted());
+    await clock.finish(checkAccusations(world, submitted(), plan.liar));
     if (await checkReadable(world, submitted())) await clock.finish(checkUsage(world, submitted()), finishMsMax);
     await clock.advance(inspectEveryMs);
   }
-  const needed = submitted().reduce((sum, job) => sum + job.plan.items * job.plan.shardable!.redundancy, 0);
+  const needed = submitted().reduce((sum, job) => sum + job.plan.items * quorumOf(job.plan.shardable!), 0);
   return { violations: world.violations.list, covered: [...covered], finishMs, work: runs / needed };
 }

@@ -134,7 +134,7 @@ const result: PropertiesOf<Result> = {
   value: anything('What the code returned.'),
   error,
   by: list(text(), 'Who computed it.'),
-  checked: text('With redundancy: agreed, trusted, intervals, pending or disputed.'),
+  checked: text('With redundancy: agreed, trusted, intervals, audited, pending or disputed.'),
   tookMs: { type: 'number' },
   logs: list(text(), 'What the item wrote.'),
 };

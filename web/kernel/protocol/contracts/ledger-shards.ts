@@ -124,7 +124,7 @@ export const shardResources = {
     lookup: operation(
       'local',
       v.strictObject({ job: jobIdSchema, delivery: deliverySchema }),
-      v.strictObject({ failed: gapsSchema, tookMs: amount }),
+      v.strictObject({ failed: gapsSchema, unsteady: v.optional(gapsSchema), tookMs: amount }),
     ),
   },
 };

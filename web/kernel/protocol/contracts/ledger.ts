@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { actorsPerJobMax, appendsPerJobMax, eventsPerExchangeMax, exchangeBytesMax, jobsMax, knownPeopleMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { aboutPart, clockSchema, eventBodySchema, signedEventSchema } from '../event.ts';
+import { aboutPart, auditStateSchema, clockSchema, eventBodySchema, signedEventSchema } from '../event.ts';
 import { layerSchema, layersMax } from '../layers.ts';
 import { inputBatchSchema, jobManifestSchema, signedJobSchema } from '../job-manifest.ts';
 import {
@@ -90,6 +90,8 @@ export const jobSummarySchema = v.strictObject({
   events: natural,
   /** Who was caught with other answers than everybody else's. They get no more of its parts. */
   caught: v.optional(listOf(identityIdSchema, saidMax)),
+  /** Only of an audited job. `pending` counts the decided items that have not passed yet. */
+  audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
 });
 export type JobSummary = v.InferOutput<typeof jobSummarySchema>;
 
@@ -120,7 +122,7 @@ export const decidedSpanSchema = v.strictObject({
     v.strictObject({
       /** Everybody got another answer. */
       unsteady: v.boolean(),
-      how: v.picklist(['agreed', 'alone', 'intervals']),
+      how: v.picklist(['agreed', 'alone', 'intervals', 'audited']),
       /** It rests on one person's work, and checks of that person are still to come. */
       provisional: v.boolean(),
       /** With a tolerance: the hash of the rounded values, which is what people have agreed on. */
@@ -310,6 +312,8 @@ export const ledgerContract = contract({
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({
           closing: listOf(closingCheckSchema, checksPerAnswerMax),
+          /** Parts that this tab has answered, and that need a further donor to reach a quorum. */
+          ties: listOf(closingCheckSchema, checksPerAnswerMax),
           comparisons: listOf(comparisonSchema, checksPerAnswerMax),
         }),
       ),

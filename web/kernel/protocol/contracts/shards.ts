@@ -78,7 +78,13 @@ export const shardsContract = contract({
       /** From the member that has verified it to the coordinator. */
       insert: operation(
         'member',
-        v.strictObject({ job: jobIdSchema, delivery: deliverySchema, failed: gapsSchema, tookMs: amount }),
+        v.strictObject({
+          job: jobIdSchema,
+          delivery: deliverySchema,
+          failed: gapsSchema,
+          unsteady: v.optional(gapsSchema),
+          tookMs: amount,
+        }),
         empty,
       ),
     },

@@ -46,7 +46,7 @@ function needsOfComparison({ own, other }: Extract<Check, { kind: 'comparison' }
       const shared = sharedFilesOf(manifest).filter(({ role }) => role === 'data');
       // The seed is for items. With it, a comparator whose library draws an id at load would be refused in the middle of the job.
       const { seed: _, ...unseeded } = { seed: undefined, ...manifest };
-      return { ...unseeded, v: manifest.v === 3 ? 3 : 2, runtime: 'js', shared, itemMs: itemMsDefault };
+      return { ...unseeded, v: manifest.v >= 3 ? 3 : 2, redundancy: 2, runtime: 'js', shared, itemMs: itemMsDefault };
     },
     code: async (manifest) => checkingOf(manifest).comparator ?? '',
     batches: async () => [{ batch: null, first: 0, input: { kind: 'range', items: range[1], offset: 0 } }],

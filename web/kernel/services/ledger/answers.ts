@@ -2,6 +2,7 @@
 import type { EventId, IdentityId } from '../../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
 import type { Range } from '../../protocol/schemas.ts';
+import type { StoredAnswer } from '../../protocol/votes.ts';
 import type { Computed } from './packed-events.ts';
 
 export type EventOf<Kind extends EventBody['kind']> = LedgerEvent & { readonly body: Extract<EventBody, { kind: Kind }> };
@@ -33,6 +34,10 @@ export interface Part {
   readonly answers: Map<IdentityId, Answer>;
   /** Only with 'intervals': answers that rest on the states of others, and the samples that were taken of those. */
   readonly sampled: { readonly answers: Map<IdentityId, Answer>; readonly repeated: EventOf<'repeated'>[] } | undefined;
+  /** Answers at the end of a lane with several authors, by its last one. They vote, but neither earn trust nor convict. */
+  readonly relayed: Map<IdentityId, Answer>;
+  /** Who has declared that no further donor is there to break a tie. */
+  readonly ties: Set<IdentityId>;
   /** Only with a comparator: what it has told whom about which result, by `opinionKey`. */
   readonly opinions: Map<string, boolean> | undefined;
   /** Who has agreed here without being able to copy: several groups if not all of them say the same. */
@@ -42,6 +47,24 @@ export interface Part {
 
 export const byId = (a: Answer, b: Answer): number => (a.id < b.id ? -1 : 1);
 export const allAnswers = ({ answers, sampled }: Part): Answer[] => [...answers.values(), ...(sampled?.answers.values() ?? [])];
+
+/** One answer for each identity: the one that it computed alone, if there is one. */
+export const votersOf = ({ answers, relayed }: Part): ReadonlyMap<IdentityId, Answer> =>
+  relayed.size === 0 ? answers : new Map([...relayed, ...answers]);
+
+export const authorsOf = ({ event }: Answer): IdentityId[] => [...new Set([...(event.body.lane?.authors ?? []), event.identity])];
+
+/** Those of a camp that share no author, the ones with the fewest authors first. One false state could be behind all the others. */
+export function independentIn(camp: readonly Answer[]): Answer[] {
+  const seen = new Set<IdentityId>();
+  const independent = new Set<Answer>();
+  for (const answer of camp.toSorted((a, b) => authorsOf(a).length - authorsOf(b).length || byId(a, b))) {
+    if (authorsOf(answer).some((author) => seen.has(author))) continue;
+    for (const author of authorsOf(answer)) seen.add(author);
+    independent.add(answer);
+  }
+  return camp.filter((answer) => independent.has(answer));
+}
 
 /** The fields by which an event names this part. */
 export const placeOf = ({ batch, range, round }: Part) => ({
@@ -79,3 +102,16 @@ export function campsOf(part: Part, answers: readonly Answer[]): Answer[][] {
 
 /** The same but for the last digits, in which browsers differ. */
 export const isNear = (a: Answer, b: Answer): boolean => a.event.body.near !== undefined && a.event.body.near === b.event.body.near;
+
+export type Place = Pick<Computed['body'], 'part' | 'range' | 'round'>;
+
+export const keyOf = ({ part, range, round }: Place): string => `${part ?? null} ${round} ${range[0]} ${range[1]}`;
+
+export const storedOf = ({ event: { body } }: Answer): StoredAnswer => ({ result: body.result, resultHash: body.resultHash });
+
+/** By its author's clock. A sealed answer may be named much later than it was computed. */
+export const computedAt = ({ seals }: Part, { event }: Answer): number =>
+  Math.min(event.at, ...[...seals.values()].filter(({ identity }) => identity === event.identity).map(({ at }) => at));
+
+export const uncomparedBy = (part: Part, own: Answer): Answer[] =>
+  [...votersOf(part).values()].filter((other) => opinionOf(part, own, other) === undefined);

@@ -1,6 +1,6 @@
 // The items in one batch of a job's input, and what the events about that batch decide (rule 6).
 import type { EventId, IdentityId } from '../../lib/ids.ts';
-import { subtract } from '../../lib/range-list.ts';
+import { subtract, union } from '../../lib/range-list.ts';
 import { RangeMap, RangeSet, type Entry } from '../../lib/ranges.ts';
 import type { InputBatch } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
@@ -14,6 +14,8 @@ import type { Computed } from './packed-events.ts';
 export interface Taking {
   readonly by: EventId;
   readonly range: Range;
+  /** As failures, because donors could not agree. */
+  readonly unsteady?: true | undefined;
 }
 
 /** What all batches of a job share. */
@@ -57,6 +59,7 @@ export class BatchFold {
   readonly #byRound = new Map<number, number[]>();
   failed = 0;
   surplus = 0;
+  accepted = 0;
 
   constructor(
     batch: InputBatch,
@@ -86,13 +89,14 @@ export class BatchFold {
   }
 
   /** Other events than before count for these items of that round. */
-  countAnew(round: number, range: Range, changes: Changes): void {
+  countAnew(round: number, ranges: readonly Range[], changes: Changes): void {
     const runs: Range[] = [];
-    this.#update(this.#clip(range), changes, (cell, first, end) => {
-      if ((cell?.round ?? 0) !== round) return cell;
-      runs.push([first, end]);
-      return round === 0 ? undefined : openedAt(round);
-    });
+    for (const range of union(ranges))
+      this.#update(this.#clip(range), changes, (cell, first, end) => {
+        if ((cell?.round ?? 0) !== round) return cell;
+        runs.push([first, end]);
+        return round === 0 ? undefined : openedAt(round);
+      });
     this.#foldRound(round, runs, changes);
   }
 
@@ -104,7 +108,7 @@ export class BatchFold {
 
   /** Items that the event does not cover are left as they are. */
   take(id: EventId, event: Computed, taking: Taking, changes: Changes): void {
-    this.#take(id, event, { by: taking.by, range: this.#clip(taking.range) }, changes);
+    this.#take(id, event, { ...taking, range: this.#clip(taking.range) }, changes);
   }
 
   /** Opens `round` for these items: results of lower rounds no longer count, and those of this one do. */
@@ -148,8 +152,8 @@ export class BatchFold {
     if (runs.length === 0) return;
     for (const row of this.#byRound.get(round) ?? []) {
       const event = this.needs.table.eventAt(row) as Computed;
-      const takings = this.needs.takingsOf(row);
-      for (const run of runs) this.#fold(row, event, run, takings, changes);
+      const [first, end] = event.body.range;
+      for (const run of runs) if (run[0] < end && run[1] > first) this.#fold(row, event, run, this.needs.takingsOf(row), changes);
     }
   }
 
@@ -169,16 +173,16 @@ export class BatchFold {
     }
     for (const taking of takings) {
       const run: Range = [Math.max(within[0], taking.range[0]), Math.min(within[1], taking.range[1])];
-      if (run[0] < run[1]) this.#take(id, event, { by: taking.by, range: run }, changes);
+      if (run[0] < run[1]) this.#take(id, event, { ...taking, range: run }, changes);
     }
   }
 
-  #take(id: EventId, event: Computed, { by, range: within }: Taking, changes: Changes): void {
+  #take(id: EventId, event: Computed, { by, range: within, unsteady }: Taking, changes: Changes): void {
     const { round } = event.body;
     const candidate: Candidate = { id, identity: event.identity };
     const voices = this.needs.voices();
     for (const { first, end, ok } of outcomesOf(event.body, within)) {
-      const outcome = ok ? 'ok' : 'failed';
+      const outcome = ok && !unsteady ? 'ok' : 'failed';
       this.#update([first, end], changes, (cell) =>
         (cell?.round ?? 0) !== round ? cell : withAccepted(cell, { by, outcome, candidate }, voices),
       );
@@ -211,6 +215,7 @@ export class BatchFold {
   #count(before: Cell | undefined, after: Cell | undefined, items: number): void {
     this.surplus += items * (Math.max(0, (after?.okCount ?? 0) - 1) - Math.max(0, (before?.okCount ?? 0) - 1));
     this.failed += items * (Number(after?.decision?.outcome === 'failed') - Number(before?.decision?.outcome === 'failed'));
+    this.accepted += items * (Number(after?.decision?.accepted === true) - Number(before?.decision?.accepted === true));
     const [was, is] = [before?.decision?.event, after?.decision?.event];
     if (was === is) return;
     if (was !== undefined) this.#credit(was, -items);

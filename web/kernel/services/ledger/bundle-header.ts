@@ -7,7 +7,7 @@ import { eventsPerExchangeMax, eventsPerJobMax, exchangeBytesMax } from '../../l
 import { exportedSpansMax } from '../../protocol/contracts/ledger-shards.ts';
 import type { DecidedSpan } from '../../protocol/contracts/ledger.ts';
 import { signedEventSchema } from '../../protocol/event.ts';
-import { isChecked } from '../../protocol/job-manifest.ts';
+import { isVoted } from '../../protocol/job-manifest.ts';
 import { bytes, listOf, type Range } from '../../protocol/schemas.ts';
 import { shardRangesMax, type ShardScope } from '../../protocol/shard.ts';
 import { refusalOfEvent } from './checks.ts';
@@ -37,7 +37,7 @@ export function packHeader(log: JobLog, open: readonly Range[]): { header: Uint8
   const spans = all.filter(({ range }) => range[1] <= end);
   const ranges = rangesOf(spans);
   // A vote depends on who was caught in other parts, so a checked shard sends all of its events.
-  const rows = isChecked(log.manifest)
+  const rows = isVoted(log.manifest)
     ? Array.from({ length: log.size }, (_, row) => row)
     : [...log.computed()].filter(({ event }) => intersect([event.body.range], ranges).length > 0).map(({ row }) => row);
   return { header: encodeWire({ v: 1, pieces: [...piecesOf(log, rows)] }), spans };

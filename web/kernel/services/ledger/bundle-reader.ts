@@ -4,10 +4,12 @@ import type { IdentityId } from '../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { countItems, intersect, subtract } from '../../lib/range-list.ts';
 import type { Platform } from '../../platform.ts';
+import { votesByItem } from '../../protocol/job-manifest.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import type { DecidedSpan } from '../../protocol/contracts/ledger.ts';
+import type { ReplyOf } from '../../protocol/contract.ts';
+import type { DecidedSpan, ledgerContract } from '../../protocol/contracts/ledger.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import type { Delivery } from '../../protocol/shard.ts';
+import { shardRangesMax, type Delivery } from '../../protocol/shard.ts';
 import type { Bus } from '../../service.ts';
 import { decidedSpansIn, openHeader, resultsOf } from './bundle-header.ts';
 import type { JobLog } from './job-log.ts';
@@ -66,7 +68,7 @@ export class BundleReader {
   }
 
   /** What the root ledger records of a valid delivery. */
-  async verify(root: JobLog, delivery: Delivery): Promise<Outcome<{ failed: [number, number][]; tookMs: number }>> {
+  async verify(root: JobLog, delivery: Delivery): Promise<Outcome<ReplyOf<typeof ledgerContract, 'bundles', 'lookup'>>> {
     const log = await this.#load(root, delivery);
     if (!log.ok) return log;
     let tookMs = 0;
@@ -74,7 +76,9 @@ export class BundleReader {
       const { range, tookMs: partMs } = event.body;
       tookMs += Math.min(partMs / countItems([range]), root.manifest.itemMs) * countItems(intersect([range], delivery.ranges));
     }
-    return success({ failed: rangesOf(decidedSpansIn(log.value, delivery.ranges).filter(({ outcome }) => outcome === 'failed')), tookMs });
+    const failed = decidedSpansIn(log.value, delivery.ranges).filter(({ outcome }) => outcome === 'failed');
+    const unsteady = rangesOf(failed.filter(({ checked }) => checked?.unsteady)).slice(0, shardRangesMax);
+    return success({ failed: rangesOf(failed), ...(unsteady.length > 0 && votesByItem(root.manifest) && { unsteady }), tookMs });
   }
 
   /** Like the fold's `decidedSpans`, with each delivery replaced by its parts. */
@@ -116,6 +120,9 @@ function partsOf(span: DecidedSpan, log: Outcome<JobLog>, end: number): DecidedS
   const shard = span.shard!;
   if (!log.ok) return [{ ...span, shard: { ...shard, problem: log.fault.code === 'malformed' ? 'invalid' : 'unreachable' } }];
   const parts = decidedSpansIn(log.value, [[range[0], Math.min(range[1], end)]]);
+  if (span.checked?.unsteady) return parts.map((part) => ({ ...part, outcome, accepted, shard, checked: span.checked }));
   if (parts.some((part) => part.outcome !== outcome)) return [{ ...span, shard: { ...shard, problem: 'invalid' } }];
-  return parts.map((part) => ({ ...part, accepted, shard, ...(part.checked && { checked: { ...part.checked, provisional: false } }) }));
+  // A shard's votes are final, but an audit is the root's business.
+  const provisional = span.checked?.provisional ?? false;
+  return parts.map((part) => ({ ...part, accepted, shard, ...(part.checked && { checked: { ...part.checked, provisional } }) }));
 }

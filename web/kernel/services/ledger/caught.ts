@@ -1,4 +1,4 @@
-// Who is caught, given all parts whose answers differ. Pure.
+// Who is caught where one lost vote is proof: in deterministic programs checked by intervals, and in jobs before manifest version 4. Pure.
 import type { IdentityId } from '../../lib/ids.ts';
 import { campsOf, isNear, opinionOf, type Answer, type Part } from './answers.ts';
 
@@ -18,12 +18,12 @@ export function caughtIn(disputes: ReadonlyMap<Part, readonly Answer[]>): Readon
   return caught;
 }
 
-interface Outvoted {
+export interface Outvoted {
   readonly losers: readonly IdentityId[];
   readonly winners: readonly IdentityId[];
 }
 
-function outvotedIn(part: Part, answers: readonly Answer[]): Outvoted | undefined {
+export function outvotedIn(part: Part, answers: readonly Answer[]): Outvoted | undefined {
   const camps = campsOf(part, answers);
   const [most, next] = camps;
   if (most === undefined || next === undefined || most.length < 2 || most.length === next.length) return undefined;
@@ -73,4 +73,4 @@ class Opponents {
 }
 
 /** A machine may be too slow for an item, or have too little memory. So nobody is accused where something has failed. */
-const isLie = (a: Answer, b: Answer) => !isNear(a, b) && !a.hasFailures && !b.hasFailures;
+export const isLie = (a: Answer, b: Answer) => !isNear(a, b) && !a.hasFailures && !b.hasFailures;

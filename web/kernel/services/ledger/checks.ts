@@ -4,7 +4,17 @@
 import { peerBelongsTo, type JobId } from '../../lib/ids.ts';
 import { afterLifeMs, jobItemsMax, jobLifeMsMax } from '../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
-import { checkingOf, isChecked, isShardable, layersOf, type JobInput, type JobManifest } from '../../protocol/job-manifest.ts';
+import {
+  checkingOf,
+  hasLanes,
+  isAudited,
+  isShardable,
+  isVoted,
+  layersOf,
+  votesByItem,
+  type JobInput,
+  type JobManifest,
+} from '../../protocol/job-manifest.ts';
 import { refusalOfLayers } from '../../protocol/layer-modules.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
@@ -62,22 +72,26 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
     case 'computed':
       if (outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true))
         return 'The event is about items the job does not have.';
-      if (!isChecked(manifest) && (body.near !== undefined || body.opens !== undefined)) return notChecked;
+      if (!isVoted(manifest) && (body.near !== undefined || body.opens !== undefined)) return notChecked;
       if (body.resumed && manifest.redundancy !== 'intervals') return otherChecks;
+      if ((body.lane && !hasLanes(manifest)) || (body.shard?.unsteady && !votesByItem(manifest))) return otherChecks;
       if (body.shard !== undefined && !isShardable(manifest)) return notShardable;
       if (body.shard !== undefined && !ascendingWithin(body.shard.gaps, [body.range[0] + 1, body.range[1] - 1]))
         return 'The gaps of the delivery are not inside its range.';
       return ascendingWithin(body.failed, body.range) ? undefined : 'The failed items are not in order, or not in the range.';
     case 'sealed':
+    case 'tied':
     case 'compared':
     case 'repeated':
-      if (!isChecked(manifest)) return notChecked;
+      if (!isVoted(manifest)) return notChecked;
       if (body.kind === 'compared' && checkingOf(manifest).comparator === undefined) return otherChecks;
+      if (body.kind === 'tied' && !votesByItem(manifest)) return otherChecks;
       if (body.kind === 'repeated' && manifest.redundancy !== 'intervals') return otherChecks;
       return outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true)
         ? 'The event is about items the job does not have.'
         : undefined;
     case 'accepted':
+      if (!votesByItem(manifest) && !isAudited(manifest) && body.spans.some(({ unsteady }) => unsteady)) return otherChecks;
       return (
         onlySubmitter ?? (body.spans.some(({ range }) => outside(range)) ? 'The event is about items the job does not have.' : undefined)
       );
@@ -87,6 +101,7 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
         (body.round?.ranges.some(outside) ? 'The event is about items the job does not have.' : undefined) ??
         (body.layers !== undefined && layersOf(manifest) === undefined ? 'The job was submitted without a list of layers.' : undefined) ??
         refusalOfLayers(manifest, body.layers) ??
+        (body.audit !== undefined && !isAudited(manifest) ? otherChecks : undefined) ??
         refusalOfAppend(body, manifest)
       );
     case 'leased':

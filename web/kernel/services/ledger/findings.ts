@@ -17,7 +17,15 @@ export function findingsIn(parts: readonly Part[]): Omit<Findings, 'disputed' | 
   };
 }
 
-export function differsInLastDigits(part: Part): boolean {
+/** Why these parts' answers differ, if it is known not to be the job's function. `problem` is the comparator's. */
+export function causeIn(parts: readonly Part[], problem: string): string | undefined {
+  if (problem !== '') return `Results could not be compared. ${problem}`;
+  return parts.some(differsInLastDigits)
+    ? 'Answers differ in the last digits, as browsers do. Submit the job with a tolerance, or for one engine only.'
+    : undefined;
+}
+
+function differsInLastDigits(part: Part): boolean {
   const answers = [...part.answers.values()];
   return answers.some((a) => answers.some((b) => opinionOf(part, a, b) === false && isNear(a, b)));
 }

@@ -1,7 +1,6 @@
 // A job's state as a pure fold of its set of events (rules 6, 10). It does not depend on the order in which they arrive, or on repetitions.
 // Each batch of input has a fold of its own, and those in the chain, one after the other, make up the job.
 import type { EventId, GroupId, IdentityId } from '../../lib/ids.ts';
-import { durationWords } from '../../lib/duration-words.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
 import { subtract } from '../../lib/range-list.ts';
 import type { RangeSet } from '../../lib/ranges.ts';
@@ -10,22 +9,22 @@ import { itemAttemptsMax } from '../../limits.ts';
 import type { DecidedSpan, LongItem } from '../../protocol/contracts/ledger.ts';
 import type { ClosingCheck } from '../../protocol/votes.ts';
 import type { EventBody, LedgerEvent, SignedEvent } from '../../protocol/event.ts';
-import { hasCheckpoints, isChecked, type InputBatch, type JobManifest } from '../../protocol/job-manifest.ts';
+import { hasCheckpoints, isAudited, isVoted, votesByItem, type InputBatch, type JobManifest } from '../../protocol/job-manifest.ts';
 import { failedBy } from './cell.ts';
 import { Chain } from './chain.ts';
 import { Changes, netOf, setOf, type Added } from './changes.ts';
 import { EventTable } from './event-table.ts';
 import type { Contribution, FoldScope, UndecidedSpan } from './fold-views.ts';
-import { Interruptions, longWords } from './interruptions.ts';
+import { Interruptions } from './interruptions.ts';
 import { Leases } from './leases.ts';
 import type { Computed } from './packed-events.ts';
 import { giverFrom, giverOf, BatchFold, type DecidedRun, type Taking } from './batch-fold.ts';
 import { SettingsFold, type Setting } from './settings.ts';
+import { auditCheckOf, statusOf, type JobState, type JobStatus } from './job-status.ts';
 import { Takings } from './takings.ts';
+import { UnsteadyItems } from './unsteady.ts';
 import { Votes, type Remark, type Turn } from './votes.ts';
 import { WorkMeter } from './work-meter.ts';
-
-export type JobState = 'queued' | 'running' | 'paused' | 'done' | 'failed' | 'cancelled';
 
 const unchanged: Added = { decided: [], reopened: [] };
 
@@ -53,6 +52,8 @@ export class JobFold {
   readonly votes: Votes | undefined;
   #closing: ClosingCheck[] | undefined;
   #okEvents = 0;
+  /** Undefined in a shard, whose items are only some of the job's. */
+  readonly #unsteady: UnsteadyItems | undefined;
 
   constructor(
     private readonly manifest: JobManifest,
@@ -62,7 +63,8 @@ export class JobFold {
   ) {
     this.settings = new SettingsFold(manifest);
     this.#takings = new Takings(table);
-    this.votes = isChecked(manifest) ? new Votes(manifest, scope?.job) : undefined;
+    this.votes = isVoted(manifest) ? new Votes(manifest, scope?.job) : undefined;
+    this.#unsteady = scope === undefined && votesByItem(manifest) ? new UnsteadyItems() : undefined;
     this.#chain = new Chain(manifest, scope?.batch);
     this.leases = new Leases(hasCheckpoints(manifest));
     this.work = new WorkMeter(manifest.itemMs);
@@ -87,12 +89,13 @@ export class JobFold {
         this.#addComputed(row, event as Computed, changes);
         break;
       case 'sealed':
+      case 'tied':
       case 'compared':
       case 'repeated':
         this.#turn(this.votes?.remark(id, event as Remark) ?? [], changes);
         break;
       case 'accepted':
-        for (const { range, event: of } of body.spans) this.#addTaking(of, row, { by: id, range }, changes);
+        for (const { event: of, ...span } of body.spans) this.#addTaking(of, row, { by: id, ...span }, changes);
         break;
       case 'unloadable':
         this.#unloadable.set(id, { identity: event.identity, message: body.message });
@@ -139,6 +142,11 @@ export class JobFold {
   /** Items that have failed for good. */
   get failed(): number {
     return this.#live.reduce((sum, batch) => sum + batch.failed, 0);
+  }
+
+  /** Decided items that the submitter has not accepted. In an audited job, those that have not passed yet. */
+  get unaccepted(): number {
+    return this.#live.reduce((sum, batch) => sum + batch.decided.size - batch.accepted, 0);
   }
 
   /** Items of [from, end) that donors had to interrupt again and again. */
@@ -238,6 +246,7 @@ export class JobFold {
           accepted: run.accepted,
           ...(body.shard && { shard: { event: this.table.idAt(run.row), range: [run.first, run.end], groups: body.shard.groups } }),
           ...(this.votes !== undefined && !body.shard && { checked: this.votes.checkOf(run.row, job) }),
+          ...(isAudited(this.manifest) && { checked: auditCheckOf(run, body) }),
         });
         last = run;
       }
@@ -266,7 +275,7 @@ export class JobFold {
     /** Parts that somebody has computed stay as they are, because only answers about the same range are compared. */
     const putParts = (batch: BatchFold, first: number, last: number, round: number, by: readonly IdentityId[]): boolean => {
       let at = first;
-      for (const { range, said } of this.votes?.openIn(batch.id, round, [first, last]) ?? []) {
+      for (const { range, said } of this.votes?.open.within(batch.id, round, [first, last]) ?? []) {
         if (at < range[0] && !put(at, range[0], round, by)) return false;
         if (spans.length >= max) return false;
         spans.push({ range: [range[0], range[1]], round, failedBy: [...by], said });
@@ -346,6 +355,7 @@ export class JobFold {
     this.work.add(event.body);
     if (shard === undefined) this.#credit(event, changes);
     else this.leases.close(shard.lease, subtract([range], shard.gaps));
+    if (shard?.unsteady !== undefined) this.#unsteady?.report(shard.unsteady);
     if (batch === undefined || this.#batches.has(batch)) {
       this.#place(row, event, takings, changes);
       return;
@@ -376,13 +386,18 @@ export class JobFold {
 
   /** Other answers count than before. */
   #turn(turns: readonly Turn[], changes: Changes): void {
-    // What is counted anew comes last, because that takes in all that counts by now.
-    for (const { batch, round, range, added, taken } of turns.toSorted((a, b) => Number(a.taken) - Number(b.taken))) {
-      const fold = this.#batches.get(batch);
+    const recounts = new Map<string, Pick<Turn, 'batch' | 'round'> & { readonly ranges: Turn['range'][] }>();
+    for (const { batch, round, range, added, taken } of turns) {
+      const [fold, key] = [this.#batches.get(batch), `${batch} ${round}`];
       if (fold === undefined) continue;
-      const changed = this.#changesOf(fold, changes);
-      if (taken) fold.countAnew(round, range, changed);
-      else for (const row of added) fold.count(row, changed);
+      if (!taken) for (const row of added) fold.count(row, this.#changesOf(fold, changes));
+      else if (recounts.has(key)) recounts.get(key)!.ranges.push(range);
+      else recounts.set(key, { batch, round, ranges: [range] });
+    }
+    // A recount takes in all that counts by now, so it comes last. It reads every event of the round, so there is only one.
+    for (const { batch, round, ranges } of recounts.values()) {
+      const fold = this.#batches.get(batch)!;
+      fold.countAnew(round, ranges, this.#changesOf(fold, changes));
     }
   }
 
@@ -461,26 +476,12 @@ export class JobFold {
     return sum;
   }
 
-  #status(): { state: JobState; reason: string } {
-    if (this.settings.cancelled) return { state: 'cancelled', reason: '' };
-    if (this.#okEvents === 0 && this.#unloadableFor() >= itemAttemptsMax)
-      return { state: 'failed', reason: `The code cannot be loaded: ${this.unloadableWhy}`.slice(0, 2_000) };
-    if (this.failed > this.manifest.failuresMax) {
-      return { state: 'failed', reason: `${this.failed} items failed; this job allows ${this.manifest.failuresMax}.` };
-    }
-    const decided = this.#decided;
-    const waits = decided >= this.items;
-    const closing = this.closingChecks().length > 0;
-    if (waits && !closing && !this.open) return { state: 'done', reason: '' };
-    const { totalMs } = this.manifest;
-    if (totalMs !== undefined && this.work.spentMs >= totalMs)
-      return { state: 'failed', reason: `It has used the ${durationWords(totalMs)} of processor time that it was given.` };
-    if (this.settings.paused) return { state: 'paused', reason: '' };
-    const state = decided > 0 ? 'running' : 'queued';
-    if (closing) return { state, reason: 'The last results wait for another donor to check them.' };
-    if (waits) return { state, reason: 'Waits for more input.' };
-    const long = this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0);
-    return { state, reason: long === undefined ? (this.votes?.reason ?? '') : longWords(long) };
+  #status(): JobStatus {
+    return statusOf(this, this.manifest, {
+      isUnloadable: this.#okEvents === 0 && this.#unloadableFor() >= itemAttemptsMax,
+      unsteadyPrefix: this.#unsteady?.prefix(this.failed, this.#live, this.votes!),
+      longItem: () => this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0),
+    });
   }
 }
 

@@ -5,7 +5,7 @@ import { uncovered } from '../../lib/uncovered.ts';
 import { directActorsMax, directEventsMax, eventsPerJobMax, manifestsMax } from '../../limits.ts';
 import type { DecidedSpan, JobSummary, LookupScope } from '../../protocol/contracts/ledger.ts';
 import type { EventBody } from '../../protocol/event.ts';
-import { isChecked, isShardable, quorumOf } from '../../protocol/job-manifest.ts';
+import { isAudited, isShardable, isVoted, quorumOf } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { UndecidedSpan } from './fold-views.ts';
 import type { JobLog } from './job-log.ts';
@@ -29,7 +29,7 @@ export const rangesOf = (spans: readonly { readonly range: Range }[]) => union(s
 
 /** The part size below which `items` would not fit in the log, or their results in a store. The margin is for retries and acceptances. */
 function smallestPart(log: JobLog, items: number): number {
-  const eventsPerPart = isChecked(log.manifest) ? 2 * quorumOf(log.manifest) : 1;
+  const eventsPerPart = isVoted(log.manifest) ? 2 * quorumOf(log.manifest) : 1;
   const room = Math.min(eventsPerJobMax - log.size, manifestsMax - log.fold.work.parts) / 4;
   return Math.max(1, Math.ceil((items * eventsPerPart) / Math.max(1, room)));
 }
@@ -102,7 +102,7 @@ export class JobRouter {
   }
 
   /** What a summary says beyond the root's fold. */
-  describe(root: JobLog): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught'> {
+  describe(root: JobLog): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught' | 'audit'> {
     const logs = this.logsOf(root);
     const version = root.fold.leases.version + this.shards.versionOf(root);
     const active = this.#isSharding(root);
@@ -111,6 +111,7 @@ export class JobRouter {
       ...(this.roles.isPartial(root) && { partial: true }),
       ...((version > 0 || active || logs.length > 1) && { sharding: { active, here: logs.length - 1, version } }),
       ...(root.fold.votes !== undefined && { caught: [...new Set(logs.flatMap(({ fold }) => fold.votes?.caught ?? []))] }),
+      ...(isAudited(root.manifest) && { audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted } }),
     };
   }
 

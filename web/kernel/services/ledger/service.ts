@@ -286,7 +286,10 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         const root = await logOf(job);
         const comparisons = router.logsOf(root).flatMap(({ fold }) => fold.votes?.comparisonsOf(self.identity) ?? []);
         const closing = root.fold.closingChecks().filter((check) => router.logAt(root, check) === root);
-        return { closing, comparisons: comparisons.slice(0, checksPerAnswerMax) };
+        const ties = router
+          .logsOf(root)
+          .flatMap((log) => log.fold.votes?.tiesOf(self.identity).filter((tie) => router.logAt(root, tie) === log) ?? []);
+        return { closing, ties: ties.slice(0, checksPerAnswerMax), comparisons: comparisons.slice(0, checksPerAnswerMax) };
       },
     },
     lone: { get: async ({ job, share }) => ({ part: (await logOf(job)).fold.votes?.aloneAt(share, self.identity) ?? null }) },

@@ -1,6 +1,6 @@
 // The submitter's settings (rule 10). For each field, the setting with the highest (version, event id) counts. A cancel is final.
 import type { EventId, GroupId } from '../../lib/ids.ts';
-import type { EventBody } from '../../protocol/event.ts';
+import type { AuditState, EventBody } from '../../protocol/event.ts';
 import { layersOf, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Layer } from '../../lib/layer.ts';
 
@@ -17,6 +17,7 @@ export class SettingsFold {
   #priority: Stamped<number>;
   #home: Stamped<GroupId>;
   #layers: Stamped<readonly Layer[] | undefined>;
+  #audit: Stamped<AuditState> = { version: 0, id: '', value: { failedSamples: 0, excluded: [] } };
   #cancelled = false;
   #version = 0;
   #round = 0;
@@ -29,11 +30,12 @@ export class SettingsFold {
   }
 
   add(id: EventId, setting: Setting): void {
-    const { version, paused, priority, home, layers, cancelled, round } = setting;
+    const { version, paused, priority, home, layers, audit, cancelled, round } = setting;
     if (paused !== undefined) this.#paused = later(this.#paused, { version, id, value: paused });
     if (priority !== undefined) this.#priority = later(this.#priority, { version, id, value: priority });
     if (home !== undefined) this.#home = later(this.#home, { version, id, value: home });
     if (layers !== undefined) this.#layers = later(this.#layers, { version, id, value: layers });
+    if (audit !== undefined) this.#audit = later(this.#audit, { version, id, value: audit });
     if (cancelled === true) this.#cancelled = true;
     this.#version = Math.max(this.#version, version);
     this.#round = Math.max(this.#round, round?.round ?? 0);
@@ -55,6 +57,10 @@ export class SettingsFold {
   /** Undefined for a job that cannot have any. */
   get layers(): readonly Layer[] | undefined {
     return this.#layers.value;
+  }
+
+  get audit(): AuditState {
+    return this.#audit.value;
   }
 
   get cancelled(): boolean {

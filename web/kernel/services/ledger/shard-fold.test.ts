@@ -12,7 +12,7 @@ const delivered = (lease: number, range: Range, failed: Range[] = [], gaps: Rang
 
 /** Each event's id is its position in `bodies`. */
 function foldOf(bodies: readonly EventBody[], order = [...bodies.keys()]): JobFold {
-  const fold = new JobFold({ ...manifestOf(items, { failuresMax: items }), v: 3 });
+  const fold = new JobFold({ ...manifestOf(items, { failuresMax: items }), v: 3, redundancy: 1 });
   for (const at of order) fold.add(someEvent(at), eventOf(bodies[at]!, someIdentity(at % 3), at + 1));
   return fold;
 }

@@ -42,7 +42,7 @@ export class Takings {
     return [this.#takenBy.get(row) ?? []].flat().flatMap((byRow) => {
       const by = this.table.idAt(byRow);
       const { body } = this.table.eventAt(byRow);
-      return body.kind === 'accepted' ? body.spans.flatMap(({ range, event }): Taking[] => (event === of ? [{ by, range }] : [])) : [];
+      return body.kind === 'accepted' ? body.spans.flatMap(({ event, ...span }): Taking[] => (event === of ? [{ by, ...span }] : [])) : [];
     });
   }
 

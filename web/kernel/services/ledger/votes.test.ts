@@ -5,6 +5,7 @@ import { agreedMin } from '../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
 import { computed, eventOf, hexNumber, manifestOf, someEvent, someIdentity, someJob } from '../../testing/made-up-jobs.ts';
+import { lossesToConvict } from './convictions.ts';
 import { JobFold } from './fold.ts';
 import { sealOf } from '../../lib/seal.ts';
 
@@ -14,7 +15,7 @@ const items = 1_000;
 const right = hexNumber(100);
 const wrong = hexNumber(666);
 
-const foldFor = (redundancy: Redundancy, list: readonly Named[], changes: Partial<Extract<JobManifest, { v: 2 }>> = {}) => {
+const foldFor = (redundancy: Redundancy, list: readonly Named[], changes: Partial<Extract<JobManifest, { v: 2 | 4 }>> = {}) => {
   const fold = new JobFold({ ...manifestOf(items), v: 2, redundancy, ...changes } as JobManifest);
   for (const [id, event] of list) fold.add(id, event);
   return fold;
@@ -270,6 +271,59 @@ describe('with intervals', () => {
   });
 });
 
+describe('from manifest version 4 on', () => {
+  const current = { v: 4 } as const;
+  const outvoted = (n: number, loser: number, winners: readonly [number, number]) => [
+    ...together(part(n), { [loser]: wrong, [winners[0]]: right }),
+    answer(winners[1], n),
+  ];
+  const tied = (by: number, range: [number, number]) => named({ kind: 'tied', range, round: 0 }, by);
+
+  it('a donor is caught only for losing more often than a flaky function explains', () => {
+    const losses = Array.from({ length: lossesToConvict }, (_, n) => outvoted(n, 1, [2, 3]));
+    expect(caught(foldFor(2, losses.slice(1).flat(), current))).toEqual([]);
+    expect(caught(foldFor(2, losses.flat(), current))).toEqual([someIdentity(1)]);
+    const inTurn = Array.from({ length: 10 * lossesToConvict }, (_, n) => outvoted(n, 1 + (n % 2), [2 - (n % 2), 3]));
+    expect(caught(foldFor(2, inTurn.flat(), current))).toEqual([]);
+  });
+
+  it('one lost vote withdraws lone answers, without an accusation', () => {
+    const job = { ...current, known: [someIdentity(1)] };
+    expect(foldFor('adaptive', [answer(1, 50)], job).isDecided(50, 51)).toBe(true);
+    const fold = foldFor('adaptive', [answer(1, 50), ...outvoted(0, 1, [2, 3])], job);
+    expect([fold.isDecided(50, 51), caught(fold)]).toEqual([false, []]);
+  });
+
+  it('what only suspects have agreed on waits for another donor, unless there is none', () => {
+    const fold = foldFor(2, [...together(part(0), { 1: wrong, 2: wrong }), ...outvoted(1, 1, [3, 4]), ...outvoted(2, 2, [3, 4])], current);
+    expect([fold.isDecided(0, 1), caught(fold)]).toEqual([false, []]);
+    for (const by of [1, 2]) fold.add(...tied(by, part(0)));
+    expect(fold.isDecided(0, 1)).toBe(true);
+  });
+
+  it("strangers neither outvote nor convict the submitter's own machine", () => {
+    const parts = Array.from({ length: lossesToConvict }, (_, n) => together(part(n), { 0: right, 1: wrong, 2: wrong }));
+    const fold = foldFor(2, parts.flat(), current);
+    expect([outcomes(fold), caught(fold)]).toEqual([parts.map((_, n) => [...part(n), 'ok', right]), []]);
+  });
+
+  it('a part without a quorum is split, and one donor cannot declare a tie alone', () => {
+    const fold = foldFor(2, [...together([0, 2], { 1: right, 2: wrong }), tied(2, [0, 2]), tied(3, [0, 2])], current);
+    expect(fold.undecided(0, 2, 9)).toMatchObject([{ range: [0, 2] }]);
+    fold.add(...tied(1, [0, 2]));
+    expect(fold.undecided(0, 2, 9)).toMatchObject([0, 1].map((n) => ({ range: part(n), said: { split: true } })));
+    expect(fold.failed).toBe(0);
+  });
+
+  it('lanes confirm each other only if they share no author', () => {
+    const lane = (...authors: number[]) =>
+      named(computed(part(0), { resultHash: right, lane: { number: 0, authors: authors.map(someIdentity) } }), authors.at(-1)!);
+    expect(foldFor(2, [lane(1, 2), lane(1, 3)], current).committed).toBe(0);
+    expect(foldFor(2, [lane(1, 2), answer(1, 0)], current).committed).toBe(0);
+    expect(foldFor(2, [lane(1, 2), lane(3, 4)], current).committed).toBe(1);
+  });
+});
+
 it('the order and repetition of events change nothing', () => {
   const people: Readonly<Record<number, (n: number) => string>> = {
     1: () => right,
@@ -307,6 +361,7 @@ it('the order and repetition of events change nothing', () => {
         compared(by, n, people[of]!(n), same),
         repeated(by, n, of, same),
         answer(by, n, people[of]!(n), { resumed: true }),
+        named({ kind: 'tied', range: [n, n + 1 + (n % 2)], round: 0 }, by),
       ]),
     );
   fc.assert(
@@ -316,12 +371,12 @@ it('the order and repetition of events change nothing', () => {
         .map((both) => both.flat())
         .chain((events) => fc.tuple(fc.constant(events), fc.shuffledSubarray([...events, ...events], { minLength: 2 * events.length }))),
       fc.constantFrom<Redundancy>(2, 3, 'adaptive', 'intervals'),
-      fc.constantFrom({}, { votes: 2 as const }, { votes: 2 as const, comparator: '' }),
+      fc.constantFrom({}, { votes: 2 as const }, { votes: 2 as const, comparator: '' }, { v: 4 as const, votes: 2 as const }),
       ([events, shuffled], redundancy, rules) => {
         const changes = { ...rules, known };
         expect(pictureOf(foldFor(redundancy, shuffled, changes))).toEqual(pictureOf(foldFor(redundancy, events, changes)));
       },
     ),
-    { numRuns: 60 },
+    { numRuns: 80 },
   );
 });

@@ -1,43 +1,47 @@
 // Which answers count in a job whose answers are checked against each other (rule 14). Like the whole fold it depends on the set of events
 // alone, not on their order. It is worked out in three steps, none of which looks at a later one:
 //
-//   1. who is known:  has agreed with others often enough, in answers that nobody could have copied
-//   2. who is caught: was outvoted; of those who contradict each other, whoever most people contradict goes first
-//   3. what counts:   in each part, the answer on which enough people agree, those who were caught left out
+//   1. who is known:  has agreed with others often enough, in answers that nobody could have copied (track-records.ts)
+//   2. who is caught: loses more votes than a flaky function explains (convictions.ts)
+//   3. what counts:   in each part, the answer on which enough people agree, those who were caught left out. A part without one is split,
+//                     and a single item without one fails
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
-import { agreedMin, agreedWithOneMax, differingMax } from '../../limits.ts';
-import { sealOf } from '../../lib/seal.ts';
-import { checkingOf, quorumOf, sealedHashOf, type JobManifest } from '../../protocol/job-manifest.ts';
+import { differingMax } from '../../limits.ts';
+import { checkingOf, quorumOf, votesByItem, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { DecidedSpan } from '../../protocol/contracts/ledger.ts';
-import {
-  checksPerAnswerMax,
-  type ClosingCheck,
-  type Comparison,
-  type Findings,
-  type Person,
-  type Said,
-  type StoredAnswer,
-} from '../../protocol/votes.ts';
+import { checksPerAnswerMax, type ClosingCheck, type Comparison, type Findings, type Person, type Said } from '../../protocol/votes.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import {
   allAnswers,
+  authorsOf,
+  byId,
   campsOf,
+  computedAt,
+  independentIn,
+  keyOf,
   opinionKey,
   opinionOf,
   placeOf,
+  storedOf,
   supports,
+  uncomparedBy,
+  votersOf,
   type Answer,
   type EventOf,
   type Part,
+  type Place,
   type Verdict,
 } from './answers.ts';
 import { caughtIn } from './caught.ts';
-import { differsInLastDigits, findingsIn } from './findings.ts';
+import { Convictions, type Judgement } from './convictions.ts';
+import { causeIn, findingsIn } from './findings.ts';
+import { OpenParts } from './open-parts.ts';
 import type { Computed } from './packed-events.ts';
+import { isDeclaredTied, winnerOf } from './quorum.ts';
+import { TrackRecords } from './track-records.ts';
 
 /** What people say about a part besides their answers. */
-export type Remark = EventOf<'sealed' | 'compared' | 'repeated'>;
-type Place = Pick<Computed['body'], 'part' | 'range' | 'round'>;
+export type Remark = EventOf<'sealed' | 'tied' | 'compared' | 'repeated'>;
 
 /** What has changed in a part: its old verdict (rows that no longer count, if any) and the rows that count now. */
 export interface Turn {
@@ -49,20 +53,16 @@ export interface Turn {
   readonly taken: boolean;
 }
 
-/** An undecided part that somebody has computed. */
-export interface OpenPart {
-  readonly range: Range;
-  readonly said: Said;
-}
-
 export class Votes {
   readonly #parts = new Map<string, Part>();
   readonly #partsOf = new Map<IdentityId, Set<Part>>();
-  /** In how many parts two people have agreed. */
-  readonly #together = new Map<IdentityId, Map<IdentityId, number>>();
   readonly #disputed = new Set<Part>();
-  readonly #open = new Set<Part>();
+  readonly open = new OpenParts(
+    ({ batch, round, range }) => this.#parts.get(keyOf({ part: batch ?? undefined, round, range: [...range] })),
+    (part) => this.#said(part),
+  );
   readonly #alone = new Set<Part>();
+  readonly #unsteady = new Set<Part>();
   readonly #rows = new Map<number, Part>();
   /** Parts in which somebody has yet to run the comparator. */
   readonly #comparing = new Set<Part>();
@@ -73,26 +73,32 @@ export class Votes {
   #problem = '';
   /** How many different answers fail a part. It depends on how many people there are. */
   #differingMin = 0;
-  #caught: ReadonlySet<IdentityId> = new Set();
+  #judged: Judgement = { caught: new Set(), suspected: new Set(), distrusted: new Set() };
+  /** Undefined where one lost vote convicts (caught.ts). */
+  readonly #convictions: Convictions | undefined;
+  readonly #byItem: boolean;
   readonly #needed: number;
   readonly #hasClosingChecks: boolean;
-  readonly #knownBefore: ReadonlySet<IdentityId>;
+  readonly #records: TrackRecords;
 
   /** Seals always name the job, so a shard, whose events carry an id of their own, passes `job`. */
   constructor(
     private readonly manifest: JobManifest,
-    private readonly job?: JobId,
+    job?: JobId,
   ) {
-    const { redundancy, submitter } = manifest;
+    const { redundancy } = manifest;
     this.#needed = quorumOf(manifest);
+    this.#byItem = votesByItem(manifest);
+    this.#convictions = this.#byItem && redundancy !== 'intervals' ? new Convictions(manifest) : undefined;
     this.#hasClosingChecks = redundancy === 'adaptive' && checkingOf(manifest).votes === 2;
-    this.#knownBefore = new Set(redundancy === 'adaptive' ? [submitter, ...(manifest.known ?? [])] : []);
+    this.#records = new TrackRecords(manifest, job);
   }
 
   remark(id: EventId, event: Remark): Turn[] {
     const { identity, body } = event;
     const part = this.#partFor(identity, body);
     if (body.kind === 'sealed') part.seals.set(id, { ...event, body });
+    else if (body.kind === 'tied') part.ties.add(identity);
     else if (body.kind === 'compared') {
       const key = opinionKey(identity, body.resultHash);
       part.opinions?.set(key, body.same && part.opinions.get(key) !== false);
@@ -108,9 +114,11 @@ export class Votes {
   answer(id: EventId, row: number, event: Computed): Turn[] {
     const { body, identity } = event;
     const part = this.#partFor(identity, body);
+    // The part is weighed again if an earlier author of its lane is caught.
+    for (const author of body.lane?.authors ?? []) this.#partFor(author, body);
     this.#rows.set(row, part);
     if (this.#alone.has(part) && body.opens === undefined) this.#checkedAt.set(identity, row);
-    const { answers } = (body.resumed && part.sampled) ?? part;
+    const answers = body.lane === undefined ? ((body.resumed && part.sampled) ?? part).answers : part.relayed;
     const before = answers.get(identity);
     if (before !== undefined && before.id <= id) return [];
     const compared = checkingOf(this.manifest).close !== undefined ? (body.near ?? body.resultHash) : body.resultHash;
@@ -137,7 +145,7 @@ export class Votes {
     return {
       unsteady: how === 'unsteady',
       how: others.length === 0 ? 'alone' : how === 'intervals' ? how : 'agreed',
-      provisional: !job.ended && awaitsChecks,
+      provisional: !job.ended && (awaitsChecks || this.#awaitsSubmitter(part)),
       ...(near !== undefined && { near }),
       range: placeOf(part).range,
       others: others.map((answer) => ({ by: answer.event.identity, ...storedOf(answer) })),
@@ -166,7 +174,7 @@ export class Votes {
 
   comparisonsOf(self: IdentityId): Comparison[] {
     const all = [...this.#comparing].flatMap((part) => {
-      const own = part.answers.get(self);
+      const own = votersOf(part).get(self);
       return own === undefined
         ? []
         : uncomparedBy(part, own).map((other) => ({ ...placeOf(part), own: storedOf(own), other: storedOf(other) }));
@@ -174,17 +182,20 @@ export class Votes {
     return all.slice(0, checksPerAnswerMax);
   }
 
-  /** Undecided parts inside [from, end) that somebody has computed, in ascending order and without overlaps. */
-  openIn(batch: EventId | null, round: number, [from, end]: Range): OpenPart[] {
-    const inside = [...this.#open].filter(
-      (part) => part.batch === batch && part.round === round && part.range[0] >= from && part.range[1] <= end,
-    );
-    const people = ({ seals, answers }: Part) => new Set([...answers.keys(), ...[...seals.values()].map(({ identity }) => identity)]).size;
-    const open: Part[] = [];
-    // Of parts that overlap, those come first that most people have computed.
-    for (const part of inside.toSorted((a, b) => people(b) - people(a) || a.range[0] - b.range[0] || a.range[1] - b.range[1]))
-      if (open.every(({ range }) => range[1] <= part.range[0] || range[0] >= part.range[1])) open.push(part);
-    return open.toSorted((a, b) => a.range[0] - b.range[0]).map((part) => ({ range: part.range, said: this.#said(part) }));
+  /** Parts in which `self` has answered, and that only a further donor or a declared tie can settle. */
+  tiesOf(self: IdentityId): ClosingCheck[] {
+    const ties = [...(this.#byItem ? this.open.voting : [])].flatMap((part) => {
+      const own = part.answers.get(self);
+      if (own === undefined || part.ties.has(self) || uncomparedBy(part, own).length > 0) return [];
+      const answered = [...part.answers.keys()].filter((identity) => !this.#judged.caught.has(identity));
+      return answered.length < this.#needed ? [] : [{ ...placeOf(part), answered, tookMs: own.event.body.tookMs }];
+    });
+    return ties.slice(0, checksPerAnswerMax);
+  }
+
+  /** Items on which donors could not agree. */
+  get unsteady(): Range[] {
+    return [...this.#unsteady].map(({ range }) => range);
   }
 
   /**
@@ -209,25 +220,26 @@ export class Votes {
   /** What the job waits for because answers differ; '' if none do. */
   get reason(): string {
     const tied = this.#tied();
-    if (tied.length === 0) return '';
-    if (this.#problem !== '') return `Results could not be compared. ${this.#problem}`;
-    return tied.some(differsInLastDigits)
-      ? 'Answers differ in the last digits, as browsers do. Submit the job with a tolerance, or for one engine only.'
-      : 'Some answers differ, and wait for another donor to decide.';
+    return tied.length === 0 ? '' : (causeIn(tied, this.#problem) ?? 'Some answers differ, and wait for another donor to decide.');
+  }
+
+  /** Why donors could not agree on items, if it is not the job's function. */
+  get unsteadyCause(): string | undefined {
+    return causeIn([...this.#unsteady], this.#problem);
   }
 
   standing(identity: IdentityId): Person {
     return {
       identity,
-      agreed: this.#agreedOf(identity),
-      known: this.#isKnown(identity) && !this.#caught.has(identity),
-      caught: this.#caught.has(identity),
+      agreed: this.#records.agreedOf(identity),
+      known: this.#isTrusted(identity),
+      caught: this.#judged.caught.has(identity),
       again: this.#againFor(identity),
     };
   }
 
   get caught(): readonly IdentityId[] {
-    return [...this.#caught];
+    return [...this.#judged.caught];
   }
 
   people(): Person[] {
@@ -235,7 +247,7 @@ export class Votes {
   }
 
   #tied(): Part[] {
-    return [...this.#disputed].filter((part) => part.verdict === undefined && !this.#comparing.has(part));
+    return [...this.#disputed].filter((part) => this.open.voting.has(part) && !this.#comparing.has(part));
   }
 
   #said(part: Part): Said {
@@ -244,8 +256,18 @@ export class Votes {
     const seals = [...part.seals].map(([event, { identity }]) => ({ event, identity }));
     const sealers = [...new Set(seals.map(({ identity }) => identity))];
     const opening = sealers.length >= this.#needed && sealers.some((identity) => !part.answers.has(identity));
-    const answered = doubted ? [...part.answers.keys()] : allAnswers(part).map(({ event }) => event.identity);
-    return { seals, answered, disputed, settling: opening || this.#comparing.has(part) };
+    // An unsealed answer leaves a sealed one without a partner, so its author may compute the part again.
+    const needsSeal = this.#byItem && !disputed && part.relayed.size === 0 && sealers.length > 0 && sealers.length < this.#needed;
+    const answers = (doubted ? [...part.answers.values()] : allAnswers(part)).map(({ event }) => event.identity);
+    const answered = needsSeal ? answers.filter((identity) => sealers.includes(identity)) : answers;
+    const lanes = [...part.relayed.values()].map(({ event }) => event.body.lane!);
+    return { seals, answered, disputed, settling: opening || this.#comparing.has(part), ...(lanes.length > 0 && { lanes }) };
+  }
+
+  /** Whether the submitter's own machine has an answer that it has not opened yet. */
+  #awaitsSubmitter({ seals, answers }: Part): boolean {
+    const { submitter } = this.manifest;
+    return this.#byItem && !answers.has(submitter) && [...seals.values()].some(({ identity }) => identity === submitter);
   }
 
   /** Whether the part rests on the word of somebody who has passed no check since. */
@@ -265,7 +287,7 @@ export class Votes {
       const own = part.answers.get(identity);
       if (own === undefined) continue;
       for (const [by, other] of part.answers)
-        if (by !== identity && !this.#caught.has(by) && supports(part, other, own)) at = Math.max(at, computedAt(part, own));
+        if (by !== identity && !this.#judged.suspected.has(by) && supports(part, other, own)) at = Math.max(at, computedAt(part, own));
     }
     this.#passed.set(identity, at);
     return at;
@@ -276,14 +298,14 @@ export class Votes {
     if (part.sampled === undefined) return false;
     const answers = allAnswers(part);
     return (
-      part.sampled.repeated.some(({ body }) => !body.same || this.#caught.has(body.by)) ||
-      answers.some(({ key, event }) => key !== answers[0]!.key || this.#caught.has(event.identity))
+      part.sampled.repeated.some(({ body }) => !body.same || this.#judged.caught.has(body.by)) ||
+      answers.some(({ key, event }) => key !== answers[0]!.key || this.#judged.caught.has(event.identity))
     );
   }
 
   /** What nobody else who was not caught had agreed on when it was given. */
   #againFor(identity: IdentityId): number {
-    if (!this.#caught.has(identity)) return 0;
+    if (!this.#judged.caught.has(identity)) return 0;
     let items = 0;
     for (const part of this.#partsOf.get(identity)!) {
       const own = part.answers.get(identity);
@@ -292,8 +314,10 @@ export class Votes {
         const other = part.answers.get(part.seals.get(id)?.identity ?? identity);
         return other === undefined || other === own || !supports(part, other, own) ? [] : [other.event.identity];
       });
-      const counted = this.#isSealed(part, own) ? others.length + 1 >= this.#needed : this.#isKnown(identity) || part.sampled !== undefined;
-      if (counted && others.every((other) => this.#caught.has(other))) items += part.range[1] - part.range[0];
+      const counted = this.#records.isSealed(part, own)
+        ? others.length + 1 >= this.#needed
+        : this.#records.isKnown(identity) || part.sampled !== undefined;
+      if (counted && others.every((other) => this.#judged.caught.has(other))) items += part.range[1] - part.range[0];
     }
     return items;
   }
@@ -305,7 +329,19 @@ export class Votes {
     if (part === undefined) {
       const sampled = this.manifest.redundancy === 'intervals' ? { answers: new Map<IdentityId, Answer>(), repeated: [] } : undefined;
       const opinions = checkingOf(this.manifest).comparator === undefined ? undefined : new Map<string, boolean>();
-      part = { batch, range, round, seals: new Map(), answers: new Map(), sampled, opinions, agreed: [], verdict: undefined };
+      part = {
+        batch,
+        range,
+        round,
+        seals: new Map(),
+        answers: new Map(),
+        relayed: new Map(),
+        ties: new Set(),
+        sampled,
+        opinions,
+        agreed: [],
+        verdict: undefined,
+      };
       this.#parts.set(key, part);
     }
     const known = this.#partsOf.get(identity);
@@ -317,85 +353,65 @@ export class Votes {
   /** Something was said about `part`. */
   #weigh(part: Part): Turn[] {
     this.#passed.clear();
-    if ([...part.answers.values()].some((own) => uncomparedBy(part, own).length > 0)) this.#comparing.add(part);
+    if ([...votersOf(part).values()].some((own) => uncomparedBy(part, own).length > 0)) this.#comparing.add(part);
     else this.#comparing.delete(part);
     const stale = new Set([part]);
     const restOf = (person: IdentityId) => {
       for (const each of this.#partsOf.get(person) ?? []) stale.add(each);
     };
-    for (const person of this.#agree(part)) restOf(person);
-    const differingMin = Math.min(differingMax, Math.max(3, this.#partsOf.size));
+    for (const person of this.#records.agree(part)) restOf(person);
+    const differingMin = this.#byItem
+      ? Math.max(differingMax, 2 * this.#needed - 1)
+      : Math.min(differingMax, Math.max(3, this.#partsOf.size));
     if (differingMin !== this.#differingMin) for (const each of this.#disputed) stale.add(each);
     this.#differingMin = differingMin;
     let judge = false;
     for (const each of stale) {
       const differs = this.#differs(each);
-      judge ||= differs || this.#disputed.has(each);
+      if (differs || this.#disputed.has(each)) {
+        judge = true;
+        this.#convictions?.record(each, differs ? this.#counted(each) : []);
+      }
       if (differs) this.#disputed.add(each);
       else this.#disputed.delete(each);
     }
     if (judge) {
-      const before = this.#caught;
-      this.#caught = caughtIn(new Map([...this.#disputed].map((each) => [each, this.#counted(each)])));
-      for (const person of new Set([...before, ...this.#caught])) if (before.has(person) !== this.#caught.has(person)) restOf(person);
+      const before = this.#judged;
+      this.#judged = this.#convictions?.judge() ?? this.#outvoted();
+      for (const level of ['caught', 'suspected', 'distrusted'] as const) changed(before[level], this.#judged[level]).forEach(restOf);
     }
     return [...stale].flatMap((each) => this.#decide(each) ?? []);
   }
 
-  /** Counts who agrees in this part, and returns whoever has become known by that, or is no longer. */
-  #agree(part: Part): IdentityId[] {
-    const sealed = [...part.answers.values()].filter((answer) => this.#isSealed(part, answer));
-    const agreed = campsOf(part, sealed)
-      .filter((camp) => camp.length >= this.#needed)
-      .map((camp) => camp.map(({ event }) => event.identity));
-    if (JSON.stringify(agreed) === JSON.stringify(part.agreed)) return [];
-    const concerned = [...new Set([...agreed, ...part.agreed].flat())];
-    const before = concerned.map((person) => this.#isKnown(person));
-    for (const camp of part.agreed) this.#count(camp, -1);
-    for (const camp of agreed) this.#count(camp, 1);
-    part.agreed = agreed;
-    return concerned.filter((person, i) => this.#isKnown(person) !== before[i]);
+  #outvoted(): Judgement {
+    const outvoted = caughtIn(new Map([...this.#disputed].map((part) => [part, this.#counted(part)])));
+    const caught = new Set([...outvoted].filter((identity) => !this.#byItem || identity !== this.manifest.submitter));
+    return { caught, suspected: caught, distrusted: caught };
   }
 
-  #count(people: readonly IdentityId[], by: number): void {
-    for (const one of people) {
-      let others = this.#together.get(one);
-      if (others === undefined) this.#together.set(one, (others = new Map()));
-      for (const other of people) if (other !== one) others.set(other, (others.get(other) ?? 0) + by);
-    }
+  /** Whether a part without a quorum is given up. Several items are split after one tie-breaker; a single one gets more. */
+  #isExhausted(part: Part): boolean {
+    if (!this.#byItem || votersOf(part).size < this.#needed) return false;
+    const answers = this.#eligible(part.relayed.size > 0 ? [...votersOf(part).values()] : this.#counted(part));
+    if (answers.length < this.#needed || campsOf(part, answers).length < 2) return false;
+    const answersMax = isSingle(part) ? this.#differingMin : this.#needed + 1;
+    return isDeclaredTied(this.manifest, part) || (answers.length >= answersMax && !this.#comparing.has(part));
   }
 
-  /** In how many parts somebody has agreed with others. No single person counts for much, so that none can make another known. */
-  #agreedOf(identity: IdentityId): number {
-    let sum = 0;
-    for (const times of this.#together.get(identity)?.values() ?? []) sum += Math.min(times, agreedWithOneMax);
-    return sum;
+  #eligible(answers: readonly Answer[]): Answer[] {
+    return answers.filter((answer) => !authorsOf(answer).some((author) => this.#judged.caught.has(author)));
   }
 
-  #isKnown(identity: IdentityId): boolean {
-    return this.#knownBefore.has(identity) || (this.manifest.redundancy === 'adaptive' && this.#agreedOf(identity) >= agreedMin);
-  }
-
-  /** Whether the answer was named only after enough people had shown that they have one, and is the only one that its author has sealed. */
-  #isSealed({ seals }: Part, { event }: Answer): boolean {
-    const { opens } = event.body;
-    if (opens === undefined) return false;
-    const named = opens.seals.flatMap((id) => seals.get(id) ?? []);
-    if (new Set(named.map(({ identity }) => identity)).size < this.#needed) return false;
-    const own = [...seals.values()].filter(({ identity }) => identity === event.identity).map(({ body }) => body.seal);
-    return (
-      new Set(own).size === 1 &&
-      own[0] ===
-        sealOf(this.job ?? event.job, event.identity, opens.salt, { ...event.body, resultHash: sealedHashOf(this.manifest, event.body) })
-    );
+  #isTrusted(identity: IdentityId): boolean {
+    return this.#records.isKnown(identity) && !this.#judged.distrusted.has(identity);
   }
 
   /** Answers that count for something. Once two of those differ, copying is a gamble, and every answer counts. */
   #counted(part: Part): Answer[] {
     const answers = [...part.answers.values()];
     // Seals would hide nothing: the last checkpoint gives the answer away.
-    if (part.sampled !== undefined) return answers;
-    const sure = answers.filter((answer) => this.#isKnown(answer.event.identity) || this.#isSealed(part, answer));
+    if (part.sampled !== undefined || part.relayed.size > 0 || isDeclaredTied(this.manifest, part)) return answers;
+    const sure = answers.filter((answer) => this.#records.isKnown(answer.event.identity) || this.#records.isSealed(part, answer));
     if (sure.length === 0 || sure.length === answers.length) return sure;
     const camps = campsOf(part, sure);
     // There may be only newcomers left for a closing check. It takes two of them to object.
@@ -408,6 +424,14 @@ export class Votes {
   }
 
   #verdictOf(part: Part): Verdict | undefined {
+    if (part.relayed.size > 0) {
+      const camps = campsOf(part, this.#eligible([...votersOf(part).values()])).map(independentIn);
+      const winner = winnerOf(
+        this.manifest,
+        camps.toSorted((a, b) => b.length - a.length),
+      );
+      return winner && verdictFor('agreed', winner);
+    }
     if (part.sampled !== undefined && part.answers.size < this.#needed) {
       const [camp = []] = campsOf(part, [...new Map([...part.sampled.answers, ...part.answers]).values()]);
       if (camp.length < this.#needed || this.#isDoubted(part)) return undefined;
@@ -416,27 +440,37 @@ export class Votes {
       return { how: 'intervals', camp, rows: [longest!.row] };
     }
     const counted = this.#counted(part);
-    const answers = counted.filter(({ event }) => !this.#caught.has(event.identity));
+    const ignored = isDeclaredTied(this.manifest, part) ? this.#judged.caught : this.#judged.suspected;
+    const answers = counted.filter(({ event }) => !ignored.has(event.identity));
     if (answers.length === 0) return undefined;
     // Where nobody disagrees, what somebody has agreed on with a person who was caught elsewhere stays.
     const camps = campsOf(part, this.#differs(part) ? answers : counted);
     const most = camps[0]!;
     const next = camps[1];
-    if (most.length >= this.#needed && most.length > (next?.length ?? 0)) return verdictFor('agreed', most);
-    if (next === undefined) return !most[0]!.hasFailures && this.#isKnown(most[0]!.event.identity) ? verdictFor('alone', most) : undefined;
-    if (most.length > 1 || camps.length < this.#differingMin) return undefined;
+    const winner = winnerOf(this.manifest, camps);
+    if (winner !== undefined) return verdictFor('agreed', winner);
+    if (next === undefined) {
+      const { hasFailures, event } = most[0]!;
+      // A sealed answer has a partner, which may still contradict it.
+      const isLone = this.#byItem
+        ? this.#isTrusted(event.identity) && event.body.opens === undefined
+        : this.#records.isKnown(event.identity);
+      return isLone && !hasFailures ? verdictFor('alone', most) : undefined;
+    }
+    if (this.#byItem || most.length > 1 || camps.length < this.#differingMin) return undefined;
     const rejectAll = answers.filter((own) => answers.every((other) => other === own || opinionOf(part, own, other) === false));
     return rejectAll.length >= 2 ? verdictFor('unsteady', most) : undefined;
   }
 
   #decide(part: Part): Turn | undefined {
     const before = part.verdict;
-    const verdict = this.#verdictOf(part);
+    let verdict = this.#verdictOf(part);
+    const isExhausted = verdict === undefined && this.#isExhausted(part);
+    if (isExhausted && isSingle(part)) verdict = verdictFor('unsteady', [...votersOf(part).values()].toSorted(byId).slice(0, 1));
     part.verdict = verdict;
-    if (verdict === undefined) this.#open.add(part);
-    else this.#open.delete(part);
-    if (verdict?.how === 'alone') this.#alone.add(part);
-    else this.#alone.delete(part);
+    this.open.set(part, verdict !== undefined ? 'decided' : isExhausted ? 'split' : 'voting');
+    toggle(this.#alone, part, verdict?.how === 'alone');
+    toggle(this.#unsteady, part, verdict?.how === 'unsteady');
     const [was, is] = [before?.rows ?? [], verdict?.rows ?? []];
     const taken =
       was.some((row) => !is.includes(row)) || (before !== undefined && (before.how === 'unsteady') !== (verdict?.how === 'unsteady'));
@@ -447,16 +481,12 @@ export class Votes {
   }
 }
 
-const keyOf = ({ part, range, round }: Place): string => `${part ?? null} ${round} ${range[0]} ${range[1]}`;
+const isSingle = ({ range }: Part): boolean => range[1] - range[0] === 1;
 
-const storedOf = ({ event: { body } }: Answer): StoredAnswer => ({ result: body.result, resultHash: body.resultHash });
+const toggle = <T>(set: Set<T>, member: T, isIn: boolean) => void (isIn ? set.add(member) : set.delete(member));
 
-/** By its author's clock. A sealed answer may be named much later than it was computed. */
-const computedAt = ({ seals }: Part, { event }: Answer): number =>
-  Math.min(event.at, ...[...seals.values()].filter(({ identity }) => identity === event.identity).map(({ at }) => at));
-
-const uncomparedBy = (part: Part, own: Answer): Answer[] =>
-  [...part.answers.values()].filter((other) => opinionOf(part, own, other) === undefined);
+const changed = <T>(before: ReadonlySet<T>, after: ReadonlySet<T>): T[] =>
+  [...before, ...after].filter((member) => before.has(member) !== after.has(member));
 
 const verdictFor = (how: Verdict['how'], camp: readonly Answer[]): Verdict => ({
   how,

@@ -369,7 +369,8 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
         create: async ({ record }, call) => {
           await ready;
           const job = book.get(record)?.record.job;
-          const caught = job !== undefined && jobs.get(job)?.caught?.includes(call.identity) === true;
+          const summary = job === undefined ? undefined : jobs.get(job);
+          const caught = (summary?.caught ?? summary?.audit?.excluded)?.includes(call.identity) === true;
           return caught ? { granted: false, why: 'ended', retryMs: 0, owner: null } : holder.lock(record, call.from);
         },
         update: async ({ locks }, call) => {

@@ -61,8 +61,12 @@ export class Ballots {
       const { said } = await this.#votes(job, run, answer);
       const others = said?.seals.some(({ identity }) => identity !== self.identity && !said.answered.includes(identity)) === true;
       // Who is known waits only for those who need somebody to agree with.
-      if (said?.disputed === true || (isBelieved && !others)) {
-        if (!(await this.committer.name(job, manifest, record, run, [answer]))) return false;
+      const isSplit = pieces.some((piece) => piece.said?.split && piece.range[0] === answer.range[0]);
+      const lane = from.sharedLane(answer.range);
+      // A shared lane's last checkpoint gives the answer away, so a seal would hide nothing.
+      const isPublic = lane !== undefined || said?.lanes !== undefined;
+      if (said?.disputed === true || isPublic || (isBelieved && !others && !isSplit)) {
+        if (!(await this.committer.name(job, manifest, record, run, [{ ...answer, lane }]))) return false;
         if (isBelieved) void this.checks.maybe(known);
         continue;
       }
@@ -100,7 +104,7 @@ export class Ballots {
   async #open({ job, manifest, record, run, answer, salt, seal }: Kept, said: Said): Promise<boolean> {
     const byPerson = new Map(said.seals.map(({ identity, event }) => [identity, event]));
     byPerson.set(this.context.self.identity, seal);
-    if (byPerson.size < quorumOf(manifest) && !said.disputed) return false;
+    if (byPerson.size < quorumOf(manifest) && !said.disputed && said.lanes === undefined) return false;
     const others = [...byPerson.values()].filter((event) => event !== seal).slice(0, sealsNamedMax - 1);
     return this.committer.name(job, manifest, record, run, [{ ...answer, opens: { salt, seals: [seal, ...others] } }]);
   }

@@ -2,11 +2,14 @@
 import type { EventId } from '../../lib/ids.ts';
 import { failedRangesMax } from '../../protocol/event.ts';
 import type { Range } from '../../protocol/schemas.ts';
+import type { Said } from '../../protocol/votes.ts';
 
 export interface RoundPiece {
   readonly range: Range;
   readonly round: number;
   readonly shard?: EventId | undefined;
+  /** Present if votes are cast on exactly this range. */
+  readonly said?: Said | undefined;
 }
 
 export interface PlannedEvent {
@@ -38,14 +41,15 @@ export function planEvents(blob: Range, failed: readonly Range[], pieces: readon
   return events;
 }
 
-/** Joins neighbours of the same round and shard. */
+/** Joins neighbours of the same round and shard, unless one is being voted on. */
 function joined(pieces: readonly RoundPiece[]): RoundPiece[] {
   const whole: RoundPiece[] = [];
-  for (const { range, round, shard } of pieces) {
+  for (const { range, round, shard, said } of pieces) {
     const before = whole.at(-1);
-    if (before !== undefined && before.round === round && before.shard === shard && before.range[1] === range[0])
+    const isVotedOn = said !== undefined || before?.said !== undefined;
+    if (before !== undefined && !isVotedOn && before.round === round && before.shard === shard && before.range[1] === range[0])
       whole[whole.length - 1] = { range: [before.range[0], range[1]], round, shard };
-    else whole.push({ range, round, shard });
+    else whole.push({ range, round, shard, said });
   }
   return whole;
 }

@@ -13,7 +13,8 @@ import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import type { EventBody } from '../../protocol/event.ts';
 import { noStorageReason } from '../../protocol/exclusions.ts';
-import { checkingOf, isChecked, type JobManifest } from '../../protocol/job-manifest.ts';
+import { checkingOf, isVoted, type JobManifest } from '../../protocol/job-manifest.ts';
+import type { Lane } from '../../protocol/lane.ts';
 import { isStoreNode } from '../../protocol/offer.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -54,6 +55,7 @@ export interface Answered extends PlannedEvent {
   readonly resultHash: string;
   readonly near?: string;
   readonly resumed?: boolean;
+  readonly lane?: Lane | undefined;
   readonly opens?: { readonly salt: Uint8Array; readonly seals: EventId[] };
 }
 
@@ -97,7 +99,7 @@ export class Committer {
       const { range } = event;
       const values = slicePacked(blob.values, range[0] - blob.first, range[1] - blob.first);
       const close = checkingOf(manifest).close ?? closeDefault;
-      const near = isChecked(manifest) ? { near: hashOfPacked(rounded(values, close)) } : {};
+      const near = isVoted(manifest) ? { near: hashOfPacked(rounded(values, close)) } : {};
       answers.push({ ...event, resultHash: await this.#hash(values), ...near });
     }
     return answers;
@@ -108,7 +110,7 @@ export class Committer {
     const result = await this.#storeWhenPossible(job, manifest, run);
     if (result === undefined) return false;
     const items = run.range[1] - run.range[0];
-    for (const { range, failed, round, resultHash, near, opens, resumed } of answers) {
+    for (const { range, failed, round, resultHash, near, opens, resumed, lane } of answers) {
       const tookMs = (run.tookMs * (range[1] - range[0])) / items;
       const body: EventBody = {
         kind: 'computed',
@@ -124,6 +126,7 @@ export class Committer {
         ...(near !== undefined && { near }),
         ...(opens !== undefined && { opens }),
         ...(resumed && { resumed }),
+        ...(lane && { lane }),
       };
       if ((await this.announce(job, body)) === undefined) return false;
     }

@@ -4,7 +4,7 @@ import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { RecordView } from '../../protocol/contracts/queue.ts';
 import { usageContract } from '../../protocol/contracts/usage.ts';
-import { hasCheckpoints, isChecked } from '../../protocol/job-manifest.ts';
+import { hasCheckpoints, isVoted } from '../../protocol/job-manifest.ts';
 import type { Bus } from '../../service.ts';
 
 /** A part is left alone for this long, so that copies which the slow donor takes itself do not pile up. */
@@ -19,7 +19,7 @@ export async function withoutOvertaken(
   ageMsOf: (record: RecordView) => number,
 ): Promise<readonly RecordView[]> {
   // Items with a state are moved instead of begun anew, and for checked answers it matters who computes them.
-  if (hasCheckpoints(manifest) || isChecked(manifest) || records.some(({ state }) => state === 'waiting')) return records;
+  if (hasCheckpoints(manifest) || isVoted(manifest) || records.some(({ state }) => state === 'waiting')) return records;
   const idle = members.filter(
     ({ status, offer }) => status === 'alive' && offer !== null && offer.sandbox.claimed < offer.sandbox.workersAllowed,
   );

@@ -1,16 +1,21 @@
-// Which saved states a run of a checked job may go on from (rule 14). A state could be false, so the answer is: only the person's own.
+// Which saved states a run of a checked job may go on from (rule 14). A state could be false, so the answer is: those of one lane
+// (lanes.ts), or before manifest version 4 only the person's own.
 // With 'intervals' also somebody else's, after repeating one of the intervals that led to it:
 //
 //   taken over --o--o--o==o--o--o--> furthest checkpoint --> this tab computes the rest
 //                      drawn here, after all of them were signed
-import { intervalMs } from '../../limits.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { intervalMs, laneAuthorsMax } from '../../limits.ts';
 import { objectsOf, type Checkpoint } from '../../protocol/checkpoint.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import { hasLanes, quorumOf } from '../../protocol/job-manifest.ts';
+import type { Lane } from '../../protocol/lane.ts';
 import type { ServiceContext } from '../../service.ts';
 import { verdictOf, type CheckRuns } from './check-runs.ts';
 import type { Committer } from './committer.ts';
+import { chooseLane, type LaneFacts } from './lanes.ts';
 import type { StatePolicy } from './saving.ts';
 import type { Undecided } from './steward.ts';
 
@@ -21,6 +26,8 @@ export class Resumption implements StatePolicy {
   readonly #byIntervals: boolean;
   /** `Checkpoint.since` of each item that goes on from a state. */
   readonly #since = new Map<number, number>();
+  /** The lane of each item that has checkpoints. */
+  readonly #lanes = new Map<number, Lane>();
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -28,12 +35,14 @@ export class Resumption implements StatePolicy {
     private readonly runs: CheckRuns,
     private readonly job: JobSummary,
     private readonly pieces: readonly Undecided[],
+    private readonly present: ReadonlySet<IdentityId>,
   ) {
     this.#byIntervals = job.manifest.redundancy === 'intervals';
     this.saveEveryMs = this.#byIntervals ? intervalMs : undefined;
   }
 
   async choose(found: readonly Checkpoint[]): Promise<Checkpoint[]> {
+    if (hasLanes(this.job.manifest)) return [...new Set(found.map(({ item }) => item))].flatMap((item) => this.#enterLane(item, found));
     const chosen: Checkpoint[] = [];
     for (const piece of this.pieces) {
       const ofPiece = found.filter(({ item }) => piece.range[0] <= item && item < piece.range[1]);
@@ -45,8 +54,32 @@ export class Resumption implements StatePolicy {
     return chosen;
   }
 
-  sinceOf(item: number): number | undefined {
-    return this.#byIntervals ? (this.#since.get(item) ?? 0) : undefined;
+  originOf(item: number): Pick<Checkpoint, 'since' | 'lane'> {
+    if (hasLanes(this.job.manifest)) return { lane: this.#lanes.get(item) ?? chooseLane([], this.#factsOf(item)).lane };
+    return this.#byIntervals ? { since: this.#since.get(item) ?? 0 } : {};
+  }
+
+  /** The lanes of these items as one; undefined if they rest on this donor's work alone. */
+  sharedLane([first, end]: Undecided['range']): Lane | undefined {
+    const lanes = [...this.#lanes].flatMap(([item, lane]) => (first <= item && item < end ? [lane] : []));
+    const authors = [...new Set(lanes.flatMap((lane) => lane.authors))];
+    return authors.length > 1 ? { number: Math.max(...lanes.map(({ number }) => number)), authors } : undefined;
+  }
+
+  #enterLane(item: number, found: readonly Checkpoint[]): readonly Checkpoint[] {
+    const facts = this.#factsOf(item);
+    const ofItem = found.filter((one) => one.item === item);
+    const { lane, from } = chooseLane(ofItem, facts);
+    // One answer names the authors of all its items.
+    const fits = new Set([lane, ...this.#lanes.values()].flatMap(({ authors }) => authors)).size <= laneAuthorsMax;
+    if (fits) this.#lanes.set(item, lane);
+    return fits ? from : [];
+  }
+
+  #factsOf(item: number): LaneFacts {
+    const { said } = this.pieces.find(({ range }) => range[0] <= item && item < range[1]) ?? {};
+    const { manifest, caught = [] } = this.job;
+    return { self: this.context.self.identity, quorum: quorumOf(manifest), said, present: this.present, caught };
   }
 
   /** Whether any of these items goes on from the work of others. */

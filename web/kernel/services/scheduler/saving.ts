@@ -46,7 +46,8 @@ export interface StatePolicy {
   readonly saveEveryMs: number | undefined;
   /** Which of these checkpoints, of each item the furthest first, the run may go on from. */
   choose(found: readonly Checkpoint[]): Promise<Checkpoint[]>;
-  sinceOf(item: number): Checkpoint['since'];
+  /** What this run's checkpoints of an item say about the states that they rest on. */
+  originOf(item: number): Pick<Checkpoint, 'since' | 'lane'>;
 }
 
 const nothingSaved: Saving = { saved: [], end: async () => undefined };
@@ -206,9 +207,8 @@ export class Saver implements Saving {
     const before = await this.#objectsOf(state, buffers);
     if (before === undefined) return false;
     const object = before.pop()!;
-    const since = this.needs.policy?.sinceOf(item);
     const checkpoint = { job: this.needs.claim.job, item, round, step, object, ...(before.length > 0 && { before }) };
-    const told = await this.context.ask(queueContract, 'checkpoints', 'create', { ...checkpoint, ...(since !== undefined && { since }) });
+    const told = await this.context.ask(queueContract, 'checkpoints', 'create', { ...checkpoint, ...this.needs.policy?.originOf(item) });
     if (!told.ok && told.fault.code === 'conflict') {
       this.#stored.clear();
       this.#inherits = false;

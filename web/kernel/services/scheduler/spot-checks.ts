@@ -3,16 +3,17 @@
 //   spot check     after a part that it was believed alone, now and then one that somebody else was, drawn by chance
 //   closing check  before a job ends, everybody's latest lone answer; donors take turns in an order drawn for each
 //   comparison     the job's comparator, over this tab's answer and one that differs
+//   tie            answers reach no quorum, and no further donor is there to break the tie
 import { backOffMs } from '../../lib/back-off.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
-import type { IdentityId } from '../../lib/ids.ts';
+import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { rendezvousRank } from '../../lib/rendezvous.ts';
 import { checkedShare } from '../../limits.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { Comparison } from '../../protocol/votes.ts';
-import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import type { ClosingCheck, Comparison } from '../../protocol/votes.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { problemCharsMax } from '../../protocol/event.ts';
-import { checkingOf } from '../../protocol/job-manifest.ts';
+import { checkingOf, quorumOf, votesByItem } from '../../protocol/job-manifest.ts';
 import type { ServiceContext } from '../../service.ts';
 import { verdictOf, type CheckRuns } from './check-runs.ts';
 import type { RoundPiece } from './commit-plan.ts';
@@ -24,9 +25,14 @@ const turnMs = 3_000;
 const turnMsMax = 600_000;
 const retryMsMax = 60_000;
 const dutiesMax = 4_096;
+/** A further donor gets more time to turn up where an item would fail without any tie-breaker having tried it. */
+const tieMs = { decisive: 5_000, other: 500 };
+/** Standings of a member who will get to a tied part. */
+const willing: readonly string[] = ['', 'other-jobs', 'about-to', 'none-free'];
 
 export class SpotChecks {
   readonly #duties = new Map<string, { dueAt: number; tries: number }>();
+  #poll: { readonly job: JobId; readonly at: number; readonly willing: Promise<readonly IdentityId[]> } | undefined;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -45,12 +51,22 @@ export class SpotChecks {
   /** Starts the closing checks and comparisons that are due here. */
   async look(job: JobSummary, donors: readonly IdentityId[]): Promise<void> {
     const { identity } = this.context.self;
-    if (job.caught?.includes(identity) || (wantsWork(job) && checkingOf(job.manifest).comparator === undefined)) return;
+    const hasDuties = !wantsWork(job) || votesByItem(job.manifest) || checkingOf(job.manifest).comparator !== undefined;
+    if (!hasDuties || job.caught?.includes(identity)) return;
     const reply = await this.context.ask(ledgerContract, 'votes', 'query', { job: job.id });
     if (!reply.ok) return;
     const keyOf = ({ round, range }: RoundPiece) => `${job.id} ${round} ${range.join(' ')}`;
     for (const one of reply.value.body.comparisons)
       void this.#once(`${keyOf(one)} ${one.other.resultHash}`, 0, () => this.#compare(job, one));
+    for (const tie of reply.value.body.ties) {
+      const isDecisive = tie.range[1] - tie.range[0] === 1 && tie.answered.length === quorumOf(job.manifest);
+      const waitMs = isDecisive ? tieMs.decisive : tieMs.other;
+      // The same part may be voted on again in a later shard.
+      const key = `${keyOf(tie)} tied ${tie.tookMs} ${tie.answered.length}`;
+      void this.#once(key, waitMs, async () => !(await this.#hasTieBreaker(job, tie, donors)) && this.#declare(job, tie));
+      // A member may claim to be willing for ever.
+      void this.#once(`${key} overdue`, turnMsMax + 4 * tie.tookMs, () => this.#declare(job, tie));
+    }
     for (const part of reply.value.body.closing) {
       if (part.answered.includes(identity)) continue;
       const able = donors.filter((donor) => !part.answered.includes(donor) && !job.caught?.includes(donor));
@@ -68,6 +84,27 @@ export class SpotChecks {
     if (clock.now() < duty.dueAt) return;
     duty.dueAt = Infinity;
     if (!(await work())) duty.dueAt = clock.now() + backOffMs(++duty.tries, turnMs, retryMsMax);
+  }
+
+  async #hasTieBreaker(job: JobSummary, { answered }: ClosingCheck, donors: readonly IdentityId[]): Promise<boolean> {
+    const now = this.context.platform.clock.now();
+    // Ties come in bursts, and a poll asks every member.
+    if (this.#poll?.job !== job.id || now > this.#poll.at + turnMs)
+      this.#poll = { job: job.id, at: now, willing: this.#willingAmong(job, donors) };
+    return (await this.#poll.willing).some((identity) => !answered.includes(identity) && !job.caught?.includes(identity));
+  }
+
+  /** Those who will get to the job's parts. A donor that does not answer is taken to be one. */
+  async #willingAmong(job: JobSummary, donors: readonly IdentityId[]): Promise<readonly IdentityId[]> {
+    const reply = await this.context.ask(schedulerContract, 'standings', 'query', { job: job.id });
+    if (!reply.ok) return donors;
+    return reply.value.body.members
+      .filter(({ identity, standing }) => (standing === null ? donors.includes(identity) : willing.includes(standing.excludedBy)))
+      .map(({ identity }) => identity);
+  }
+
+  async #declare(job: JobSummary, { part, range, round }: ClosingCheck): Promise<boolean> {
+    return (await this.committer.announce(job.id, { kind: 'tied', ...(part && { part }), range, round })) !== undefined;
   }
 
   async #compute(job: JobSummary, part: RoundPiece): Promise<boolean> {

@@ -69,6 +69,10 @@ export function patienceWith(items: number, itemMsMax: number, recent: readonly 
   return patienceMs + 2 * Math.min(items * itemMs, Math.max(itemsTogether * partItemsMin * itemMs, partsTogether * partTargetMs));
 }
 
+/** Whether the part that a record stands for was split (rule 14). Its pieces need records of their own. */
+export const wasSplit = ([first, end]: Range, undecided: readonly Undecided[]): boolean =>
+  undecided.some(({ range, said }) => said?.split && first <= range[0] && range[1] <= end && range[1] - range[0] < end - first);
+
 /** Appends nothing while half of what should be waiting is waiting, so that appends come in batches. */
 export function planAppends(situation: Situation): Append[] {
   const ahead = partsAhead(situation.workers, situation.recent.length);

@@ -16,7 +16,7 @@ import { Allocator, type Words } from './allocate.ts';
 import { middleRttMs } from './middle-rtt.ts';
 import { isOpen } from './open-jobs.ts';
 import { measuredMax, type Measured } from './sizing.ts';
-import { patienceWith, planAppends, type Append, type Undecided } from './steward.ts';
+import { patienceWith, planAppends, wasSplit, type Append, type Undecided } from './steward.ts';
 import { withoutOvertaken } from './overtaking.ts';
 
 const lookEveryMs = 1_000;
@@ -275,7 +275,8 @@ export class Stewardship {
     }
     const batches = await this.#batches(known, undecided);
     if (!batches.ok) return batches;
-    const promising = this.#promising(records.value.body.records, care, known.manifest.itemMs, partItemsMin);
+    const current = records.value.body.records.filter(({ range }) => !wasSplit(range, undecided));
+    const promising = this.#promising(current, care, known.manifest.itemMs, partItemsMin);
     const now = this.context.platform.clock.now();
     const live = await withoutOvertaken(
       this.context,

@@ -11,7 +11,7 @@ import type { Member } from '../../protocol/contracts/membership.ts';
 import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
 import type { ResourceState } from '../../protocol/contracts/resources.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import { isChecked } from '../../protocol/job-manifest.ts';
+import { isVoted } from '../../protocol/job-manifest.ts';
 import type { ExclusionCode } from '../../protocol/exclusions.ts';
 import type { ReasonCode } from '../../protocol/reasons.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -34,7 +34,7 @@ import { Receipts } from './receipts.ts';
 import { Resting } from './resting.ts';
 import type { Resumption } from './resumption.ts';
 import { Savings } from './saving.ts';
-import type { Undecided } from './steward.ts';
+import { wasSplit, type Undecided } from './steward.ts';
 import { Unloadable, unloadableAvoidMs } from './unloadable.ts';
 import { undecidedOf } from './undecided.ts';
 import { waitingFor } from './waiting-for.ts';
@@ -119,7 +119,7 @@ export class Worker {
     this.mover = new Mover(context, this.#savings, {
       members: () => this.#members,
       isFreeFor: (job) => this.counts().running < this.#allowed() && !this.#finishing() && this.#takes(job),
-      mayMove: (job) => this.#jobs.has(job) && !isChecked(this.#jobs.get(job)!.manifest),
+      mayMove: (job) => this.#jobs.has(job) && !isVoted(this.#jobs.get(job)!.manifest),
       itemMs: (job) => this.#giver.itemMs(job),
       leave: (job, item) => this.#giver.leave(job, item),
     });
@@ -131,7 +131,7 @@ export class Worker {
       allowed: () => this.#allowed(),
       members: () => this.#members,
       // Only answers about the same range are compared, so such a part stays whole.
-      inHand: () => [...this.#inHand.values()].filter(({ job }) => !isChecked(job.manifest)),
+      inHand: () => [...this.#inHand.values()].filter(({ job }) => !isVoted(job.manifest)),
       release: (which) => {
         for (const one of which) one.given = true;
         this.#stopRuns((one) => which.includes(one));
@@ -388,9 +388,9 @@ export class Worker {
     const found = await undecidedOf(this.context, claim);
     if (found === undefined) return this.#end(claim, 'release', troubleAvoidMs);
     const { pieces } = found;
-    if (pieces.length === 0) return this.#end(claim, 'done', 0);
-    const checked = isChecked(job.manifest);
-    const mine = checked ? this.#checking.ballots.mine(job.id, pieces) : this.#passingOver.mine(claim.record, found);
+    if (pieces.length === 0 || wasSplit(claim.range, pieces)) return this.#end(claim, 'done', 0);
+    const checked = isVoted(job.manifest);
+    const mine = checked ? this.#checking.mine(job.id, pieces) : this.#passingOver.mine(claim.record, found);
     if (mine.length === 0) return this.#end(claim, 'release', checked ? sealedAvoidMs : elsewhereAvoidMs);
     const resumption = checked ? this.#checking.resumption(job, mine) : undefined;
     const saving = await this.#savings.follow(claim, job.manifest, mine, resumption);

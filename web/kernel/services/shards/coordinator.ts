@@ -73,7 +73,7 @@ export class Coordinator {
   }
 
   /** Records a verified delivery. One that comes after its lease has expired still counts, unless others were faster. @throws FaultError */
-  record(delivery: Delivery, failed: RangeList, tookMs: number): Promise<void> {
+  record(delivery: Delivery, failed: RangeList, tookMs: number, unsteady?: RangeList): Promise<void> {
     const { lease, part, round, bundle, groups } = delivery;
     return this.#exclusively(async () => {
       if (hasEnded(this.#summary)) return;
@@ -96,7 +96,7 @@ export class Coordinator {
         result: bundle,
         resultHash: bundle,
         tookMs: (tookMs * countItems(ranges)) / countItems(delivery.ranges),
-        shard: { lease, gaps: subtract([range], ranges), groups },
+        shard: { lease, gaps: subtract([range], ranges), groups, ...(unsteady && { unsteady: intersect(unsteady, [range]) }) },
       });
       this.#monitor.delivered(delivery, failed);
     });

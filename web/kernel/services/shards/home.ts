@@ -64,8 +64,8 @@ export class Home {
         await this.#receive(job, delivery).finally(() => this.#verifications--);
         return {};
       },
-      insert: async ({ job, delivery, failed, tookMs }, call) => {
-        await this.#coordinatorOf(this.#atHome(job, call)).record(delivery, failed, tookMs);
+      insert: async ({ job, delivery, failed, tookMs, unsteady }, call) => {
+        await this.#coordinatorOf(this.#atHome(job, call)).record(delivery, failed, tookMs, unsteady);
         return {};
       },
     },

@@ -1,0 +1,25 @@
+import { auditSampleSize } from '../../kernel/lib/audit-sample.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { wrongMaxOf } from '../../kernel/protocol/job-manifest.ts';
+import { count, plural } from '../view/format.ts';
+
+/** How far the audit of a job is, and what it has found. */
+export function AuditCard({ summary: { audit, manifest, committed, failed } }: { readonly summary: JobSummary }) {
+  if (audit === undefined) return null;
+  const { pending, failedSamples, mismatch, abandoned } = audit;
+  return (
+    <section className="card stack" aria-label="Audit">
+      <h2>Audit</h2>
+      <p className="sm mute">
+        The submitter’s machine recomputes up to {count(auditSampleSize(failedSamples, wrongMaxOf(manifest)))} random items. Passed:{' '}
+        {plural(committed + failed - pending, 'result')}.{pending > 0 ? ` Pending: ${count(pending)}.` : ''}
+      </p>
+      {mismatch === undefined || abandoned ? null : (
+        <p className="sm">
+          Item {count(mismatch)} gave another result there, so others recompute its donor’s items, and a larger sample follows. Nobody is
+          blamed: the function may be flaky.
+        </p>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,128 @@
+// Tells liars from honest donors of a flaky function (rule 14), by a sequential probability ratio test on the disputes that they were in.
+//
+// If the function is to blame, each donor of a dispute loses it with probability 1/2 at most, whatever the rate of flakes and wherever they
+// are. A liar loses nearly all. By Ville's inequality, an honest donor's likelihood ratio ever reaches 1/p with probability p at most.
+import type { IdentityId } from '../../lib/ids.ts';
+import { falseConvictionRate } from '../../limits.ts';
+import { quorumOf, type JobManifest } from '../../protocol/job-manifest.ts';
+import type { Answer, Part } from './answers.ts';
+import { outvotedIn, type Outvoted } from './caught.ts';
+import { overruledIn } from './quorum.ts';
+
+const liarLossRate = 0.9;
+/** Logarithms of likelihood ratios, in thousandths: sums of integers do not depend on the order of events. */
+const lossWeight = Math.floor(1_000 * Math.log(liarLossRate / 0.5));
+const winWeight = Math.floor(1_000 * Math.log((1 - liarLossRate) / 0.5));
+const threshold = Math.ceil(-1_000 * Math.log(falseConvictionRate));
+
+/** How many disputes somebody who wins none must lose to be convicted. */
+export const lossesToConvict = Math.ceil(threshold / lossWeight);
+
+/** Each set includes the one before it. Only the first is an accusation. */
+export interface Judgement {
+  /** Banned from the job. */
+  readonly caught: ReadonlySet<IdentityId>;
+  /** More likely liars than not, so far. Their votes count only where no other donor is left. */
+  readonly suspected: ReadonlySet<IdentityId>;
+  /** Overruled at least once, and no longer believed alone. */
+  readonly distrusted: ReadonlySet<IdentityId>;
+}
+
+/** What a dispute says about its donors. */
+interface Ruling {
+  readonly majority: Outvoted | undefined;
+  readonly overruled: readonly IdentityId[];
+}
+
+interface Dispute {
+  readonly answers: readonly Answer[];
+  readonly ruling: Ruling;
+  /** Cache of the rulings without struck donors, by who remains. */
+  readonly revised: Map<string, Ruling>;
+}
+
+class Tally {
+  constructor(
+    readonly evidence = new Map<IdentityId, number>(),
+    readonly overruled = new Map<IdentityId, number>(),
+  ) {}
+
+  count({ majority, overruled }: Ruling, sign: number): void {
+    for (const loser of majority?.losers ?? []) add(this.evidence, loser, sign * lossWeight);
+    for (const winner of majority?.winners ?? []) add(this.evidence, winner, sign * winWeight);
+    for (const identity of overruled) add(this.overruled, identity, sign);
+  }
+}
+
+export class Convictions {
+  readonly #disputes = new Map<Part, Dispute>();
+  readonly #disputesOf = new Map<IdentityId, Set<Part>>();
+  readonly #tally = new Tally();
+
+  constructor(private readonly manifest: JobManifest) {}
+
+  /** Replaces the answers that count in a part; none if they do not differ. */
+  record(part: Part, answers: readonly Answer[]): void {
+    const before = this.#disputes.get(part);
+    const ruling = this.#rule(part, answers);
+    if (before !== undefined) this.#tally.count(before.ruling, -1);
+    this.#tally.count(ruling, 1);
+    this.#disputes.set(part, { answers, ruling, revised: new Map() });
+    for (const { event } of answers) this.#disputesOf.set(event.identity, (this.#disputesOf.get(event.identity) ?? new Set()).add(part));
+  }
+
+  /** The strongest case is decided first, and its votes are struck out, so that liars cannot frame those who contradict them. */
+  judge(): Judgement {
+    const struck = new Set<IdentityId>();
+    const tally = new Tally(new Map(this.#tally.evidence), new Map(this.#tally.overruled));
+    const current = new Map<Part, Ruling>();
+    const strikeOut = (evidenceMin: number) => {
+      for (let worst = this.#worstIn(tally, evidenceMin); worst !== undefined; worst = this.#worstIn(tally, evidenceMin)) {
+        struck.add(worst);
+        for (const part of this.#disputesOf.get(worst)!) {
+          const next = this.#without(part, struck);
+          tally.count(current.get(part) ?? this.#disputes.get(part)!.ruling, -1);
+          tally.count(next, 1);
+          current.set(part, next);
+        }
+      }
+      return new Set(struck);
+    };
+    const caught = strikeOut(threshold);
+    const suspected = strikeOut(1);
+    const overruled = [...tally.overruled].filter(([identity, times]) => times > 0 && identity !== this.manifest.submitter);
+    return { caught, suspected, distrusted: new Set([...suspected, ...overruled.map(([identity]) => identity)]) };
+  }
+
+  #without(part: Part, struck: ReadonlySet<IdentityId>): Ruling {
+    const { answers, revised } = this.#disputes.get(part)!;
+    const remaining = answers.filter(({ event }) => !struck.has(event.identity));
+    const key = String(remaining.map(({ row }) => row));
+    const ruling = revised.get(key) ?? this.#rule(part, remaining);
+    revised.set(key, ruling);
+    return ruling;
+  }
+
+  #rule(part: Part, answers: readonly Answer[]): Ruling {
+    return { majority: majorityIn(part, answers, quorumOf(this.manifest)), overruled: overruledIn(this.manifest, part, answers) };
+  }
+
+  #worstIn({ evidence }: Tally, evidenceMin: number): IdentityId | undefined {
+    const suspects = [...evidence].filter(([identity, weight]) => weight >= evidenceMin && identity !== this.manifest.submitter);
+    return suspects.toSorted(([a, one], [b, other]) => other - one || (a < b ? -1 : 1))[0]?.[0];
+  }
+}
+
+/** Without an absolute majority, an honest donor would lose more often than not. */
+function majorityIn(part: Part, answers: readonly Answer[], quorum: number): Outvoted | undefined {
+  const outcome = answers.length < 3 ? undefined : outvotedIn(part, answers);
+  if (outcome === undefined || outcome.losers.length === 0 || 2 * outcome.winners.length <= answers.length) return undefined;
+  // A tie-breaker nearly always wins, which would let liars launder their record. So the sealed answers alone count, if they differ.
+  const isSealed = (identity: IdentityId) => answers.some(({ event }) => event.identity === identity && event.body.opens !== undefined);
+  const [losers, winners] = [outcome.losers.filter(isSealed), outcome.winners.filter(isSealed)];
+  // Whoever rechecks what a quorum had agreed on is outnumbered from the start, which is no evidence.
+  if (winners.length >= quorum) return undefined;
+  return losers.length > 0 && winners.length > 0 ? { losers, winners } : outcome;
+}
+
+const add = (sums: Map<IdentityId, number>, identity: IdentityId, amount: number) => sums.set(identity, (sums.get(identity) ?? 0) + amount);

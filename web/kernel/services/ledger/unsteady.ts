@@ -1,0 +1,44 @@
+// Narrows a disagreement down to single items, and tells when there are too many of those (rule 14).
+import { countItems, intersect, union } from '../../lib/range-list.ts';
+import { nondeterministicItemsMin, splitFanOut } from '../../limits.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { BatchFold } from './batch-fold.ts';
+
+/** The parts that replace one on which donors cannot agree. */
+export function splitRange([first, end]: Range): Range[] {
+  const size = Math.ceil((end - first) / splitFanOut);
+  return Array.from({ length: Math.ceil((end - first) / size) }, (_, i) => [first + i * size, Math.min(end, first + (i + 1) * size)]);
+}
+
+/**
+ * How many of a job's first items are mostly unsteady; undefined if no prefix is. Unlike a share of the items decided so far, this cannot be
+ * undone by results that are still on their way.
+ */
+function unsteadyPrefix(unsteady: readonly Range[]): number | undefined {
+  for (let items = nondeterministicItemsMin; items < 2 * countItems(unsteady); items *= 2)
+    if (2 * countItems(intersect(unsteady, [[0, items]])) > items) return items;
+  return undefined;
+}
+
+/** The items of a job that have failed because donors could not agree, in its root ledger or in shards. */
+export class UnsteadyItems {
+  readonly #inShards: Range[] = [];
+  #cached: { readonly failed: number; readonly prefix: number | undefined } | undefined;
+
+  report(ranges: readonly Range[]): void {
+    this.#inShards.push(...ranges);
+    this.#cached = undefined;
+  }
+
+  /** `failed` counts all failed items: while it stays the same, so does the answer. */
+  prefix(failed: number, batches: readonly BatchFold[], votes: { readonly unsteady: readonly Range[] }): number | undefined {
+    if (this.#cached?.failed !== failed) {
+      const runs = union([...votes.unsteady, ...this.#inShards]).flatMap((range) =>
+        batches.flatMap((one) => [...one.decidedRuns(...range)]),
+      );
+      const unsteady = runs.filter(({ outcome }) => outcome === 'failed').map(({ first, end }): Range => [first, end]);
+      this.#cached = { failed, prefix: unsteadyPrefix(unsteady) };
+    }
+    return this.#cached.prefix;
+  }
+}

@@ -1,0 +1,76 @@
+// The decisions of an audit (rule 17): what is sampled, and which events follow from the mismatches. Pure.
+import { auditSampleSize, auditSamplesMax, drawSample } from '../../lib/audit-sample.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { countItems, intersect, subtract, union } from '../../lib/range-list.ts';
+import { auditExcludedMax } from '../../limits.ts';
+import type { DecidedSpan } from '../../protocol/contracts/ledger.ts';
+import { acceptedSpansMax, failedRangesMax, type AuditState, type EventBody } from '../../protocol/event.ts';
+import { wrongMaxOf, type JobManifest } from '../../protocol/job-manifest.ts';
+import type { Range } from '../../protocol/schemas.ts';
+
+export interface Sample {
+  /** The results under audit, fixed before the draw. Only these very events are accepted, so none can be replaced afterwards. */
+  readonly pending: readonly DecidedSpan[];
+  readonly drawn: readonly { readonly item: number; readonly span: DecidedSpan }[];
+  readonly before: AuditState;
+}
+
+export interface Mismatch {
+  readonly item: number;
+  /** Undefined if its bundle cannot be read. */
+  readonly by: IdentityId | undefined;
+}
+
+export const sampleSizeOf = (manifest: JobManifest, { failedSamples }: AuditState): number =>
+  auditSampleSize(failedSamples, wrongMaxOf(manifest));
+
+export function drawFrom(pending: readonly DecidedSpan[], manifest: JobManifest, before: AuditState, fraction: () => number): Sample {
+  let [at, skipped] = [0, 0];
+  const drawn = drawSample(itemsIn(pending), sampleSizeOf(manifest, before), fraction).map((place) => {
+    while (place - skipped >= countItems([pending[at]!.range])) skipped += countItems([pending[at++]!.range]);
+    return { item: pending[at]!.range[0] + place - skipped, span: pending[at]! };
+  });
+  return { pending, drawn, before };
+}
+
+/** Whether every pending item is recomputed, so that nothing is left to chance. */
+export const isExhaustive = ({ pending, drawn }: Sample): boolean => drawn.length === itemsIn(pending);
+
+export const authorsOf = (mismatches: readonly Mismatch[]): IdentityId[] => [...new Set(mismatches.flatMap(({ by }) => by ?? []))];
+
+/** `suspect`: the pending items whose authors are behind a mismatch. */
+export function conclude(sample: Sample, submitter: IdentityId, mismatches: readonly Mismatch[], suspect: readonly Range[]): EventBody[] {
+  const { pending, before } = sample;
+  const wrong = union(mismatches.map(({ item }): Range => [item, item + 1]));
+  const failedSamples = before.failedSamples + 1;
+  const isLast = failedSamples >= auditSamplesMax;
+  const isVerified = wrong.length === 0 || isExhaustive(sample);
+  const passed = isVerified ? acceptances(pending, (range) => subtract([range], wrong)) : [];
+  if (wrong.length === 0 || (isVerified && isLast)) {
+    const reset = before.failedSamples === 0 ? [] : [setting({ audit: { failedSamples: 0, excluded: [] } })];
+    return [...reset, ...passed, ...acceptances(pending, (range) => intersect([range], wrong), true)];
+  }
+  const strangers = authorsOf(mismatches).filter((author) => author !== submitter);
+  const excluded = [...new Set([...before.excluded, ...strangers])].slice(0, auditExcludedMax);
+  const audit = { failedSamples, excluded, mismatch: wrong[0]![0] };
+  if (isLast) return [setting({ audit: { ...audit, abandoned: true } })];
+  // The ledger chooses the round.
+  const voided = chunks(isVerified ? wrong : union([...wrong, ...suspect]), failedRangesMax);
+  return [...voided.map((ranges) => setting({ audit, round: { round: 1, ranges } })), ...passed];
+}
+
+function acceptances(pending: readonly DecidedSpan[], select: (range: Range) => [number, number][], unsteady?: true): EventBody[] {
+  const spans = pending.flatMap(({ range, event }) => select(range).map((some) => ({ range: some, event, ...(unsteady && { unsteady }) })));
+  return chunks(spans, acceptedSpansMax).map((some) => ({ kind: 'accepted', spans: some }));
+}
+
+const setting = (fields: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>): EventBody => ({
+  kind: 'setting',
+  version: 1,
+  ...fields,
+});
+
+const itemsIn = (spans: readonly DecidedSpan[]): number => countItems(spans.map(({ range }) => range));
+
+const chunks = <T>(all: readonly T[], size: number): T[][] =>
+  Array.from({ length: Math.ceil(all.length / size) }, (_, i) => all.slice(i * size, (i + 1) * size));

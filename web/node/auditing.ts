@@ -1,0 +1,26 @@
+// Node has no sandbox, so the audits of this identity's jobs run in a local donor, which is started once the first one is due.
+import { auditReason } from '../kernel/lib/audit-reason.ts';
+import type { Net } from '../sdk/remote/net.ts';
+import type { LocalDonors } from './local-donors.ts';
+
+const lookEveryMs = 1_000;
+
+/** Returns a function that stops it. If no donor can be started, the job waits and `onNotice` hears why. */
+export function auditLocally(
+  net: Pick<Net, 'jobs' | 'self'>,
+  donors: () => Promise<Pick<LocalDonors, 'auditor'>>,
+  onNotice: (message: string) => void,
+): () => void {
+  const seen = new Set<string>();
+  const audit = async (job: string) => (await (await donors()).auditor()).follow(job);
+  const timer = setInterval(() => {
+    for (const { id, name, reason, submitter } of net.jobs()) {
+      if (reason !== auditReason || submitter !== net.self.identity || seen.has(id)) continue;
+      seen.add(id);
+      audit(id).catch((error: unknown) =>
+        onNotice(`"${name}" is waiting for its audit, which cannot run here. ${error instanceof Error ? error.message : String(error)}`),
+      );
+    }
+  }, lookEveryMs);
+  return () => clearInterval(timer);
+}
