@@ -32,6 +32,18 @@ test("--local computes the user's own job, and nobody else's", async ({ shell })
   expect(await strangers.evaluate((job) => job.progress.committed)).toBe(0);
 });
 
+test('an audited job starts a local donor for its audit, or waits and says why', async ({ shell }) => {
+  test.setTimeout(180_000);
+  await donate((await cluster.join()).page);
+  const audited = lull(...squares, '--redundancy', 'audited', '--full');
+  const waiting = shell.start(audited, withoutBrowser);
+  await expect.poll(() => waiting.output.stderr, { timeout: 60_000 }).toContain('its audit, which cannot run here');
+  expect(waiting.output.stdout).toBe('');
+  // The auditor serves every job of its identity.
+  for (const { code, stdout } of [await shell.run(audited), await waiting.ended])
+    expect([code, stdout.match(/"checked":"audited"/g)?.length]).toEqual([0, 3]);
+});
+
 test('a private network is joined by its invite link', async ({ shell }) => {
   const invite = ['--url', `${cluster.server.url}/#join=${'ab'.repeat(32)}&name=Lab`];
   await shell.start(lull('donors', '1', ...invite)).prints('All are donating');
