@@ -30,7 +30,11 @@ class Point:
     x: int
 def run(item, task):
     return eval(item) if isinstance(item, str) else repr(item)`;
-const fakeNumpy = 'import random\nclass mtrand: _rand = random.Random()\nGenerator = RandomState = mtrand';
+const fakeNumpy = `
+import random, types
+mtrand = types.SimpleNamespace(_rand=random.Random())
+Generator = RandomState = type('Unused', (), {})
+seed, set_state = mtrand._rand.seed, mtrand._rand.setstate`;
 const encoded = (expression: string) => python.runEncoded(encodeValue(expression));
 
 test('strftime knows the GNU directives, and raises for one that it lacks', async () => {
