@@ -48,11 +48,13 @@ test('givers in every group agree with the taker, and each item counts once, als
 test('a liar in another group is named, and earns nothing', async () => {
   const script = (index: number, tab: string) => ({ ms: 2_000, value: tab === 'tab 5' ? -1 : 3 * index });
   const net = await TestNetwork.open('liar', { groups: 2, size: 4, script });
-  const job = await net.map(100, { redundancy: 2 });
+  // No single shard has enough disputes to convict.
+  const job = await net.map(240, { redundancy: 2 });
   const results = await net.settle(job.results());
   const liar = net.tabs[5]!.kernel.self.identity;
   const { caught, checks } = await net.settle(job.overview());
   expect(caught).toMatchObject([{ identity: liar }]);
+  expect(net.tabs[5]!.started.length).toBeLessThan(net.tabs[6]!.started.length);
   expect(checks!.price).toBeGreaterThan(2);
   const { rows, total } = await net.settle(usageOf(net.tabs[0]!.kernel.bus, null, { of: job.id }));
   expect(total.calls).toBe(results.flatMap(({ by }) => by).length);

@@ -64,4 +64,7 @@ export const personSchema = v.strictObject({
   again: natural,
 });
 export type Person = v.InferOutput<typeof personSchema>;
+
+/** A logarithm of the odds that somebody lies (lib/evidence.ts). */
+export const evidenceSchema = v.array(v.strictObject({ identity: identityIdSchema, weight: v.number() }));
 export const peopleMax = 10_000;

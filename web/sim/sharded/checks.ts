@@ -1,6 +1,5 @@
 // The invariants of sharded jobs. Results are read through the public API, which resolves bundles and has lost results recomputed.
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { quorumOf } from '../../kernel/protocol/job-manifest.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
 import type { Result } from '../../sdk/types.ts';
 import { leftOver, summaryOf, until } from '../checks.ts';
@@ -23,8 +22,9 @@ function checkResult({ violations }: World, job: SimJob, result: Result): void {
   const actual = 'error' in result ? result.error.message : result.value;
   const expected = job.plan.throws.has(index) ? `item ${index} throws` : valueOf(job, index);
   if (actual !== expected) violations.add('S1', `${item} is "${String(actual)}" instead of "${expected}"`);
-  if (new Set(by).size < quorumOf(shardable!) && result.checked !== 'trusted')
-    violations.add('S2', `${item} was decided by too few identities`);
+  // Not the kernel's own `quorumOf`, or a bug there would hide itself.
+  const quorum = typeof shardable!.redundancy === 'number' ? shardable!.redundancy : 1;
+  if (new Set(by).size < quorum) violations.add('S2', `${item} was decided by too few identities`);
 }
 
 /** Reads and checks a job's results in order, as they arrive. */

@@ -26,6 +26,7 @@ import {
   checksPerAnswerMax,
   closingCheckSchema,
   comparisonSchema,
+  evidenceSchema,
   findingsSchema,
   peopleMax,
   personSchema,
@@ -289,7 +290,7 @@ export const ledgerContract = contract({
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ people: listOf(personSchema, peopleMax), findings: v.nullable(findingsSchema) }),
+        v.strictObject({ people: listOf(personSchema, peopleMax), evidence: evidenceSchema, findings: v.nullable(findingsSchema) }),
       ),
       get: operation(
         'local',
@@ -340,6 +341,7 @@ export const ledgerContract = contract({
           spans: v.array(decidedSpanSchema),
           parts: v.array(computedPartSchema),
           caught: v.array(identityIdSchema),
+          evidence: evidenceSchema,
           checks: v.nullable(findingsSchema),
         }),
       ),

@@ -45,6 +45,17 @@ export interface Part {
   verdict: Verdict | undefined;
 }
 
+export const verdictFor = (how: Verdict['how'], camp: readonly Answer[]): Verdict => ({
+  how,
+  camp,
+  rows: camp.filter(({ key }) => key === camp[0]!.key).map(({ row }) => row),
+});
+
+export const isSingle = ({ range }: Part): boolean => range[1] - range[0] === 1;
+
+export const beginsIn = (ranges: readonly Range[]) => (part: Part) =>
+  ranges.some(([first, end]) => first <= part.range[0] && part.range[0] < end);
+
 export const byId = (a: Answer, b: Answer): number => (a.id < b.id ? -1 : 1);
 export const allAnswers = ({ answers, sampled }: Part): Answer[] => [...answers.values(), ...(sampled?.answers.values() ?? [])];
 

@@ -1,22 +1,10 @@
-// Tells liars from honest donors of a flaky function (rule 14), by a sequential probability ratio test on the disputes that they were in.
-//
-// If the function is to blame, each donor of a dispute loses it with probability 1/2 at most, whatever the rate of flakes and wherever they
-// are. A liar loses nearly all. By Ville's inequality, an honest donor's likelihood ratio ever reaches 1/p with probability p at most.
+// Weighs the disputes of one ledger, to tell liars from honest donors of a flaky function (rule 14).
+import { convictionWeight, lossWeight, winWeight, type Evidence } from '../../lib/evidence.ts';
 import type { IdentityId } from '../../lib/ids.ts';
-import { falseConvictionRate } from '../../limits.ts';
 import { quorumOf, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Answer, Part } from './answers.ts';
 import { outvotedIn, type Outvoted } from './caught.ts';
 import { overruledIn } from './quorum.ts';
-
-const liarLossRate = 0.9;
-/** Logarithms of likelihood ratios, in thousandths: sums of integers do not depend on the order of events. */
-const lossWeight = Math.floor(1_000 * Math.log(liarLossRate / 0.5));
-const winWeight = Math.floor(1_000 * Math.log((1 - liarLossRate) / 0.5));
-const threshold = Math.ceil(-1_000 * Math.log(falseConvictionRate));
-
-/** How many disputes somebody who wins none must lose to be convicted. */
-export const lossesToConvict = Math.ceil(threshold / lossWeight);
 
 /** Each set includes the one before it. Only the first is an accusation. */
 export interface Judgement {
@@ -88,10 +76,17 @@ export class Convictions {
       }
       return new Set(struck);
     };
-    const caught = strikeOut(threshold);
+    const caught = strikeOut(convictionWeight);
     const suspected = strikeOut(1);
     const overruled = [...tally.overruled].filter(([identity, times]) => times > 0 && identity !== this.manifest.submitter);
     return { caught, suspected, distrusted: new Set([...suspected, ...overruled.map(([identity]) => identity)]) };
+  }
+
+  /** What the selected disputes say about each donor, without the votes of those who are `caught`. */
+  evidence(caught: ReadonlySet<IdentityId>, isSelected: (part: Part) => boolean): Evidence[] {
+    const tally = new Tally();
+    for (const part of this.#disputes.keys()) if (isSelected(part)) tally.count(this.#without(part, caught), 1);
+    return [...tally.evidence].flatMap(([identity, weight]) => (identity === this.manifest.submitter ? [] : [{ identity, weight }]));
   }
 
   #without(part: Part, struck: ReadonlySet<IdentityId>): Ruling {

@@ -110,7 +110,7 @@ export class JobRouter {
       ...(!this.roles.isHome(root) && { away: true }),
       ...(this.roles.isPartial(root) && { partial: true }),
       ...((version > 0 || active || logs.length > 1) && { sharding: { active, here: logs.length - 1, version } }),
-      ...(root.fold.votes !== undefined && { caught: [...new Set(logs.flatMap(({ fold }) => fold.votes?.caught ?? []))] }),
+      ...(root.fold.votes !== undefined && { caught: version > 0 ? this.shards.caughtIn(root) : [...root.fold.votes.caught] }),
       ...(isAudited(root.manifest) && { audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted } }),
     };
   }

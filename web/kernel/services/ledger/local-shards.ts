@@ -1,8 +1,9 @@
 // The shards that this group computes. Each has a log in the book for as long as it has open items, so a donor's memory does not grow
 // with the job.
 import * as v from 'valibot';
+import { convictedBy, sumEvidence, type Evidence } from '../../lib/evidence.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
-import type { GroupId, JobId } from '../../lib/ids.ts';
+import type { GroupId, IdentityId, JobId } from '../../lib/ids.ts';
 import { parse } from '../../lib/parse.ts';
 import { countItems, intersect } from '../../lib/range-list.ts';
 import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
@@ -38,6 +39,8 @@ export class LocalShards {
   /** Keeps a delayed update from reopening a closed shard. */
   readonly #tombstones = new Set<JobId>();
   readonly #versions = new WeakMap<JobLog, number>();
+  /** What closed shards have said about their donors. */
+  readonly #verdicts = new WeakMap<JobLog, { readonly caught: IdentityId[]; readonly evidence: Evidence[] }>();
 
   constructor(
     private readonly platform: Platform,
@@ -60,6 +63,21 @@ export class LocalShards {
 
   of(root: JobLog): LocalShard[] {
     return [...this.#shards.values()].filter((local) => local.root === root && this.roles.answersFor(local.shard.to));
+  }
+
+  /** Who is caught by all that this tab has seen of the job. It only bars them from further parts: no fold depends on it. */
+  caughtIn(root: JobLog): IdentityId[] {
+    const { caught, evidence } = this.#pooled(root, [root, ...this.of(root).map(({ log }) => log)]);
+    return [...new Set([...caught, ...convictedBy(evidence)])];
+  }
+
+  #pooled(root: JobLog, logs: readonly JobLog[]) {
+    const { caught = [], evidence = [] } = this.#verdicts.get(root) ?? {};
+    const votes = logs.flatMap(({ fold }) => fold.votes ?? []);
+    return {
+      caught: [...new Set([...caught, ...votes.flatMap((one) => one.caught)])],
+      evidence: sumEvidence([...evidence, ...votes.flatMap((one) => one.evidence())]),
+    };
   }
 
   /** Counts changes to the job's shards here. */
@@ -112,6 +130,7 @@ export class LocalShards {
 
   #close({ root, log }: LocalShard): void {
     this.#shards.delete(log.id);
+    this.#verdicts.set(root, this.#pooled(root, [log]));
     this.#tombstones.add(log.id);
     forgetOldest(this.#tombstones, tombstonesMax);
     const results = [...log.computed()].map(({ event }) => ({ id: event.body.result, by: event.identity }));

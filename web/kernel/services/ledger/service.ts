@@ -262,7 +262,11 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     people: {
       query: async ({ job }) => {
         const { votes } = (await logOf(job)).fold;
-        return { people: votes?.people().slice(0, peopleMax) ?? [], findings: votes?.findings() ?? null };
+        return {
+          people: votes?.people().slice(0, peopleMax) ?? [],
+          evidence: votes?.evidence() ?? [],
+          findings: votes?.findings() ?? null,
+        };
       },
       get: async ({ job, identity, at }) => {
         const root = await logOf(job);

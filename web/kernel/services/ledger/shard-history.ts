@@ -54,6 +54,7 @@ export async function readDelivery(
     // The bundles of a checked shard repeat its earlier events.
     parts: log.parts(0, Infinity).parts.filter(({ range }) => intersect([range], ranges).length > 0),
     caught: [...(votes?.caught ?? [])],
+    evidence: votes?.evidence(ranges) ?? [],
     checks: votes?.findings(ranges) ?? null,
   };
 }

@@ -5,7 +5,7 @@ import { agreedMin } from '../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
 import { computed, eventOf, hexNumber, manifestOf, someEvent, someIdentity, someJob } from '../../testing/made-up-jobs.ts';
-import { lossesToConvict } from './convictions.ts';
+import { lossesToConvict } from '../../lib/evidence.ts';
 import { JobFold } from './fold.ts';
 import { sealOf } from '../../lib/seal.ts';
 

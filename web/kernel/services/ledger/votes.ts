@@ -5,6 +5,7 @@
 //   2. who is caught: loses more votes than a flaky function explains (convictions.ts)
 //   3. what counts:   in each part, the answer on which enough people agree, those who were caught left out. A part without one is split,
 //                     and a single item without one fails
+import type { Evidence } from '../../lib/evidence.ts';
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
 import { differingMax } from '../../limits.ts';
 import { checkingOf, quorumOf, votesByItem, type JobManifest } from '../../protocol/job-manifest.ts';
@@ -14,10 +15,12 @@ import type { Range } from '../../protocol/schemas.ts';
 import {
   allAnswers,
   authorsOf,
+  beginsIn,
   byId,
   campsOf,
   computedAt,
   independentIn,
+  isSingle,
   keyOf,
   opinionKey,
   opinionOf,
@@ -25,6 +28,7 @@ import {
   storedOf,
   supports,
   uncomparedBy,
+  verdictFor,
   votersOf,
   type Answer,
   type EventOf,
@@ -213,8 +217,12 @@ export class Votes {
 
   /** With `within`, only the parts that begin in these ranges are counted. */
   findings(within: readonly Range[] = [[0, Infinity]]): Findings {
-    const parts = [...this.#parts.values()].filter(({ range }) => within.some(([first, end]) => first <= range[0] && range[0] < end));
+    const parts = [...this.#parts.values()].filter(beginsIn(within));
     return { ...findingsIn(parts), disputed: this.#tied().length, problem: this.#problem };
+  }
+
+  evidence(within: readonly Range[] = [[0, Infinity]]): Evidence[] {
+    return this.#convictions?.evidence(this.#judged.caught, beginsIn(within)) ?? [];
   }
 
   /** What the job waits for because answers differ; '' if none do. */
@@ -481,15 +489,7 @@ export class Votes {
   }
 }
 
-const isSingle = ({ range }: Part): boolean => range[1] - range[0] === 1;
-
 const toggle = <T>(set: Set<T>, member: T, isIn: boolean) => void (isIn ? set.add(member) : set.delete(member));
 
 const changed = <T>(before: ReadonlySet<T>, after: ReadonlySet<T>): T[] =>
   [...before, ...after].filter((member) => before.has(member) !== after.has(member));
-
-const verdictFor = (how: Verdict['how'], camp: readonly Answer[]): Verdict => ({
-  how,
-  camp,
-  rows: camp.filter(({ key }) => key === camp[0]!.key).map(({ row }) => row),
-});

@@ -1,4 +1,5 @@
 // Gathers what is known of one job's parts: events from the ledger, and readings from the result objects.
+import { convictedBy } from '../../lib/evidence.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
 import { unwrap } from '../../lib/outcome.ts';
@@ -67,9 +68,11 @@ export class JobUsage {
     const { bus, job } = this;
     const { value, unread } = await this.shards.tally(until);
     const { contributors } = unwrap(await bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
-    const { people, findings } = unwrap(await bus.ask(ledgerContract, 'people', 'query', { job })).body;
+    const { people, evidence, findings } = unwrap(await bus.ask(ledgerContract, 'people', 'query', { job })).body;
     const caught = people.filter((person) => person.caught).map(({ identity, again }) => ({ identity, again }));
-    const { gifts: _gifts, ...all } = mergeTallies([{ contributors, caught, checks: findings, authors: [], gifts: [] }, value]);
+    for (const identity of convictedBy([...evidence, ...value.evidence])) caught.push({ identity, again: 0 });
+    const direct = { contributors, caught, evidence, checks: findings, authors: [], gifts: [] };
+    const { gifts: _gifts, evidence: _evidence, ...all } = mergeTallies([direct, value]);
     return { ...all, unread };
   }
 

@@ -1,4 +1,5 @@
 // Who computed what, in one bundle or in many. Pure.
+import { sumEvidence, type Evidence } from '../../lib/evidence.ts';
 import type { ReplyOf } from '../../protocol/contract.ts';
 import type { ledgerContract, TeamGift } from '../../protocol/contracts/ledger.ts';
 import type { Contributions } from '../../protocol/contracts/usage.ts';
@@ -11,9 +12,10 @@ export type BundleContents = ReplyOf<typeof ledgerContract, 'deliveries', 'get'>
 
 export interface Tally extends Contributions {
   readonly gifts: Omit<TeamGift, 'job'>[];
+  readonly evidence: Evidence[];
 }
 
-export function tallyOf({ spans, parts, caught, checks }: BundleContents): Tally {
+export function tallyOf({ spans, parts, caught, evidence, checks }: BundleContents): Tally {
   const decided = new Map<string, number>();
   for (const span of spans) decided.set(span.event, (decided.get(span.event) ?? 0) + itemsOf(span));
   const shares = parts.map(({ event, by, tookMs, team }) => ({ identity: by, items: decided.get(event) ?? 0, parts: 1, tookMs, team }));
@@ -23,6 +25,7 @@ export function tallyOf({ spans, parts, caught, checks }: BundleContents): Tally
     authors: spans.map(({ range, by, outcome }) => ({ range, by, outcome })),
     // Nobody is believed alone in a shard, so nothing has to be computed again.
     caught: caught.map((identity) => ({ identity, again: 0 })),
+    evidence,
     // What was disputed when the bundle was packed belongs to a later one.
     checks: checks && { ...checks, disputed: 0 },
   };
@@ -46,6 +49,7 @@ export function mergeTallies(tallies: readonly Tally[]): Tally {
       tallies.flatMap(({ caught }) => caught),
       ['again'],
     ),
+    evidence: sumEvidence(tallies.flatMap(({ evidence }) => evidence)),
     checks: mergeChecks(tallies),
   };
 }
