@@ -5,6 +5,7 @@ import { FaultError, unwrap } from './lib/outcome.ts';
 import { resultType } from './lib/result-type.ts';
 import { blocksContract } from './protocol/contracts/blocks.ts';
 import { groupsContract } from './protocol/contracts/groups.ts';
+import { resourcesContract } from './protocol/contracts/resources.ts';
 import { serviceCatalogue } from './service-catalogue.ts';
 import { WithBuffers, type Handlers } from './service.ts';
 import { steadyAfterMs } from './services/blocks/handover.ts';
@@ -148,5 +149,16 @@ describe('handover', () => {
     expect(heirs).toEqual([[null, groupOf(heir)], [null]]);
     await net.crash(lone);
     expect(await net.read(heir, id)).toEqual(small);
+  });
+
+  test('a donor whose upload allowance is used up hands nothing over', async () => {
+    const net = new DataNetwork(2);
+    const [heir, , lone] = (await net.open(3)) as [Tab, Tab, Tab];
+    const heirs = heirsOf(lone);
+    await net.upload(lone, [small]);
+    unwrap(await lone.kernel.bus.ask(resourcesContract, 'limits', 'update', { uploadMiBPerDay: 0 }));
+    await net.clock.advance(30_000);
+    expect(heirs).toEqual([null, groupOf(heir)]);
+    expect(lone.uplink.sentBytes).toBe(0);
   });
 });

@@ -93,6 +93,28 @@ test('on one core, an item that is longer than the pauses between calls ends all
   expect(peak).toBe(1);
 });
 
+test('loading the code counts against the share of time', async () => {
+  const network = await TestNetwork.open('loading', { groups: 0 });
+  const { clock } = network;
+  const [loadMs, itemMs] = [2_000, 3_000];
+  const startedAt: number[] = [];
+  const scripted = scriptedSandbox(clock, (index) => {
+    startedAt.push(clock.now());
+    return tripleIn(itemMs)(index, '');
+  });
+  const sandbox: Sandbox = {
+    warm: () => undefined,
+    async open(job, host) {
+      await new Promise<void>((resolve) => void clock.after(loadMs, resolve));
+      return scripted.open(job, host);
+    },
+  };
+  await network.join('user', false);
+  await network.setLimits([await network.join('donor', true, { sandbox })], { cores: 1, shareOfTime: 50 });
+  await network.settle((await network.map(2)).values());
+  expect(startedAt[1]! - startedAt[0]!).toBeGreaterThanOrEqual(2 * itemMs + loadMs);
+});
+
 test('a donor who is interrupted again and again hands over states for at most a fifth of its upload allowance', async () => {
   const network = await TestNetwork.open('hand-overs', { groups: 0 });
   const scripted = scriptedSandbox(network.clock, () => ({ steps: 600, stepMs: 1_000, seed: 7 }));

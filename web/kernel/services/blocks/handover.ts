@@ -59,6 +59,7 @@ export class Handover {
     private readonly neighbours: Neighbours,
     private readonly holdings: WhoHolds,
     private readonly locations: Locations,
+    private readonly mayUpload: () => boolean,
   ) {
     this.#throttle = new Throttle(context.platform.clock, bytesPerSecond, batchBytes);
   }
@@ -86,7 +87,7 @@ export class Handover {
       this.#transfers = new Map();
       this.context.publish('handover', { to: heir });
     }
-    if (heir === null || this.#pushing) return;
+    if (heir === null || this.#pushing || !this.mayUpload()) return;
     this.#pushing = true;
     void this.#push(heir, isSteady ? steadyAgeMs : 0).finally(() => (this.#pushing = false));
   }
@@ -117,7 +118,7 @@ export class Handover {
       const neighbour = this.locations.neighbours().find(({ group }) => group === heir);
       const donors = neighbour === undefined ? [] : donorsOf(neighbour).map(({ peer }) => peer);
       const peer = rankByRendezvous(self.peer, donors)[this.#failures % donors.length];
-      if (this.#heir !== heir || peer === undefined) return;
+      if (this.#heir !== heir || peer === undefined || !this.mayUpload()) return;
       const request = { ids: [...transfers.keys()], groups: [self.group()] };
       const { ok } = await this.context.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowLineMsMax });
       if (!ok) this.#failures++;

@@ -63,6 +63,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   let cancelUsage: Cancel | undefined;
   let cancelSweep: Cancel | undefined;
   let donating = false;
+  let mayUpload = true;
   let loaded: Promise<void> = Promise.resolve();
   let isLoaded = false;
   let nextPut = 1;
@@ -100,7 +101,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const scattered = new Scattered(platform, context, locations, holdings);
   const gather = new Gather(platform, context, store, neighbours, holdings, abroad, scattered, (id) => announcer.pinned(id));
   const swarm = new Swarm(platform, context, store, neighbours, holdings, locations, abroad, gather);
-  const handover = new Handover(context, store, neighbours, holdings, locations);
+  const handover = new Handover(context, store, neighbours, holdings, locations, () => mayUpload);
   const bundles = new Bundles(platform, store, gather, locations);
   const copier = new Copier(platform, context, gather, admission, locations, neighbours, holdings, own);
   const lied = (identity: IdentityId, what: string) => neighbours.forged(identity, what, clock.wall());
@@ -401,6 +402,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       cancels = [
         context.watch(resourcesContract, 'state', (state) => {
           donating = state.donating;
+          mayUpload = !donating || !state.reasons.some(({ code }) => code === 'upload-used');
           store.limit(state.limits.storageMiB * MiB);
         }),
         context.watch(abuseContract, 'denied', ({ entries }) => void admission.deny(new Denied(entries), loaded)),

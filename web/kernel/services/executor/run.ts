@@ -278,7 +278,10 @@ export class Run {
     const { itemMs } = code.job;
     while (this.#next < Math.min(input.end, this.#end)) {
       if (stoppable && this.#leaves !== '') throw new RunEnd('stopped', this.#leaves);
+      const loadingSince = this.needs.clock.now();
       const sandbox = await this.#seat.sandbox(code);
+      // Starting an engine and loading the code use the core too.
+      this.#computedMs += this.needs.clock.now() - loadingSince;
       const saved = await this.#seat.unlessStopped(this.#states.ready(this.#next));
       const until = this.#states.endFrom(this.#next, this.#end);
       const span: SandboxSpan = {
