@@ -35,8 +35,22 @@ function usableServers(servers: readonly RTCIceServer[] = []): RTCIceServer[] {
 }
 
 export class RTCPeerConnection extends native.RTCPeerConnection {
+  readonly #channels: RTCDataChannel[] = [];
+
   constructor(config: RTCConfiguration = {}) {
     super({ ...config, iceServers: usableServers(config.iceServers), ...(bindAddress && { bindAddress }) });
+  }
+
+  override createDataChannel(label: string, options?: RTCDataChannelInit): native.RTCDataChannel {
+    const channel = super.createDataChannel(label, options);
+    this.#channels.push(channel);
+    return channel;
+  }
+
+  /** The library forgets the channels that have no id yet, and their callbacks would keep the process alive. */
+  override close(): void {
+    for (const channel of this.#channels.splice(0)) if (channel.readyState === 'connecting') channel.close();
+    super.close();
   }
 
   /** The library calls a candidate's address `ip`. */
