@@ -6,7 +6,7 @@ import { runtimes } from '../kernel/lib/runtimes.ts';
 import * as limits from '../kernel/limits.ts';
 import { layersMax } from '../kernel/protocol/layers.ts';
 import { code, dataSchema, filesByName, inputs, type Inputs, type ObjectRef, type SharedData } from './data.ts';
-import { layerSpecsSchema, type LayerSpec } from './layer-spec.ts';
+import { explainLayers, layerSpecsSchema, type LayerSpec } from './layer-spec.ts';
 import {
   anything,
   boolean,
@@ -184,6 +184,7 @@ export const jobOptions = {
   },
   layers: {
     schema: layerSpecsSchema,
+    explain: explainLayers,
     expected: `a list of at most ${layersMax} layers, such as { "kind": "deny", "path": "/data" }`,
     description: 'What stands between compiled programs and their files, outermost first.',
     flag: { usage: '--layers <json>', parse: JSON.parse },

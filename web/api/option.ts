@@ -16,6 +16,8 @@ export interface Domain {
   readonly schema: v.GenericSchema;
   /** Completes "must be ...". */
   readonly expected: string;
+  /** A sentence that says where in a compound value the fault is. */
+  readonly explain?: (value: unknown) => string | undefined;
 }
 
 export interface Option extends Domain {
@@ -75,10 +77,12 @@ export const secondsFlag = (name: string, msMax: number, help: string): Flag => 
 export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> => typeof given === 'object' && given !== null;
 
 /** Why `value` is not in the domain; undefined if it is. `label` is what the user wrote, such as `"priority"` or `--priority`. */
-export function valueProblem(label: string, { schema, expected }: Domain, value: unknown): string | undefined {
+export function valueProblem(label: string, { schema, expected, explain }: Domain, value: unknown): string | undefined {
   if (v.safeParse(schema, value).success) return undefined;
   const shown = typeof value === 'string' ? JSON.stringify(value.slice(0, 40)) : typeof value === 'number' ? String(value) : undefined;
-  return `${label} must be ${expected}${shown === undefined ? '' : `, not ${shown}`}.`;
+  const problem = `${label} must be ${expected}${shown === undefined ? '' : `, not ${shown}`}.`;
+  const detail = explain?.(value);
+  return detail === undefined ? problem : `${problem} ${detail}`;
 }
 
 /** The first thing that is wrong with the options in `given`; undefined if nothing is. An undefined option counts as absent. */

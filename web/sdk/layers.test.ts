@@ -12,6 +12,8 @@ const sets = {
   audit: [{ kind: 'meter' }, { kind: 'set', name: 'readOnly' }, { kind: 'module', path: 'trace.js', code }],
   loop: [{ kind: 'set', name: 'loop' }],
   typo: [{ kind: 'denny' }],
+  extra: [{ kind: 'meter' }, { kind: 'deny', path: '/data', olny: 'write' }],
+  pathless: [{ kind: 'module', code }],
   many: Array.from({ length: 11 }, () => ({ kind: 'set', name: 'audit' })),
 };
 const set = (name: string, from = 'layers.json'): LayerSpec => ({ kind: 'set', name, from });
@@ -38,7 +40,9 @@ test('sets are expanded from a stored object, nest, and bring their modules', as
 test.each<[LayerSpec, string]>([
   [set('constructor'), 'has no set "constructor". It has: readOnly, audit'],
   [set('loop'), 'includes itself'],
-  [set('typo'), 'is not a list'],
+  [set('typo'), 'Layer 1 has an invalid "kind".'],
+  [set('extra'), 'Layer 2 has an unknown field "olny".'],
+  [set('pathless'), 'Layer 1 needs "path".'],
   [set('many'), 'these are 33'],
   [set('audit', 'absent.json'), "not among the job's shared files"],
   [set('audit', 'notes.txt'), 'must be a JSON object'],

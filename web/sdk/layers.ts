@@ -1,7 +1,7 @@
 // Resolves the layers that a submitter writes into those that donors run: sets are expanded from their database, a shared JSON file, and
 // inline modules become shared files. Donors never see a set, so any release can run one that has no module.
 import * as v from 'valibot';
-import { layerSpecsSchema, type LayerSpec } from '../api/layer-spec.ts';
+import { explainLayers, layerSpecsSchema, type LayerSpec } from '../api/layer-spec.ts';
 import { modulePathsOf, type Layer } from '../kernel/lib/layer.ts';
 import { sharedFilesOf, type JobManifest } from '../kernel/protocol/job-manifest.ts';
 import { refusalOfLayers } from '../kernel/protocol/layer-modules.ts';
@@ -56,7 +56,8 @@ async function resolve(bus: Bus, given: readonly LayerSpec[], files: Files) {
         databases.set(from, known);
         if (!known.has(name)) throw badInput(`"${from}" has no set "${name}". It has: ${[...known.keys()].slice(0, 20).join(', ')}.`);
         const members = known.get(name);
-        if (!v.is(layerSpecsSchema, members)) throw badInput(`${label} is not a list of at most ${layersMax} layers.`);
+        if (!v.is(layerSpecsSchema, members))
+          throw badInput(`${label} is invalid. ${explainLayers(members) ?? `A set is a list of at most ${layersMax} layers.`}`);
         await expand(members, from, [...within, label]);
       } else if ('code' in spec) {
         const { code, ...layer } = spec;

@@ -182,6 +182,12 @@ describe('the public API', () => {
     expect(job.state).toBe('cancelled');
   });
 
+  it('submit takes a plain list, as map does', async () => {
+    const { group, lull } = await groupOf('list', 1);
+    const job = await group.clock.finish(lull.submit({ code: 'export default (n) => n;', inputs: [7, 8] }));
+    expect(job.progress.items).toBe(2);
+  });
+
   it('says in a sentence what is wrong with inputs', async () => {
     const { group, lull } = await groupOf('inputs', 1);
     for (const [inputs, sentence] of [

@@ -18,7 +18,7 @@ const defaultName = 'map';
 /** @throws LullError 'bad-input' */
 export function submitSpec(spec: Parameters<Lull['submit']>[0]): JobSpec {
   if (typeof spec !== 'object' || spec === null) throw badInput('A job is described by one object: { name, code, inputs }.');
-  return { name: defaultName, ...spec };
+  return { name: defaultName, ...spec, inputs: inputsOf(spec.inputs) };
 }
 
 /** @throws LullError 'bad-input' for a function that cannot be sent, or for wrong options */

@@ -317,7 +317,7 @@ export interface Lull extends Apps {
    */
   wrap<Args extends readonly unknown[], Value>(fn: (...args: Args) => Value, options?: WrapOptions): Wrapped<Called<Args>, Awaited<Value>>;
   /** Resolves when this tab may be closed. */
-  submit(spec: Omit<JobSpec, 'name'> & { readonly name?: string }): Promise<Job>;
+  submit(spec: Omit<JobSpec, 'name' | 'inputs'> & { readonly name?: string; readonly inputs: readonly unknown[] | Inputs }): Promise<Job>;
   /** Your jobs that this tab knows of so far. */
   jobs(): Job[];
   /** Like `jobs`, after searching the whole network for them. */
