@@ -4,13 +4,13 @@ import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
 import { isOutdatedTab, predatesVersion4 } from '../kernel/outdated-tab.ts';
 import type { JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../kernel/protocol/contracts/membership.ts';
-import { preloadedModulesOf } from '../kernel/protocol/layer-modules.ts';
+import { tabVersionFor } from '../kernel/protocol/tab-version.ts';
 import type { Bus } from '../kernel/service.ts';
 
 const needsCurrentDonor = ({ manifest, state, away, sharding }: JobSummary) =>
   manifest.v >= 3 && !away && !sharding?.active && (state === 'queued' || state === 'running');
 
-const needsVersion4 = ({ manifest }: JobSummary) => manifest.v > 3 || preloadedModulesOf(manifest).length > 0;
+const needsVersion4 = ({ manifest }: JobSummary) => tabVersionFor(manifest) === 4;
 
 /** Whether some donors are too old, and none of the others may compute now. */
 function isBlockedBy(donors: readonly Member[], isTooOld: (peer: PeerId) => boolean): boolean {
@@ -54,7 +54,7 @@ export class OutdatedDonors {
     this.#isProbing = true;
     const donors = members.filter(({ status, offer }) => status === 'alive' && offer !== null && offer.state !== 'off');
     const newest = jobs.find((job) => needsCurrentDonor(job) && needsVersion4(job));
-    await Promise.all([this.#probe(members), newest && this.#probeVersion4(donors, newest)]).finally(() => (this.#isProbing = false));
+    await Promise.all([this.#probe(members), newest && this.#probeVersion4(donors)]).finally(() => (this.#isProbing = false));
     const blocksJobs = isBlockedBy(donors, (peer) => this.#isOutdated.get(peer) === true);
     const blocksVersion4 = newest !== undefined && isBlockedBy(donors, (peer) => !this.#knowVersion4.has(peer));
     if (blocksJobs === this.#blocksJobs && blocksVersion4 === this.#blocksVersion4) return;
@@ -62,9 +62,9 @@ export class OutdatedDonors {
     this.onChange();
   }
 
-  async #probeVersion4(donors: readonly Member[], { id }: JobSummary): Promise<void> {
+  async #probeVersion4(donors: readonly Member[]): Promise<void> {
     const probe = async ({ peer }: Member) =>
-      this.#knowVersion4.has(peer) || !(await predatesVersion4(this.bus(), peer, id)) ? [peer] : [];
+      this.#knowVersion4.has(peer) || !(await predatesVersion4(this.bus(), peer)) ? [peer] : [];
     this.#knowVersion4 = new Set((await Promise.all(donors.map(probe))).flat());
   }
 }

@@ -5,7 +5,7 @@ import type { Bus } from '../../kernel/service.ts';
 
 export function withOutdatedPeer(bus: Bus, peer: PeerId): Bus {
   const ask: Bus['ask'] = async (contract, resource, verb, request, options) =>
-    (resource === 'aliases' || resource === 'finals') && options?.peer === peer
+    (resource === 'aliases' || resource === 'versions') && options?.peer === peer
       ? failure('unknown-uri', 'No such resource.')
       : bus.ask(contract, resource, verb, request, options);
   return { ...bus, ask };

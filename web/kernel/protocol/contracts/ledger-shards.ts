@@ -17,6 +17,7 @@ import {
   text,
 } from '../schemas.ts';
 import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, previousGroupsMax, shardSchema } from '../shard.ts';
+import { tabVersionSchema } from '../tab-version.ts';
 import { answersForMax } from './groups.ts';
 import { reportsMax } from './shards.ts';
 
@@ -71,8 +72,12 @@ export const shardResources = {
       v.strictObject({ changes: v.array(leaseChangeSchema), next: natural, now: amount }),
     ),
   },
-  /** The member that coordinates `job`; without one, the group's agent. */
-  leaders: { get: operation('local', v.strictObject({ job: v.optional(jobIdSchema) }), v.strictObject({ peer: peerIdSchema })) },
+  leaders: {
+    /** The member that coordinates a job. */
+    get: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ peer: peerIdSchema })),
+    /** The group's agent for jobs that need tabs of this version. */
+    lookup: operation('local', v.strictObject({ version: tabVersionSchema }), v.strictObject({ peer: peerIdSchema })),
+  },
   /** The root ledger's view. */
   leases: {
     /** With `groups`, only their leases and no free items. */

@@ -456,6 +456,8 @@ export const ledgerContract = contract({
     },
     /** The groups that this tab answers for. Tabs that predate shards lack this resource, which is how they are recognised. */
     aliases: { query: operation('member', empty, v.strictObject({ groups: listOf(groupIdSchema, answersForMax) })) },
+    /** The newest manifest version that this tab reads. Tabs that predate version 4 lack this resource. */
+    versions: { get: operation('member', empty, v.strictObject({ manifest: natural })) },
     /** If clocks are equal and digests are not, somebody has signed two events with one number. Both are found and kept. */
     forks: {
       /** Takes a digest for each author, and returns the authors whose digest differs here. */

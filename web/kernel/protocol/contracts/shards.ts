@@ -6,6 +6,7 @@ import { clockSchema, signedEventSchema } from '../event.ts';
 import { signedJobSchema } from '../job-manifest.ts';
 import { amount, empty, eventIdSchema, groupIdSchema, identityIdSchema, jobIdSchema, listOf, natural, positive, text } from '../schemas.ts';
 import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, shardSchema, shardsPerGroupMax } from '../shard.ts';
+import { tabVersionSchema } from '../tab-version.ts';
 import { answersForMax } from './groups.ts';
 
 export const offersMax = 32;
@@ -14,6 +15,7 @@ export const reportsMax = 4 * shardsPerGroupMax;
 
 const jobOfferSchema = v.strictObject({ job: jobIdSchema, submitter: identityIdSchema, priority: v.number(), createdAt: amount });
 export type JobOffer = v.InferOutput<typeof jobOfferSchema>;
+const offersSchema = v.strictObject({ offers: listOf(jobOfferSchema, offersMax) });
 
 const shardReportSchema = v.strictObject({
   lease: eventIdSchema,
@@ -54,7 +56,12 @@ export const shardsContract = contract({
   name: 'shards',
   resources: {
     /** Jobs of this group that need more workers. */
-    offers: { query: operation('member', empty, v.strictObject({ offers: listOf(jobOfferSchema, offersMax) })) },
+    offers: {
+      /** Only those that version 3 tabs can read. Their agents would give up the group's leases of any other. */
+      query: operation('member', empty, offersSchema),
+      /** Those that need tabs of `versionMin` or later. Version 3 tabs answer 'unknown-uri'. */
+      lookup: operation('member', v.strictObject({ versionMin: tabVersionSchema }), offersSchema),
+    },
     heartbeats: {
       /**
        * Renews the caller's leases and may add one. `clock` is that of the caller's copy of the job, or null if it has none; the reply has

@@ -3,25 +3,41 @@ import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
 import { directActorsMax } from '../../limits.ts';
-import { isOutdatedTab } from '../../outdated-tab.ts';
+import { isOutdatedTab, predatesVersion4 } from '../../outdated-tab.ts';
+import { tabVersionFor, type TabVersion } from '../../protocol/tab-version.ts';
 import type { Bus } from '../../service.ts';
 import type { JobLog } from './job-log.ts';
 import type { Members } from './members.ts';
 
 const probesMax = 256;
+const predates = { 3: isOutdatedTab, 4: predatesVersion4 };
 
 export class Election {
   /** A member counts as eligible until its probe shows that its tab is too old. */
-  readonly #eligible = new Map<PeerId, boolean>();
+  readonly #eligible = { 3: new Map<PeerId, boolean>(), 4: new Map<PeerId, boolean>() };
 
   constructor(
     private readonly bus: Bus,
     private readonly members: Members,
   ) {}
 
+  leader(log: JobLog): PeerId {
+    return this.#elect(tabVersionFor(log.manifest), log);
+  }
+
+  isLeader(log: JobLog): boolean {
+    return this.leader(log) === this.bus.self.peer;
+  }
+
+  /** The agents for all versions are one member, unless an older tab wins among those that it considers. */
+  agent(version: TabVersion): PeerId {
+    return this.#elect(version);
+  }
+
   /** A ledger takes a limited number of authors, so a job prefers members that have written to it before. Donors come before visitors. */
-  leader(log?: JobLog): PeerId {
-    const others = this.members.others.filter(({ peer, status }) => status === 'alive' && this.#eligible.get(peer) !== false);
+  #elect(version: TabVersion, log?: JobLog): PeerId {
+    const eligible = this.#eligible[version];
+    const others = this.members.others.filter(({ peer, status }) => status === 'alive' && eligible.get(peer) !== false);
     const writers = [this.bus.self, ...others].filter(({ identity, peer }) => log?.quotaOf({ identity, actor: peer }) === undefined);
     const ranked = rankByRendezvous(
       `leader ${log?.id ?? ''}`,
@@ -36,19 +52,16 @@ export class Election {
       ranked.find((peer) => this.members.keepers.has(peer)) ??
       ranked[0] ??
       this.bus.self.peer;
-    if (leader !== this.bus.self.peer && !this.#eligible.has(leader)) void this.#probe(leader);
+    if (leader !== this.bus.self.peer && !eligible.has(leader)) void this.#probe(version, leader);
     return leader;
   }
 
-  isLeader(log?: JobLog): boolean {
-    return this.leader(log) === this.bus.self.peer;
-  }
-
-  async #probe(peer: PeerId): Promise<void> {
-    this.#eligible.set(peer, true);
-    forgetOldest(this.#eligible, probesMax);
-    const isOutdated = await isOutdatedTab(this.bus, peer);
-    if (isOutdated === undefined) this.#eligible.delete(peer);
-    else this.#eligible.set(peer, !isOutdated);
+  async #probe(version: TabVersion, peer: PeerId): Promise<void> {
+    const eligible = this.#eligible[version];
+    eligible.set(peer, true);
+    forgetOldest(eligible, probesMax);
+    const isOutdated = await predates[version](this.bus, peer);
+    if (isOutdated === undefined) eligible.delete(peer);
+    else eligible.set(peer, !isOutdated);
   }
 }

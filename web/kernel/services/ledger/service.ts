@@ -381,6 +381,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       },
     },
     aliases: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
+    versions: { get: () => ({ manifest: 4 }) },
     forks: {
       query: async ({ job, actors }, call) => ({ actors: answerForkedActors(await logOf(job, call), actors) }),
       lookup: async (request, call) => ({ events: answerForks(await logOf(request.job, call), request) }),

@@ -8,6 +8,7 @@ import { freeSpansMax, type RootStatus, type shardResources, type ShardStatus } 
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../protocol/event.ts';
 import { previousGroupsMax, shardFragmentsMax } from '../../protocol/shard.ts';
+import { tabVersionFor } from '../../protocol/tab-version.ts';
 import { WithBuffers, type Call, type Handlers, type ServiceContext } from '../../service.ts';
 import { packHeader, resultsOf } from './bundle-header.ts';
 import type { BundleReader } from './bundle-reader.ts';
@@ -69,7 +70,7 @@ export function shardHandlers(
   async function forward(peer: PeerId, root: JobLog, update: RequestOf<Ledger, 'shards', 'update'>): Promise<void> {
     const send = () => context.ask(ledgerContract, 'shards', 'update', update, { peer });
     const reply = await send();
-    if (reply.ok && peer === election.leader()) {
+    if (reply.ok && peer === election.agent(tabVersionFor(root.manifest))) {
       const closed = update.shards.filter(({ lease }) => reply.value.body.closed.includes(lease));
       shards.update(
         root,
@@ -87,7 +88,10 @@ export function shardHandlers(
       query: async ({ job }) => ({ deliveries: countedDeliveries(await logOf(job)) }),
       get: async ({ job, event, ranges }) => readDelivery(bundles, await logOf(job), event, ranges),
     },
-    leaders: { get: async ({ job }) => ({ peer: election.leader(job && (await logOf(job))) }) },
+    leaders: {
+      get: async ({ job }) => ({ peer: election.leader(await logOf(job)) }),
+      lookup: ({ version }) => ({ peer: election.agent(version) }),
+    },
     leases: {
       query: async ({ job, groups }) => rootStatus(await logOf(job), context.self.identity, groups),
       lookup: async ({ job, ranges }) => {

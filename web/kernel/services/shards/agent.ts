@@ -1,12 +1,14 @@
 // The one member that finds work for its group: it hears from the tracker who needs workers, and chooses among their jobs.
-import type { GroupId, JobId } from '../../lib/ids.ts';
+// If that member is an older tab, the first of the current ones is the agent for the jobs that it cannot read.
+import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
 import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
+import { tabVersionFor, type TabVersion } from '../../protocol/tab-version.ts';
 import { assumeWilling } from './census.ts';
 import { undecidedOf } from './demand.ts';
-import { isRunning, leaderOf, remoteTimeoutMs, type ShardHost } from './host.ts';
+import { isRunning, remoteTimeoutMs, type ShardHost } from './host.ts';
 import { inFairOrder } from './offer-order.ts';
 import { Session } from './session.ts';
 
@@ -27,6 +29,8 @@ interface Source {
 export class Agent {
   readonly #sessions = new Map<JobId, Session>();
   #sources = new Map<GroupId, Source>();
+  /** This tab is the agent for jobs that need this version or a later one; undefined if for none. */
+  #versionMin: TabVersion | undefined;
   #isSubscribed = false;
   #remindAt = 0;
 
@@ -46,18 +50,21 @@ export class Agent {
 
   /** @throws FaultError */
   async tick(): Promise<void> {
-    const { context, jobs, members, view } = this.host;
+    const { jobs, members, view } = this.host;
     const isNeeded = view.neighbours.length > 0 || [...jobs.values()].some(({ sharding }) => sharding !== undefined);
-    const isLeader = isNeeded && (await leaderOf(this.host)) === context.self.peer;
-    const { workers } = assumeWilling(members);
-    await this.#subscribe(isLeader && workers > 0);
-    if (!isLeader) {
+    const versionMin = isNeeded ? await this.#electedFrom() : undefined;
+    if (versionMin !== this.#versionMin) {
       this.#sessions.clear();
-      return this.#remindAgent();
+      this.#sources = new Map([...this.#sources].map(([group, { version }]) => [group, { version, offers: [], dueAt: 0 }]));
     }
-    if (workers > 0) for (const [group, source] of this.#sources) void this.#refresh(group, source);
+    this.#versionMin = versionMin;
+    const { workers } = assumeWilling(members);
+    await this.#subscribe(versionMin !== undefined && workers > 0);
+    await this.#remindAgent();
+    if (versionMin === undefined) return;
+    if (workers > 0) for (const [group, source] of this.#sources) void this.#refresh(group, source, versionMin);
     this.#choose(workers);
-    const holding = new Set([...jobs.values()].filter(({ sharding }) => (sharding?.here ?? 0) > 0).map(({ id }) => id));
+    const holding = new Set([...jobs.values()].filter((job) => this.#serves(job) && (job.sharding?.here ?? 0) > 0).map(({ id }) => id));
     for (const job of holding) this.#sessionOf(job);
     for (const [job, session] of this.#sessions) {
       if (session.isChosen || holding.has(job) || !session.isIdle) await session.tick();
@@ -65,11 +72,23 @@ export class Agent {
     }
   }
 
+  async #electedFrom(): Promise<TabVersion | undefined> {
+    const { context } = this.host;
+    const isAgentFor = async (version: TabVersion) =>
+      unwrap(await context.ask(ledgerContract, 'leaders', 'lookup', { version })).body.peer === context.self.peer;
+    if (!(await isAgentFor(4))) return undefined;
+    return (await isAgentFor(3)) ? 3 : 4;
+  }
+
+  #serves({ manifest }: JobSummary): boolean {
+    return tabVersionFor(manifest) >= (this.#versionMin ?? Infinity);
+  }
+
   /** Takes one job of each submitter, and a further one only while the earlier ones leave workers idle. */
   #choose(workers: number): void {
     const { context, jobs } = this.host;
     const own = [...jobs.values()]
-      .filter((job) => !job.away && job.sharding?.active === true && isRunning(job) && undecidedOf(job) > 0)
+      .filter((job) => this.#serves(job) && !job.away && job.sharding?.active === true && isRunning(job) && undecidedOf(job) > 0)
       .map(({ id, priority, manifest }) => ({
         job: id,
         submitter: manifest.submitter,
@@ -94,14 +113,15 @@ export class Agent {
     for (const session of this.#sessions.values()) session.isChosen = chosen.has(session);
   }
 
-  async #refresh(group: GroupId, source: Source): Promise<void> {
+  async #refresh(group: GroupId, source: Source, versionMin: TabVersion): Promise<void> {
     const { context, caller } = this.host;
     const { clock } = context.platform;
     if (clock.now() < source.dueAt) return;
     source.dueAt = Infinity;
-    const reply = await caller.call(group, (peer) =>
-      context.ask(shardsContract, 'offers', 'query', {}, { peer, timeoutMs: remoteTimeoutMs }),
-    );
+    const options = (peer: PeerId) => ({ peer, timeoutMs: remoteTimeoutMs });
+    let reply = await caller.call(group, (peer) => context.ask(shardsContract, 'offers', 'lookup', { versionMin }, options(peer)));
+    const isOlderTab = !reply.ok && reply.fault.code === 'unknown-uri';
+    if (isOlderTab && versionMin === 3) reply = await caller.call(group, (peer) => context.ask(shardsContract, 'offers', 'query', {}, options(peer)));
     source.offers = reply.ok ? reply.value.body.offers : [];
     // The member that answered may lag a moment behind its coordinator.
     source.dueAt = clock.now() + (reply.ok && source.offers.length === 0 ? offersEveryMs / 5 : offersEveryMs);
@@ -116,10 +136,10 @@ export class Agent {
   async #remindAgent(): Promise<void> {
     const { context, jobs } = this.host;
     const { clock, random } = context.platform;
-    if (clock.now() < this.#remindAt) return;
+    if (this.#versionMin === 3 || clock.now() < this.#remindAt) return;
     this.#remindAt = clock.now() + unconfirmedMs * random.fraction();
-    for (const { id: job, sharding } of jobs.values()) {
-      if ((sharding?.here ?? 0) === 0) continue;
+    for (const [job, summary] of jobs) {
+      if (this.#serves(summary) || (summary.sharding?.here ?? 0) === 0) continue;
       const { shards, homes } = unwrap(await context.ask(ledgerContract, 'shards', 'query', { job })).body;
       const unconfirmed = shards.filter(({ silentMs }) => silentMs > unconfirmedMs).map(({ shard }) => shard);
       if (unconfirmed.length > 0) await context.ask(ledgerContract, 'shards', 'update', { job, homes, shards: unconfirmed });

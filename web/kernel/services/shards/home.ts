@@ -10,6 +10,7 @@ import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger
 import { offersMax, shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { Delivery } from '../../protocol/shard.ts';
+import { tabVersionFor, type TabVersion } from '../../protocol/tab-version.ts';
 import type { Call, Handlers } from '../../service.ts';
 import { Coordinator } from './coordinator.ts';
 import { Demand } from './demand.ts';
@@ -34,7 +35,10 @@ export class Home {
   }
 
   readonly handlers: Handlers<typeof shardsContract> = {
-    offers: { query: async () => ({ offers: await this.#offers() }) },
+    offers: {
+      query: async () => ({ offers: await this.#offers((version) => version === 3) }),
+      lookup: async ({ versionMin }) => ({ offers: await this.#offers((version) => version >= versionMin) }),
+    },
     heartbeats: {
       update: async ({ heartbeat, clock }, call) => {
         const { context } = this.host;
@@ -94,10 +98,11 @@ export class Home {
     this.#announced = wanting.join();
   }
 
-  async #offers(): Promise<JobOffer[]> {
+  async #offers(isWanted: (version: TabVersion) => boolean): Promise<JobOffer[]> {
     const offers: JobOffer[] = [];
     for (const job of this.host.jobs.values()) {
       const { submitter, createdAt } = job.manifest;
+      if (!isWanted(tabVersionFor(job.manifest))) continue;
       if (await this.demand.needsWorkers(job)) offers.push({ job: job.id, submitter, priority: job.priority, createdAt });
     }
     return inFairOrder(offers, String(this.host.context.platform.random.fraction())).slice(0, offersMax);

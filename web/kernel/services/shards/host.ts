@@ -22,8 +22,8 @@ export const remoteTimeoutMs = 12_000;
 
 export const isRunning = ({ state }: JobSummary): boolean => state === 'queued' || state === 'running';
 
-/** The coordinator of a job or, without one, the group's agent. @throws FaultError */
-export async function leaderOf({ context }: ShardHost, job?: JobId): Promise<PeerId> {
+/** The coordinator of a job. @throws FaultError */
+export async function leaderOf({ context }: ShardHost, job: JobId): Promise<PeerId> {
   return unwrap(await context.ask(ledgerContract, 'leaders', 'get', { job })).body.peer;
 }
 

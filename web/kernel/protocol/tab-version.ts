@@ -1,0 +1,9 @@
+// Which tabs can look after a job: those that read its manifest. Tabs before version 3 take no part in sharding at all.
+import * as v from 'valibot';
+import type { JobManifest } from './job-manifest.ts';
+import { preloadedModulesOf } from './layer-modules.ts';
+
+export const tabVersionSchema = v.picklist([3, 4]);
+export type TabVersion = v.InferOutput<typeof tabVersionSchema>;
+
+export const tabVersionFor = (manifest: JobManifest): TabVersion => (manifest.v > 3 || preloadedModulesOf(manifest).length > 0 ? 4 : 3);
