@@ -67,6 +67,7 @@ test("an audit waits for the submitter's machine, which replaces a liar's result
   await page.goto(`${cluster.server.url}/jobs/${id}`);
   await expect(page.getByRole('region', { name: 'Audit' })).toContainText('Pending: 500', { timeout: 60_000 });
   await expect(page.getByRole('button', { name: 'Compute it in this tab' })).toBeVisible();
+  await expect(page.getByRole('region', { name: 'Progress' })).toContainText('the job ends only once you are back');
   await donate(page);
   const { results } = await collect(page, id);
   expect(results).toMatchObject(Array.from({ length: 500 }, (_, n) => ({ value: 2 * n, checked: 'audited' })));

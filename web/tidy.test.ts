@@ -278,7 +278,7 @@ const recorded = {
     tracker: '13502029aa4afd8e',
     resources: '774f5484fac3f9ac',
     scheduler: '53a4949b014cc815',
-    signed: '0868f1f5349e9cd2',
+    signed: 'a7be60ac3cb3a635',
     usage: 'c431cf4aac7c0c58',
   },
 };

@@ -86,11 +86,11 @@ describe('a long item of a program that can be stopped', () => {
   const program = { role: 'stoppable', path: 'program.wasm', object: objectId('7'.repeat(64)), bytes: 1 } as const;
 
   /** The first donor has the item before anybody else comes. */
-  async function begun(redundancy: 2 | 'intervals', first: Partial<Chain> = {}) {
+  async function begun(redundancy: 2 | 'intervals', first: Partial<Chain> = {}, v: 2 | 4 = 2) {
     let steps = 0;
     const chain = { ...work, onStep: () => void steps++ };
     const { group, submitter, donors } = await groupOf('long', { first: () => ({ ...chain, ...first }) });
-    const job = await group.submit(submitter, 1, [[0, 1]], true, { v: 2, votes: 2, redundancy, shared: [program], itemMs: 600_000 });
+    const job = await group.submit(submitter, 1, [[0, 1]], true, { v, votes: 2, redundancy, shared: [program], itemMs: 600_000 });
     await group.clock.advance(30_000);
     const others: TestPeer[] = [];
     for (const name of ['second', 'third']) {
@@ -104,7 +104,8 @@ describe('a long item of a program that can be stopped', () => {
       const { people, findings } = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'people', 'query', { job })).body;
       return { ...findings!, computed: steps / work.steps, caught: people.filter(({ caught }) => caught).map(({ identity }) => identity) };
     };
-    return { group, others, steps: () => steps, donor: donors[0]!, identity: donors[0]!.kernel.self.identity, end };
+    const state = async () => unwrap(await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0]!.state;
+    return { group, others, chain, state, steps: () => steps, donor: donors[0]!, identity: donors[0]!.kernel.self.identity, end };
   }
 
   it('is not continued from the false state of another donor', async () => {
@@ -138,8 +139,22 @@ describe('a long item of a program that can be stopped', () => {
     expect(computed).toBeLessThan(1.3);
   });
 
-  it('is computed in full by others when an interval ends in another state', async () => {
-    const { identity, end } = await begun('intervals', { flips: (step) => step % 7 === 0 });
+  it.each([2, 4] as const)('is computed in full by others when an interval ends in another state, in version %i', async (v) => {
+    const { identity, end } = await begun('intervals', { flips: (step) => step % 7 === 0 }, v);
     expect(await end()).toMatchObject({ caught: [identity], faults: [{ item: 0, by: identity }] });
+  });
+
+  it('goes on after an interval has differed, though no donor stays for long', async () => {
+    const { group, donor, others, chain, state, end } = await begun('intervals', { flips: (step) => step % 7 === 0 }, 4);
+    for (const peer of [donor, ...others]) await group.crash(peer);
+    for (let visit = 0; visit < 10 && (await state()) !== 'done'; visit++) {
+      const visitor = await group.start(`visitor ${visit}`, { script: () => chain });
+      await group.donate(visitor);
+      await group.clock.advance(30_000);
+      await group.clock.finish(visitor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }));
+      await group.clock.advance(2_000);
+    }
+    expect(await state()).toBe('done');
+    expect((await end()).faults).toHaveLength(1);
   });
 });

@@ -65,6 +65,23 @@ test('in a job that is recomputed in full, an unsteady item fails alone', async 
   expect(results.filter((result) => 'error' in result)).toMatchObject([{ index: 7, checked: 'disputed' }]);
 });
 
+test("an odd answer of the submitter's machine voids nothing", async () => {
+  const seen = new Set<number>();
+  const net = await open((index, tab) => ({ ms: 20, value: tab === 'tab 0' && !seen.has(index) && seen.add(index) ? -1 : 3 * index }));
+  const job = await net.map(200, audited);
+  await net.eventually(() => job.reason === auditReason);
+  await net.donate(net.tabs[0]!);
+  expect(await net.settle(job.values())).toEqual(tripled(200));
+  expect(net.runs).toBe(200 + 2 * 74);
+});
+
+test("the submitter's own results are audited too", async () => {
+  let calls = 0;
+  const net = await TestNetwork.open('own', { groups: 1, size: 1, viewers: 0, script: () => ({ ms: 20, value: ++calls }) });
+  const job = await net.map(100, { ...audited, wrongMax: 0.2 });
+  expect(await net.settle(job.done)).toBe('failed');
+});
+
 test('calls of an open job are audited as they come', async () => {
   const net = await open(lying('tab 1'));
   await net.donate(net.tabs[0]!);

@@ -2,8 +2,9 @@
 import { expect, test, vi } from 'vitest';
 import { chained, type Scripted } from '../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../kernel/testing/seeded-random.ts';
-import { TestNetwork, type Tab } from './testing/test-network.ts';
+import { TestNetwork, tripled, type Tab } from './testing/test-network.ts';
 import type { JobSpec, Result } from './types.ts';
+import { usageOf } from './usage.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -48,6 +49,18 @@ test('a nondeterministic job ends early and says so', async () => {
   expect(net.runs).toBeLessThan(2_000);
 });
 
+test("the submitter's odd answer does not beat the donors", async () => {
+  const odd = new Set<number>();
+  const script = (index: number, tab: string) => ({
+    ms: 500,
+    value: tab === 'tab 0' && index % 5 === 0 && !odd.has(index) && odd.add(index) ? -1 : 3 * index,
+  });
+  const net = await TestNetwork.open('odd', { groups: 1, size: 3, viewers: 0, script });
+  const job = await net.map(40, { redundancy: 2 });
+  expect(await net.settle(job.values(), 120_000)).toEqual(tripled(40));
+  expect(odd.size).toBeGreaterThan(2);
+});
+
 const work = { steps: 150, stepMs: 200, seed: 7 };
 
 async function longItem(script: (tab: string) => Scripted = () => work) {
@@ -66,7 +79,7 @@ async function longItem(script: (tab: string) => Scripted = () => work) {
   await give(a, 17_000);
   await give(b, 15_000);
   await net.kill([a, b]);
-  return { net, job, give, c, d };
+  return { net, job, give, a, b, c, d };
 }
 
 test('a long item goes on in its lanes when its donors change', async () => {
@@ -74,6 +87,21 @@ test('a long item goes on in its lanes when its donors change', async () => {
   for (const tab of [c, d, c, d]) await give(tab, 10_000);
   expect(job.state).toBe('done');
   expect(await net.settle(job.results())).toMatchObject([{ value: chained(work), checked: 'agreed' }]);
+});
+
+test('each donor of a lane is credited with its own time', async () => {
+  const { net, job, give, a, b, c, d } = await longItem();
+  await give(c, 5_000);
+  await give(d, 5_000);
+  await net.kill([c, d]);
+  await net.clock.advance(12_000);
+  const last = [await net.join('e', true), await net.join('f', true)];
+  await net.settle(job.results());
+  const { rows, total } = await net.settle(usageOf(net.tabs[0]!.kernel.bus, null, { of: job.id }));
+  const secondsOf = ({ kernel }: Tab) => (rows.find(({ id }) => id === kernel.self.identity)?.cpuMs ?? 0) / 1_000;
+  expect([a, b, c, d].map(secondsOf)).toEqual([17, 15, 5, 5].map((seconds) => expect.closeTo(seconds, -0.3)));
+  expect(Math.min(...last.map(secondsOf))).toBeGreaterThan(5);
+  expect(total.cpuMs! / 1_000).toBeCloseTo(60, -0.3);
 });
 
 test('a false state in one lane is not confirmed, and convicts none of its successors', async () => {

@@ -63,8 +63,7 @@ export class OutdatedDonors {
   }
 
   async #probeVersion4(donors: readonly Member[]): Promise<void> {
-    const probe = async ({ peer }: Member) =>
-      this.#knowVersion4.has(peer) || !(await predatesVersion4(this.bus(), peer)) ? [peer] : [];
+    const probe = async ({ peer }: Member) => (this.#knowVersion4.has(peer) || !(await predatesVersion4(this.bus(), peer)) ? [peer] : []);
     this.#knowVersion4 = new Set((await Promise.all(donors.map(probe))).flat());
   }
 }

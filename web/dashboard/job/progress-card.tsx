@@ -18,6 +18,7 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
   const runners = claimants.has('') ? 0 : claimants.size;
   // Most items of a shard wait for a core or for their delivery.
   const isSharded = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.sharding !== undefined);
+  const isAudited = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.audit !== undefined);
   const runningLabel = isSharded ? 'handed out' : 'running';
   const goesOn = job.state === 'running' || job.state === 'queued';
   const waits = goesOn && job.open && committed + failed >= items;
@@ -70,7 +71,10 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
           </span>
         </div>
         {mine && !hasEnded(job) && job.state !== 'uploading' ? (
-          <Closing closable={job.closable} rest={job.state === 'paused' ? 'paused' : isStalled ? 'stalled' : idle ? 'idle' : ''} />
+          <Closing
+            closable={job.closable}
+            rest={isAudited ? 'audited' : job.state === 'paused' ? 'paused' : isStalled ? 'stalled' : idle ? 'idle' : ''}
+          />
         ) : null}
       </div>
     </section>
@@ -78,10 +82,11 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
 }
 
 const meanwhile = {
-  paused: 'The job waits until you resume it.',
-  stalled: 'The job continues when it can, and its results then wait for you.',
-  idle: 'The job waits for somebody, and its results then wait for you.',
-  '': 'The job goes on, and its results wait for you.',
+  audited: 'You can close this tab, but the job ends only once you are back: this browser has to audit the results.',
+  paused: 'You can close this tab. The job waits until you resume it.',
+  stalled: 'You can close this tab. The job continues when it can, and its results then wait for you.',
+  idle: 'You can close this tab. The job waits for somebody, and its results then wait for you.',
+  '': 'You can close this tab. The job goes on, and its results wait for you.',
 } as const;
 
 /** Whether the tab may be closed. Beside the legend, where its coming and going moves nothing. */
@@ -89,7 +94,7 @@ const Closing = ({ closable, rest }: { closable: boolean; rest: keyof typeof mea
   closable ? (
     <span className="sm">
       <i className="dot tide" />
-      You can close this tab. {meanwhile[rest]}
+      {meanwhile[rest]}
     </span>
   ) : (
     <span className="sm waits">

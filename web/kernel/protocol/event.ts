@@ -108,6 +108,14 @@ export const eventBodySchema = v.variant('kind', [
   v.strictObject({ kind: v.literal('sealed'), ...aboutPart, seal: hashSchema }),
   /** The answers to this part reach no quorum, and the author sees no further donor who could break the tie. */
   v.strictObject({ kind: v.literal('tied'), ...aboutPart }),
+  /** Only by the submitter, whose answer a quorum has contradicted: what its machine got the second time. The fields are those of `computed`. */
+  v.strictObject({
+    kind: v.literal('recomputed'),
+    ...aboutPart,
+    failed: listOf(rangeSchema, failedRangesMax),
+    resultHash: hashSchema,
+    near: v.optional(hashSchema),
+  }),
   /** What the job's comparator says of the author's own answer and the one with `resultHash`. `problem`: it failed to say anything. */
   v.strictObject({
     kind: v.literal('compared'),

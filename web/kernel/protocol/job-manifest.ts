@@ -195,9 +195,8 @@ export const isVoted = (manifest: Pick<JobManifest, 'redundancy'>): boolean => q
 /** Before version 4, a disputed part fails as a whole, and one lost vote bans a donor. */
 export const votesByItem = (manifest: JobManifest): boolean => manifest.v >= 4 && isVoted(manifest);
 
-/** Whether a long item's copies run in lanes, which any donor may resume (rule 14). */
-export const hasLanes = (manifest: JobManifest): boolean =>
-  votesByItem(manifest) && hasCheckpoints(manifest) && manifest.redundancy !== 'intervals';
+/** Whether a long item's copies run in lanes, which any donor may resume (rule 14). With 'intervals', only once it is in doubt. */
+export const hasLanes = (manifest: JobManifest): boolean => votesByItem(manifest) && hasCheckpoints(manifest);
 
 export type Checking = Pick<Extract<JobManifest, { v: 2 }>, 'close' | 'comparator' | 'math' | 'votes' | 'known'>;
 export const checkingOf = (manifest: JobManifest): Checking => (manifest.v !== 1 ? manifest : {});

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { bytesOfHex, hexOf } from '../lib/bytes.ts';
 import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
-import { checkpointSchema, type Checkpoint } from './checkpoint.ts';
+import { checkpointSchema, laneKeyOf, type Checkpoint } from './checkpoint.ts';
 import { listOf } from './schemas.ts';
 
 /** Of all items of a part together. Each costs its readers one signature check. */
@@ -19,6 +19,7 @@ export function decodeReceipts(text: string): Checkpoint[] {
 
 /** The ends of the stretches that lead to `head`, and `head` itself. In a checked job, others compute the same item independently. */
 export function receiptsOf(head: Checkpoint, ends: readonly Checkpoint[], isChecked: boolean): Checkpoint[] {
-  const until = head.since ?? (isChecked ? 0 : head.step - 1);
-  return [...ends.filter(({ item, round, step }) => item === head.item && round === head.round && step <= until), head];
+  const until = head.since ?? (isChecked && head.lane === undefined ? 0 : head.step - 1);
+  const isInLane = (one: Checkpoint) => laneKeyOf(one) === laneKeyOf(head) && (head.lane?.authors.includes(one.by) ?? true);
+  return [...ends.filter((one) => one.item === head.item && one.round === head.round && one.step <= until && isInLane(one)), head];
 }

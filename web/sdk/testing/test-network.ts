@@ -34,7 +34,10 @@ export class TestNetwork extends TestGroup {
   }
 
   /** Full groups, filled in order. All tabs donate but the first `viewers`. */
-  static async open(seed: string, { groups = 4, size = 3, viewers = 1, script = tripleIn(5_000), start = (_tab: number): StartOptions => ({}) } = {}): Promise<TestNetwork> {
+  static async open(
+    seed: string,
+    { groups = 4, size = 3, viewers = 1, script = tripleIn(5_000), start = (_tab: number): StartOptions => ({}) } = {},
+  ): Promise<TestNetwork> {
     const network = new TestNetwork(seed, size, script);
     for (let n = 0; n < groups * size; n++) await network.join(`tab ${n}`, n >= viewers, start(n));
     await network.clock.advance(10_000);

@@ -18,14 +18,23 @@ function ledger(context: ServiceContext<typeof ledgerContract>): Service<typeof 
     return jobs.insert(signed, call);
   };
   const lookup: typeof leaders.lookup = (_, call) => leaders.lookup({ version: 3 }, call);
-  return { ...service, handlers: { ...service.handlers, jobs: { ...jobs, insert }, leaders: { ...leaders, lookup }, versions: { get: unknown } } };
+  return {
+    ...service,
+    handlers: { ...service.handlers, jobs: { ...jobs, insert }, leaders: { ...leaders, lookup }, versions: { get: unknown } },
+  };
 }
 
 function shards(context: ServiceContext<typeof shardsContract>): Service<typeof shardsContract> {
   const ask: typeof context.ask = async (contract, resource, verb, request, options) =>
-    resource === 'offers' && verb === 'lookup' ? failure('unknown-uri', 'No such resource.') : context.ask(contract, resource, verb, request, options);
+    resource === 'offers' && verb === 'lookup'
+      ? failure('unknown-uri', 'No such resource.')
+      : context.ask(contract, resource, verb, request, options);
   const service = shardsService({ ...context, ask });
   return { ...service, handlers: { ...service.handlers, offers: { ...service.handlers.offers, lookup: unknown } } };
 }
 
-export const version3Services: ServiceCatalogue = new Map<string, AnyServiceFactory>([...serviceCatalogue, ['ledger', ledger], ['shards', shards]]);
+export const version3Services: ServiceCatalogue = new Map<string, AnyServiceFactory>([
+  ...serviceCatalogue,
+  ['ledger', ledger],
+  ['shards', shards],
+]);

@@ -1,6 +1,7 @@
 // What people have said about one part of a checked job, and which of their answers agree. Pure.
 import type { EventId, IdentityId } from '../../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
+import { checkingOf, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { StoredAnswer } from '../../protocol/votes.ts';
 import type { Computed } from './packed-events.ts';
@@ -38,11 +39,35 @@ export interface Part {
   readonly relayed: Map<IdentityId, Answer>;
   /** Who has declared that no further donor is there to break a tie. */
   readonly ties: Set<IdentityId>;
+  /** The keys of what the submitter's machine got when it computed the part again. */
+  readonly recomputed: Set<string>;
   /** Only with a comparator: what it has told whom about which result, by `opinionKey`. */
   readonly opinions: Map<string, boolean> | undefined;
   /** Who has agreed here without being able to copy: several groups if not all of them say the same. */
   agreed: readonly (readonly IdentityId[])[];
   verdict: Verdict | undefined;
+}
+
+export const emptyPart = (manifest: JobManifest, { part: batch, range, round }: Place): Part => ({
+  batch: batch ?? null,
+  range,
+  round,
+  seals: new Map(),
+  answers: new Map(),
+  relayed: new Map(),
+  ties: new Set(),
+  recomputed: new Set(),
+  sampled: manifest.redundancy === 'intervals' ? { answers: new Map(), repeated: [] } : undefined,
+  opinions: checkingOf(manifest).comparator === undefined ? undefined : new Map(),
+  agreed: [],
+  verdict: undefined,
+});
+
+export function answerKeyOf(
+  manifest: JobManifest,
+  { resultHash, near, failed }: Pick<Computed['body'], 'resultHash' | 'near' | 'failed'>,
+): string {
+  return `${checkingOf(manifest).close === undefined ? resultHash : (near ?? resultHash)} ${failed.join(' ')}`;
 }
 
 export const verdictFor = (how: Verdict['how'], camp: readonly Answer[]): Verdict => ({

@@ -81,11 +81,13 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
       return ascendingWithin(body.failed, body.range) ? undefined : 'The failed items are not in order, or not in the range.';
     case 'sealed':
     case 'tied':
+    case 'recomputed':
     case 'compared':
     case 'repeated':
       if (!isVoted(manifest)) return notChecked;
       if (body.kind === 'compared' && checkingOf(manifest).comparator === undefined) return otherChecks;
-      if (body.kind === 'tied' && !votesByItem(manifest)) return otherChecks;
+      if ((body.kind === 'tied' || body.kind === 'recomputed') && !votesByItem(manifest)) return otherChecks;
+      if (body.kind === 'recomputed' && onlySubmitter !== undefined) return onlySubmitter;
       if (body.kind === 'repeated' && manifest.redundancy !== 'intervals') return otherChecks;
       return outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true)
         ? 'The event is about items the job does not have.'

@@ -90,6 +90,7 @@ export class JobFold {
         break;
       case 'sealed':
       case 'tied':
+      case 'recomputed':
       case 'compared':
       case 'repeated':
         this.#turn(this.votes?.remark(id, event as Remark) ?? [], changes);

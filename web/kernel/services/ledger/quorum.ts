@@ -1,15 +1,29 @@
 // Which answers to a part win a vote, and which lose it (rule 14). Pure.
 import type { IdentityId } from '../../lib/ids.ts';
 import { quorumOf, votesByItem, type JobManifest } from '../../protocol/job-manifest.ts';
-import { campsOf, opinionOf, type Answer, type Part } from './answers.ts';
+import { campsOf, opinionOf, votersOf, type Answer, type Part } from './answers.ts';
 import { isLie } from './caught.ts';
 
-/** The camp with a quorum, given the largest first. Identities are free, so no quorum beats the submitter's own machine. */
-export function winnerOf(manifest: JobManifest, camps: readonly (readonly Answer[])[]): readonly Answer[] | undefined {
+/**
+ * The camp with a quorum, given the largest first. Identities are free, so no quorum beats the submitter's own machine. But that may have
+ * flaked too, so where the two differ, its second run decides between them.
+ */
+export function winnerOf(manifest: JobManifest, part: Part, camps: readonly (readonly Answer[])[]): readonly Answer[] | undefined {
   const [most = [], next = []] = camps;
   if (most.length < quorumOf(manifest) || most.length === next.length) return undefined;
-  const isOwn = ({ event }: Answer) => event.identity === manifest.submitter && event.body.lane === undefined;
-  return (votesByItem(manifest) ? camps.find((camp) => camp.some(isOwn)) : undefined) ?? most;
+  const own = ownAnswerIn(manifest, part);
+  const ownCamp = own && camps.find((camp) => camp.includes(own));
+  if (ownCamp === undefined || ownCamp === most) return most;
+  return part.recomputed.size === 1 ? [ownCamp, most].find((camp) => camp.some(({ key }) => part.recomputed.has(key))) : undefined;
+}
+
+const ownAnswerIn = (manifest: JobManifest, { answers }: Part) => (votesByItem(manifest) ? answers.get(manifest.submitter) : undefined);
+
+/** Whether a quorum contradicts the submitter's machine, which has not computed the part again yet. */
+export function awaitsSecondRun(manifest: JobManifest, part: Part): boolean {
+  const own = ownAnswerIn(manifest, part);
+  if (own === undefined || part.recomputed.size > 0) return false;
+  return campsOf(part, [...votersOf(part).values()]).some((camp) => camp.length >= quorumOf(manifest) && !camp.includes(own));
 }
 
 export const isDeclaredTied = (manifest: JobManifest, { ties, answers }: Part): boolean =>
@@ -17,8 +31,9 @@ export const isDeclaredTied = (manifest: JobManifest, { ties, answers }: Part): 
 
 /** Whose answers to a disputed part were rejected: the losers, or everybody if a tie could not be broken. */
 export function overruledIn(manifest: JobManifest, part: Part, answers: readonly Answer[]): IdentityId[] {
-  const winners = winnerOf(manifest, campsOf(part, answers));
-  if (winners === undefined && answers.length <= quorumOf(manifest) && !isDeclaredTied(manifest, part)) return [];
+  const winners = winnerOf(manifest, part, campsOf(part, answers));
+  const isOpen = answers.length <= quorumOf(manifest) || awaitsSecondRun(manifest, part);
+  if (winners === undefined && isOpen && !isDeclaredTied(manifest, part)) return [];
   const loses = (own: Answer) => (winners ?? answers).some((other) => opinionOf(part, other, own) === false && isLie(own, other));
   return answers.filter((own) => winners?.includes(own) !== true && loses(own)).map(({ event }) => event.identity);
 }

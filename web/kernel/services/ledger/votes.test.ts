@@ -35,6 +35,8 @@ function together(range: [number, number], answers: Readonly<Record<number, stri
   const seals = people.map(([by, hash]) => sealBy(by, range, hash));
   return [...seals, ...people.map(([by, hash]) => openBy(by, range, seals, hash))];
 }
+const recomputed = (range: [number, number], resultHash: string) =>
+  named({ kind: 'recomputed', range, round: 0, failed: [], resultHash }, 0);
 const part = (n: number): [number, number] => [n, n + 1];
 const outcomes = (fold: JobFold) => fold.decidedSpans(0, items).map(({ range, outcome, resultHash }) => [...range, outcome, resultHash]);
 const caught = (fold: JobFold) =>
@@ -302,9 +304,23 @@ describe('from manifest version 4 on', () => {
   });
 
   it("strangers neither outvote nor convict the submitter's own machine", () => {
-    const parts = Array.from({ length: lossesToConvict }, (_, n) => together(part(n), { 0: right, 1: wrong, 2: wrong }));
+    const parts = Array.from({ length: lossesToConvict }, (_, n) => [
+      ...together(part(n), { 0: right, 1: wrong, 2: wrong }),
+      recomputed(part(n), right),
+    ]);
     const fold = foldFor(2, parts.flat(), current);
     expect([outcomes(fold), caught(fold)]).toEqual([parts.map((_, n) => [...part(n), 'ok', right]), []]);
+  });
+
+  it("the submitter's machine overrules a quorum only by repeating its answer", () => {
+    const after = (...events: Named[]) => foldFor(2, [...together([0, 2], { 0: wrong, 1: right, 2: right }), ...events], current);
+    const isSplit = (fold: JobFold) => fold.undecided(0, 2, 9).map(({ said }) => said?.split === true);
+    expect(isSplit(after())).toEqual([false]);
+    expect(outcomes(after(recomputed([0, 2], right)))).toEqual([[0, 2, 'ok', right]]);
+    expect(isSplit(after(recomputed([0, 2], hexNumber(7))))).toEqual([true, true]);
+    expect(after(tied(0, [0, 2])).votes!.tiesOf(someIdentity(0))).toMatchObject([{ answered: [1, 2].map(someIdentity) }]);
+    // The submitter has left.
+    expect(isSplit(after(tied(1, [0, 2]), tied(2, [0, 2])))).toEqual([true, true]);
   });
 
   it('a part without a quorum is split, and one donor cannot declare a tie alone', () => {
@@ -326,6 +342,7 @@ describe('from manifest version 4 on', () => {
 
 it('the order and repetition of events change nothing', () => {
   const people: Readonly<Record<number, (n: number) => string>> = {
+    0: (n) => (n % 4 === 0 ? wrong : right),
     1: () => right,
     2: () => right,
     3: () => right,
@@ -333,7 +350,7 @@ it('the order and repetition of events change nothing', () => {
     5: (n) => (n % 2 === 0 ? wrong : right),
   };
   const list = fc
-    .array(fc.tuple(fc.nat(24), fc.subarray([1, 2, 3, 4, 5], { minLength: 1, maxLength: 3 }), fc.boolean()), {
+    .array(fc.tuple(fc.nat(24), fc.subarray([0, 1, 2, 3, 4, 5], { minLength: 1, maxLength: 3 }), fc.boolean()), {
       minLength: 5,
       maxLength: 40,
     })
@@ -360,6 +377,7 @@ it('the order and repetition of events change nothing', () => {
       all.flatMap(([by, n, of, same]) => [
         compared(by, n, people[of]!(n), same),
         repeated(by, n, of, same),
+        recomputed(part(n), people[of]!(n)),
         answer(by, n, people[of]!(n), { resumed: true }),
         named({ kind: 'tied', range: [n, n + 1 + (n % 2)], round: 0 }, by),
       ]),

@@ -14,11 +14,13 @@ import { checksPerAnswerMax, type ClosingCheck, type Comparison, type Findings, 
 import type { Range } from '../../protocol/schemas.ts';
 import {
   allAnswers,
+  answerKeyOf,
   authorsOf,
   beginsIn,
   byId,
   campsOf,
   computedAt,
+  emptyPart,
   independentIn,
   isSingle,
   keyOf,
@@ -41,11 +43,11 @@ import { Convictions, type Judgement } from './convictions.ts';
 import { causeIn, findingsIn } from './findings.ts';
 import { OpenParts } from './open-parts.ts';
 import type { Computed } from './packed-events.ts';
-import { isDeclaredTied, winnerOf } from './quorum.ts';
+import { awaitsSecondRun, isDeclaredTied, winnerOf } from './quorum.ts';
 import { TrackRecords } from './track-records.ts';
 
 /** What people say about a part besides their answers. */
-export type Remark = EventOf<'sealed' | 'tied' | 'compared' | 'repeated'>;
+export type Remark = EventOf<'sealed' | 'tied' | 'recomputed' | 'compared' | 'repeated'>;
 
 /** What has changed in a part: its old verdict (rows that no longer count, if any) and the rows that count now. */
 export interface Turn {
@@ -103,6 +105,7 @@ export class Votes {
     const part = this.#partFor(identity, body);
     if (body.kind === 'sealed') part.seals.set(id, { ...event, body });
     else if (body.kind === 'tied') part.ties.add(identity);
+    else if (body.kind === 'recomputed') part.recomputed.add(answerKeyOf(this.manifest, body));
     else if (body.kind === 'compared') {
       const key = opinionKey(identity, body.resultHash);
       part.opinions?.set(key, body.same && part.opinions.get(key) !== false);
@@ -125,8 +128,7 @@ export class Votes {
     const answers = body.lane === undefined ? ((body.resumed && part.sampled) ?? part).answers : part.relayed;
     const before = answers.get(identity);
     if (before !== undefined && before.id <= id) return [];
-    const compared = checkingOf(this.manifest).close !== undefined ? (body.near ?? body.resultHash) : body.resultHash;
-    answers.set(identity, { id, row, event, key: `${compared} ${body.failed.join(' ')}`, hasFailures: body.failed.length > 0 });
+    answers.set(identity, { id, row, event, key: answerKeyOf(this.manifest, body), hasFailures: body.failed.length > 0 });
     return this.#weigh(part);
   }
 
@@ -186,13 +188,16 @@ export class Votes {
     return all.slice(0, checksPerAnswerMax);
   }
 
-  /** Parts in which `self` has answered, and that only a further donor or a declared tie can settle. */
+  /** Parts in which `self` has answered, and that only a further donor or a declared tie can settle; or `self`, if not among `answered`. */
   tiesOf(self: IdentityId): ClosingCheck[] {
     const ties = [...(this.#byItem ? this.open.voting : [])].flatMap((part) => {
       const own = part.answers.get(self);
-      if (own === undefined || part.ties.has(self) || uncomparedBy(part, own).length > 0) return [];
+      if (own === undefined || uncomparedBy(part, own).length > 0) return [];
       const answered = [...part.answers.keys()].filter((identity) => !this.#judged.caught.has(identity));
-      return answered.length < this.#needed ? [] : [{ ...placeOf(part), answered, tookMs: own.event.body.tookMs }];
+      // For its second run, the submitter counts as a further donor.
+      const pending = awaitsSecondRun(this.manifest, part) ? this.manifest.submitter : undefined;
+      if (answered.length < this.#needed || (part.ties.has(self) && self !== pending)) return [];
+      return [{ ...placeOf(part), answered: answered.filter((identity) => identity !== pending), tookMs: own.event.body.tookMs }];
     });
     return ties.slice(0, checksPerAnswerMax);
   }
@@ -268,8 +273,9 @@ export class Votes {
     const needsSeal = this.#byItem && !disputed && part.relayed.size === 0 && sealers.length > 0 && sealers.length < this.#needed;
     const answers = (doubted ? [...part.answers.values()] : allAnswers(part)).map(({ event }) => event.identity);
     const answered = needsSeal ? answers.filter((identity) => sealers.includes(identity)) : answers;
+    const settling = opening || this.#comparing.has(part) || awaitsSecondRun(this.manifest, part);
     const lanes = [...part.relayed.values()].map(({ event }) => event.body.lane!);
-    return { seals, answered, disputed, settling: opening || this.#comparing.has(part), ...(lanes.length > 0 && { lanes }) };
+    return { seals, answered, disputed, settling, ...(lanes.length > 0 && { lanes }) };
   }
 
   /** Whether the submitter's own machine has an answer that it has not opened yet. */
@@ -306,6 +312,7 @@ export class Votes {
     if (part.sampled === undefined) return false;
     const answers = allAnswers(part);
     return (
+      part.relayed.size > 0 ||
       part.sampled.repeated.some(({ body }) => !body.same || this.#judged.caught.has(body.by)) ||
       answers.some(({ key, event }) => key !== answers[0]!.key || this.#judged.caught.has(event.identity))
     );
@@ -331,27 +338,9 @@ export class Votes {
   }
 
   #partFor(identity: IdentityId, place: Place): Part {
-    const { part: batch = null, range, round } = place;
     const key = keyOf(place);
-    let part = this.#parts.get(key);
-    if (part === undefined) {
-      const sampled = this.manifest.redundancy === 'intervals' ? { answers: new Map<IdentityId, Answer>(), repeated: [] } : undefined;
-      const opinions = checkingOf(this.manifest).comparator === undefined ? undefined : new Map<string, boolean>();
-      part = {
-        batch,
-        range,
-        round,
-        seals: new Map(),
-        answers: new Map(),
-        relayed: new Map(),
-        ties: new Set(),
-        sampled,
-        opinions,
-        agreed: [],
-        verdict: undefined,
-      };
-      this.#parts.set(key, part);
-    }
+    const part = this.#parts.get(key) ?? emptyPart(this.manifest, place);
+    this.#parts.set(key, part);
     const known = this.#partsOf.get(identity);
     if (known === undefined) this.#partsOf.set(identity, new Set([part]));
     else known.add(part);
@@ -403,7 +392,8 @@ export class Votes {
     const answers = this.#eligible(part.relayed.size > 0 ? [...votersOf(part).values()] : this.#counted(part));
     if (answers.length < this.#needed || campsOf(part, answers).length < 2) return false;
     const answersMax = isSingle(part) ? this.#differingMin : this.#needed + 1;
-    return isDeclaredTied(this.manifest, part) || (answers.length >= answersMax && !this.#comparing.has(part));
+    const isSettling = this.#comparing.has(part) || awaitsSecondRun(this.manifest, part);
+    return isDeclaredTied(this.manifest, part) || (answers.length >= answersMax && !isSettling);
   }
 
   #eligible(answers: readonly Answer[]): Answer[] {
@@ -436,6 +426,7 @@ export class Votes {
       const camps = campsOf(part, this.#eligible([...votersOf(part).values()])).map(independentIn);
       const winner = winnerOf(
         this.manifest,
+        part,
         camps.toSorted((a, b) => b.length - a.length),
       );
       return winner && verdictFor('agreed', winner);
@@ -455,7 +446,7 @@ export class Votes {
     const camps = campsOf(part, this.#differs(part) ? answers : counted);
     const most = camps[0]!;
     const next = camps[1];
-    const winner = winnerOf(this.manifest, camps);
+    const winner = winnerOf(this.manifest, part, camps);
     if (winner !== undefined) return verdictFor('agreed', winner);
     if (next === undefined) {
       const { hasFailures, event } = most[0]!;

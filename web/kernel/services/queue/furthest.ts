@@ -13,17 +13,21 @@ const nameOf = ({ object, by }: Checkpoint) => `${object} ${by}`;
 const stretchesMax = 16;
 
 /** Where each stretch of one person's work has ended, the last ones: who has computed the item, and how far each of them came. */
-export const stretchEnds = (all: readonly Checkpoint[]): Checkpoint[] =>
+export const stretchEnds = (all: readonly Checkpoint[]): Checkpoint[] => byLane(all).flatMap(stretchEndsOfLane);
+
+const stretchEndsOfLane = (all: readonly Checkpoint[]): Checkpoint[] =>
   all
     .toSorted((a, b) => order(b, a))
     .filter(({ by }, place, sorted) => sorted[place + 1]?.by !== by)
     .slice(-stretchesMax);
 
 /** Of each lane, in a job that has lanes. */
-export function furthest(all: readonly Checkpoint[]): Checkpoint[] {
+export const furthest = (all: readonly Checkpoint[]): Checkpoint[] => byLane(all).flatMap(furthestOfLane);
+
+function byLane(all: readonly Checkpoint[]): Checkpoint[][] {
   const newestFirst = all.toSorted((a, b) => (b.lane?.number ?? 0) - (a.lane?.number ?? 0) || (laneKeyOf(a) < laneKeyOf(b) ? -1 : 1));
   const lanes = [...new Set(newestFirst.map(laneKeyOf))].slice(0, lanesMax);
-  return lanes.flatMap((lane) => furthestOfLane(all.filter((one) => laneKeyOf(one) === lane)));
+  return lanes.map((lane) => all.filter((one) => laneKeyOf(one) === lane));
 }
 
 function furthestOfLane(all: readonly Checkpoint[]): Checkpoint[] {

@@ -17,7 +17,7 @@ export interface Sample {
 
 export interface Mismatch {
   readonly item: number;
-  /** Undefined if its bundle cannot be read. */
+  /** Undefined if its bundle cannot be read, or the item is nondeterministic. */
   readonly by: IdentityId | undefined;
 }
 

@@ -11,7 +11,7 @@ import { bufferBytesMax, slowLineMsMax } from '../../limits.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import { checkingOf, hasCheckpoints } from '../../protocol/job-manifest.ts';
+import { checkingOf, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
 import { authorsOf, conclude, drawFrom, isExhaustive, sampleSizeOf, type Mismatch, type Sample } from './audit-plan.ts';
@@ -105,10 +105,7 @@ export class Audits {
   /** Undefined if that cannot be told now. */
   async #check(job: JobSummary, item: number, span: DecidedSpan, progress: Progress): Promise<Mismatch | 'match' | undefined> {
     const { manifest } = job;
-    const range: Range = [item, item + 1];
-    const [part] = (await this.#partsOf(job.id, span, range)) ?? [];
-    // With checkpoints, this identity's own result may rest on a stranger's state.
-    if (part?.by === manifest.submitter && !hasCheckpoints(manifest)) return 'match';
+    const [part] = (await this.#partsOf(job.id, span, [item, item + 1])) ?? [];
     const mismatch = { item, by: part?.by };
     const bytes = part && (await this.#fetch(part.result));
     if (part === undefined || bytes === undefined) {
@@ -118,16 +115,21 @@ export class Audits {
     }
     const theirs = decodeResultBlob(bytes);
     if (theirs === undefined || !isReadable(theirs, part) || part.outcome !== span.outcome) return mismatch;
-    const { ended, runs } = await this.runs.run(job, range);
+    const claimed = part.outcome === 'failed' ? null : valueIn(manifest, theirs, item);
+    const first = await this.#recompute(job, item);
+    if (first === undefined || isSame(first, claimed)) return first === undefined ? undefined : 'match';
+    // This machine may have flaked. If it disagrees with itself and with the donor, the sample fails, but not through the donor's fault.
+    const second = await this.#recompute(job, item);
+    if (second === undefined || isSame(second, claimed)) return second === undefined ? undefined : 'match';
+    return isSame(first, second) ? mismatch : { item, by: undefined };
+  }
+
+  /** Undefined if the run was interrupted. */
+  async #recompute(job: JobSummary, item: number): Promise<Value | undefined> {
+    const { ended, runs } = await this.runs.run(job, [item, item + 1]);
     const [run] = runs;
     if (ended !== 'finished' || run === undefined) return undefined;
-    if (run.failed.length > 0 || part.outcome === 'failed') return run.failed.length > 0 && part.outcome === 'failed' ? 'match' : mismatch;
-    const { close } = checkingOf(manifest);
-    const valueIn = ({ values, first }: ResultBlob) => {
-      const value = slicePacked(values, item - first, item - first + 1);
-      return (close === undefined ? value : rounded(value, close)).bytes;
-    };
-    return equalBytes(valueIn(theirs), valueIn(decodeResultBlob(run.bytes)!)) ? 'match' : mismatch;
+    return run.failed.length > 0 ? null : valueIn(job.manifest, decodeResultBlob(run.bytes)!, item);
   }
 
   /** The pending items of these authors, and those whose authors cannot be told. */
@@ -159,6 +161,17 @@ export class Audits {
     }
     return concatBytes(parts);
   }
+}
+
+/** What is compared of an item's result; null if the item failed. */
+type Value = Uint8Array | null;
+
+const isSame = (a: Value, b: Value): boolean => (a === null || b === null ? a === b : equalBytes(a, b));
+
+function valueIn(manifest: JobManifest, { values, first }: ResultBlob, item: number): Value {
+  const { close } = checkingOf(manifest);
+  const value = slicePacked(values, item - first, item - first + 1);
+  return (close === undefined ? value : rounded(value, close)).bytes;
 }
 
 function isDue({ manifest, audit, committed, failed, items, open, partial }: JobSummary): boolean {

@@ -51,7 +51,11 @@ export class Ballots {
     const { self, platform } = this.context;
     const answers = await this.committer.answersOf(manifest, run, pieces);
     if (manifest.redundancy === 'intervals') {
-      const marked = answers.map((answer) => ({ ...answer, resumed: from.restsOnOthers(answer.range) }));
+      const marked = answers.map((answer) => ({
+        ...answer,
+        resumed: from.restsOnOthers(answer.range),
+        lane: from.sharedLane(answer.range),
+      }));
       return this.committer.name(job, manifest, record, run, marked);
     }
     for (const answer of answers) {

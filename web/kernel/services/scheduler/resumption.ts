@@ -1,6 +1,6 @@
 // Which saved states a run of a checked job may go on from (rule 14). A state could be false, so the answer is: those of one lane
 // (lanes.ts), or before manifest version 4 only the person's own.
-// With 'intervals' also somebody else's, after repeating one of the intervals that led to it:
+// With 'intervals', until the item is in doubt, anybody's, after repeating one of the intervals that led to it:
 //
 //   taken over --o--o--o==o--o--o--> furthest checkpoint --> this tab computes the rest
 //                      drawn here, after all of them were signed
@@ -24,6 +24,7 @@ export class Resumption implements StatePolicy {
   interrupted = false;
   readonly saveEveryMs: number | undefined;
   readonly #byIntervals: boolean;
+  #isDoubted: boolean;
   /** `Checkpoint.since` of each item that goes on from a state. */
   readonly #since = new Map<number, number>();
   /** The lane of each item that has checkpoints. */
@@ -38,24 +39,26 @@ export class Resumption implements StatePolicy {
     private readonly present: ReadonlySet<IdentityId>,
   ) {
     this.#byIntervals = job.manifest.redundancy === 'intervals';
+    this.#isDoubted = pieces.some(({ said }) => said?.disputed);
     this.saveEveryMs = this.#byIntervals ? intervalMs : undefined;
   }
 
   async choose(found: readonly Checkpoint[]): Promise<Checkpoint[]> {
-    if (hasLanes(this.job.manifest)) return [...new Set(found.map(({ item }) => item))].flatMap((item) => this.#enterLane(item, found));
     const chosen: Checkpoint[] = [];
-    for (const piece of this.pieces) {
-      const ofPiece = found.filter(({ item }) => piece.range[0] <= item && item < piece.range[1]);
+    for (const piece of this.#usesLanes ? [] : this.pieces) {
+      const ofPiece = found.filter(({ item, lane }) => lane === undefined && piece.range[0] <= item && item < piece.range[1]);
       const sampled = this.#byIntervals && piece.said?.disputed !== true ? await this.#sampled(ofPiece, piece) : undefined;
-      chosen.push(...(sampled ?? ofPiece.filter((one) => this.#isOwn(one) && (one.since ?? 0) === 0)));
+      chosen.push(...(sampled ?? ofPiece.filter((one) => this.#isOwnWork(one))));
     }
+    // A sample may just have raised the doubt.
+    if (this.#usesLanes) return [...new Set(found.map(({ item }) => item))].flatMap((item) => this.#enterLane(item, found));
     // Step 0 would pass for a beginning of one's own.
     for (const one of chosen) this.#since.set(one.item, this.#isOwn(one) ? (one.since ?? 0) : Math.max(1, one.step));
     return chosen;
   }
 
   originOf(item: number): Pick<Checkpoint, 'since' | 'lane'> {
-    if (hasLanes(this.job.manifest)) return { lane: this.#lanes.get(item) ?? chooseLane([], this.#factsOf(item)).lane };
+    if (this.#usesLanes) return { lane: this.#lanes.get(item) ?? chooseLane([], this.#factsOf(item)).lane };
     return this.#byIntervals ? { since: this.#since.get(item) ?? 0 } : {};
   }
 
@@ -66,6 +69,10 @@ export class Resumption implements StatePolicy {
     return authors.length > 1 ? { number: Math.max(...lanes.map(({ number }) => number)), authors } : undefined;
   }
 
+  get #usesLanes(): boolean {
+    return hasLanes(this.job.manifest) && (!this.#byIntervals || this.#isDoubted);
+  }
+
   #enterLane(item: number, found: readonly Checkpoint[]): readonly Checkpoint[] {
     const facts = this.#factsOf(item);
     const ofItem = found.filter((one) => one.item === item);
@@ -73,7 +80,7 @@ export class Resumption implements StatePolicy {
     // One answer names the authors of all its items.
     const fits = new Set([lane, ...this.#lanes.values()].flatMap(({ authors }) => authors)).size <= laneAuthorsMax;
     if (fits) this.#lanes.set(item, lane);
-    return fits ? from : [];
+    return fits && from.length > 0 ? from : ofItem.filter((one) => this.#isOwnWork(one));
   }
 
   #factsOf(item: number): LaneFacts {
@@ -113,6 +120,7 @@ export class Resumption implements StatePolicy {
     // There is no second draw, or withholding a false state would pay.
     if (outcome.ended !== 'finished') return false;
     const { same } = verdictOf(outcome);
+    this.#isDoubted ||= !same;
     const { batch, tookMs } = outcome.runs[0]!;
     const sample = { item, by, interval: place + 1, intervals: ends.length, same, tookMs };
     const event = await this.committer.announce(job, {
@@ -123,6 +131,11 @@ export class Resumption implements StatePolicy {
       ...sample,
     });
     return same && event !== undefined;
+  }
+
+  /** Whether it rests on nobody else's states, outside of any lane. */
+  #isOwnWork(one: Checkpoint): boolean {
+    return this.#isOwn(one) && one.lane === undefined && (one.since ?? 0) === 0;
   }
 
   #isOwn({ by }: Checkpoint): boolean {

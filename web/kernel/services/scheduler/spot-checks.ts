@@ -3,6 +3,7 @@
 //   spot check     after a part that it was believed alone, now and then one that somebody else was, drawn by chance
 //   closing check  before a job ends, everybody's latest lone answer; donors take turns in an order drawn for each
 //   comparison     the job's comparator, over this tab's answer and one that differs
+//   second run     a quorum contradicts the submitter's machine, which is this one
 //   tie            answers reach no quorum, and no further donor is there to break the tie
 import { backOffMs } from '../../lib/back-off.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
@@ -59,6 +60,10 @@ export class SpotChecks {
     for (const one of reply.value.body.comparisons)
       void this.#once(`${keyOf(one)} ${one.other.resultHash}`, 0, () => this.#compare(job, one));
     for (const tie of reply.value.body.ties) {
+      if (!tie.answered.includes(identity)) {
+        void this.#once(`${keyOf(tie)} recomputed ${tie.tookMs}`, 0, () => this.#recompute(job, tie));
+        continue;
+      }
       const isDecisive = tie.range[1] - tie.range[0] === 1 && tie.answered.length === quorumOf(job.manifest);
       const waitMs = isDecisive ? tieMs.decisive : tieMs.other;
       // The same part may be voted on again in a later shard.
@@ -112,6 +117,22 @@ export class SpotChecks {
     if (ended !== 'finished') return false;
     for (const run of runs) if (!(await this.committer.commit(job.id, job.manifest, null, run, [part]))) return false;
     return true;
+  }
+
+  async #recompute(job: JobSummary, { part, range, round }: ClosingCheck): Promise<boolean> {
+    const { ended, runs } = await this.runs.run(job, range);
+    const [answer] = ended === 'finished' && runs[0] ? await this.committer.answersOf(job.manifest, runs[0], [{ range, round }]) : [];
+    if (answer === undefined) return false;
+    const { failed, resultHash, near } = answer;
+    const body = {
+      ...(part && { part }),
+      range,
+      round,
+      failed: failed.map((run): [number, number] => [...run]),
+      resultHash,
+      ...(near && { near }),
+    };
+    return (await this.committer.announce(job.id, { kind: 'recomputed', ...body })) !== undefined;
   }
 
   async #compare(job: JobSummary, { own, other, ...part }: Comparison): Promise<boolean> {

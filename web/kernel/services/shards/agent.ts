@@ -121,7 +121,8 @@ export class Agent {
     const options = (peer: PeerId) => ({ peer, timeoutMs: remoteTimeoutMs });
     let reply = await caller.call(group, (peer) => context.ask(shardsContract, 'offers', 'lookup', { versionMin }, options(peer)));
     const isOlderTab = !reply.ok && reply.fault.code === 'unknown-uri';
-    if (isOlderTab && versionMin === 3) reply = await caller.call(group, (peer) => context.ask(shardsContract, 'offers', 'query', {}, options(peer)));
+    if (isOlderTab && versionMin === 3)
+      reply = await caller.call(group, (peer) => context.ask(shardsContract, 'offers', 'query', {}, options(peer)));
     source.offers = reply.ok ? reply.value.body.offers : [];
     // The member that answered may lag a moment behind its coordinator.
     source.dueAt = clock.now() + (reply.ok && source.offers.length === 0 ? offersEveryMs / 5 : offersEveryMs);
