@@ -5,6 +5,7 @@ import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { withResolvedLayers } from './layers.ts';
 import { lullOf } from './testing/lull-of.ts';
+import { version3Services } from './testing/version-3-tab.ts';
 
 const code = 'export default (call, next) => next(call);';
 const sets = {
@@ -64,7 +65,7 @@ test('the ledger takes no module that the manifest did not list, since older don
 
 test('a job with a module says so while its only donors are too old for it', async () => {
   const { group, peer, stored } = await submitter();
-  const donor = await group.start('donor', { without: ['usage'] });
+  const donor = await group.start('donor', { services: version3Services });
   await group.donate(donor);
   await group.joined([peer, donor], 1);
   const lull = lullOf(group, peer);
