@@ -230,6 +230,6 @@ test('where submitting needs a credential, tabs take the jobs of those who have 
   const contact = 'Ask at the front desk.'.padEnd(contactCharsMax, '!');
   await publish({ version: 2, restricted: ['submit'], contact, credentials: [{ identity, may: ['host'] }] });
   for (const donor of donors) expect([(await group.summary(donor, job))?.state, await runsOf(donor, job)]).toEqual(['paused', 0]);
-  expect((await group.summary(submitter, job))!.reason).toContain(`to submit jobs. Your public key is ${identity}. ${contact}`);
+  expect((await group.summary(submitter, job))!.reason).toContain(`to submit jobs. The owner's public key is ${identity}. ${contact}`);
   noBugs(peers);
 });

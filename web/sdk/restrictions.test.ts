@@ -60,7 +60,7 @@ test('a running job is suspended, also on donors that reload, and finishes when 
   await join('bob');
   await network.clock.advance(30_000);
   expect([job.state, network.runs]).toEqual(['paused', runs]);
-  await expect(done(job.resume())).rejects.toThrow(/Suspended.*need a credential/);
+  await expect(done(job.resume())).rejects.toThrow(/Suspended\. Its owner needs a credential/);
   await restrict();
   expect(await done(job.values())).toEqual(tripled(400));
 });
@@ -71,7 +71,7 @@ test('a suspended app has no sandbox, and goes on with all its writes', async ()
   await done(app.call('a'));
   await restrict('host');
   expect(sandboxesAlive()).toBe(0);
-  await expect(done(app.call('b'))).rejects.toThrow(/Suspended.*need a credential/);
+  await expect(done(app.call('b'))).rejects.toThrow(/Suspended\. Its owner needs a credential/);
   await network.clock.advance(90_000);
   await restrict();
   expect(await done(app.call('all'))).toEqual(['a']);
@@ -89,13 +89,17 @@ test('approved code needs no credential, unless the job brings more code along',
   expect(job.state).toBe('paused');
 });
 
-test('an approved app cannot be upgraded to code that is not approved', async () => {
+test('an approved app can be upgraded only to approved code', async () => {
   const { user, restrict, setPolicy, done } = await site('apps');
   await restrict('host');
-  await setPolicy({ approved: [approvalIn(await done(user.lull.host('first')).catch(String))] });
+  const first = approvalIn(await done(user.lull.host('first')).catch(String));
+  await setPolicy({ approved: [first] });
   const app = await done(user.lull.host('first'));
-  await expect(done(app.upgrade('second'))).rejects.toThrow('need a credential');
+  const refusal = await done(app.upgrade('second')).catch(String);
+  expect(refusal).toContain('you need a credential');
   expect(await done(app.call('code'))).toContain('first');
+  await setPolicy({ approved: [first, approvalIn(refusal)] });
+  expect(await done(app.upgrade('second'))).toMatchObject({ version: 2 });
 });
 
 test('an app below its minimum version takes no calls, not even from an older tab, until it is upgraded with its state', async () => {

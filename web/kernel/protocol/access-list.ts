@@ -29,9 +29,18 @@ export interface Access {
   readonly access: AccessList | null;
 }
 
-/** Why this person lacks the right, as a sentence; undefined if they have it. */
-export function whyNotAllowed({ operator, access }: Access, identity: string, right: Right): string | undefined {
+/** Why this person lacks the right, as a sentence; undefined if they have it. With `owner`, it is worded for any reader. */
+export function whyNotAllowed(
+  { operator, access }: Access,
+  identity: string,
+  right: Right,
+  who: 'you' | 'owner' = 'you',
+): string | undefined {
   if (access === null || !access.restricted.includes(right) || identity === operator) return undefined;
   if (access.credentials.some((given) => given.identity === identity && given.may.includes(right))) return undefined;
-  return `On this site you need a credential from its operator to ${rightWords[right]}. Your public key is ${identity}. ${access.contact}`.trim();
+  const [needs, whose] =
+    who === 'you'
+      ? ['On this site you need a credential from its operator', 'Your']
+      : ["Its owner needs a credential from this site's operator", "The owner's"];
+  return `${needs} to ${rightWords[right]}. ${whose} public key is ${identity}. ${access.contact}`.trim();
 }

@@ -13,13 +13,12 @@ export class Restrictions {
 
   /** Why a new job or app is refused, with what the operator needs to allow it; undefined if it is not. */
   whyRefused(right: Right, identity: string, code: Code): string | undefined {
-    const why = this.#whyNot(right, identity, code);
-    return why !== undefined && isApprovable(code) ? `${why} (Or have the code approved: its hash is ${code.codeHash}.)` : why;
+    return this.#whyNot(right, identity, code, 'you');
   }
 
   /** Why an existing job or app must not run; undefined if it may. */
   whySuspended(right: Right, identity: string, code: Code): string | undefined {
-    const why = this.#whyNot(right, identity, code);
+    const why = this.#whyNot(right, identity, code, 'owner');
     return why && `Suspended. ${why}`;
   }
 
@@ -31,8 +30,10 @@ export class Restrictions {
       : undefined;
   }
 
-  #whyNot(right: Right, identity: string, code: Code): string | undefined {
-    return isApprovable(code) && this.#approved.has(code.codeHash) ? undefined : whyNotAllowed(this.lists, identity, right);
+  #whyNot(right: Right, identity: string, code: Code, who: 'you' | 'owner'): string | undefined {
+    const why = whyNotAllowed(this.lists, identity, right, who);
+    if (why === undefined || !isApprovable(code)) return why;
+    return this.#approved.has(code.codeHash) ? undefined : `${why} (Or have the code approved: its hash is ${code.codeHash}.)`;
   }
 }
 
