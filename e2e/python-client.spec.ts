@@ -65,6 +65,21 @@ test('two scripts get exact values through gateways of their own, and CSV shows 
   expect((await run('lull', 'results', job, '--csv')).stdout).toContain('2,"[""1000000000000000001"",""2024-12-25""]"');
 });
 
+const audited = `
+import lull
+results = lull.map(lambda n: 2 * n, range(60), redundancy="audited", wrongMax=0.2)
+assert results == [2 * n for n in range(60)], results
+print(results.job.id, end="")
+`;
+
+test("the gateway audits a script's job in a browser of its own", async ({ cluster }) => {
+  test.setTimeout(240_000);
+  await donate((await cluster.join()).page);
+  const { run } = await workspace(cluster.server.url, { 'audited.py': audited });
+  const { stdout: job } = await run('python3', 'audited.py');
+  expect((await run('lull', 'results', job, '--full')).stdout.match(/"checked":"audited"/g)).toHaveLength(60);
+});
+
 test('work for a private network uses only a gateway of that network', async ({ cluster }) => {
   test.setTimeout(180_000);
   const [mine, other] = ['ab', 'cd'].map((byte) => `${cluster.server.url}/#join=${byte.repeat(32)}`) as [string, string];

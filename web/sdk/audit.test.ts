@@ -23,6 +23,15 @@ test('results are pending, and the job says why, until the submitter has recompu
   expect(new Set(submitter!.started).size).toBe(74);
 });
 
+test('while the submitter is away, others see that the job waits for its audit', async () => {
+  const net = await open(tripleIn(20));
+  const { id } = await net.map(300, audited);
+  await net.kill([net.tabs[0]!]);
+  await net.eventually(() => net.tabs.every(({ lull }) => lull.job(id)?.reason === auditReason));
+  const { lull } = await net.join('tab 0', true);
+  expect(await net.settle(lull.find(id).then((job) => job.values()))).toEqual(tripled(300));
+});
+
 test("a mismatch voids its author's results and accuses nobody", async () => {
   const net = await open(lying('tab 2'));
   const job = await net.map(1_000, audited);

@@ -5,7 +5,7 @@ import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 import { jobId } from '../kernel/lib/ids.ts';
-import { TestNetwork, type Tab } from './testing/test-network.ts';
+import { TestNetwork, tripleIn, type Tab } from './testing/test-network.ts';
 // The SDK imports these on demand, which virtual time does not wait for.
 import { findingsOf } from './findings.ts';
 import { usageOf } from './usage.ts';
@@ -43,6 +43,22 @@ test('givers in every group agree with the taker, and each item counts once, als
   await net.eventually(() => job.state === 'done');
   expect((await net.settle(usageOf(taker.kernel.bus, null, { of: job.id }))).total.calls).toBe(120);
   expect(itemsIn((await net.settle(job.overview())).contributors)).toBe(120);
+});
+
+test.each([2, 'audited'] as const)('after a cancel, givers in every group agree with the taker, with redundancy %s', async (redundancy) => {
+  const net = await TestNetwork.open('cancel', { groups: 3, script: tripleIn(2_000) });
+  const [taker, ...givers] = net.tabs as [Tab, ...Tab[]];
+  const job = await net.map(1_000, { redundancy });
+  await net.eventually(() => job.progress.committed >= 80);
+  await net.settle(job.cancel());
+  await net.clock.advance(30_000);
+  const taken = await net.settle(usageOf(taker.kernel.bus, null, { of: job.id }));
+  expect([taken.complete, taken.rows.length]).toEqual([true, givers.length]);
+  for (const { kernel } of givers) {
+    const giver = kernel.self.identity;
+    const given = await net.settle(usageOf(kernel.bus, null, { by: 'giver', giver }));
+    expect(given).toMatchObject({ complete: true, rows: [taken.rows.find(({ id }) => id === giver)] });
+  }
 });
 
 test('a liar in another group is named, and earns nothing', async () => {

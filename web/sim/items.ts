@@ -30,7 +30,11 @@ export function sourceBytes(seed: string, job: number, plan: JobPlan): Uint8Arra
 }
 
 /** An item that is run on other bytes than its own has a value that is nobody's. */
-export function scriptOf(jobs: readonly SimJob[], liar?: number): (index: number, span: SandboxSpan, tab: number) => Scripted {
+export function scriptOf(
+  jobs: readonly SimJob[],
+  liar?: number,
+  onWrong?: (job: SimJob, index: number, tab: number) => void,
+): (index: number, span: SandboxSpan, tab: number) => Scripted {
   const dice = seededRandom('flakes');
   return (index, span, tab) => {
     const bytes = bytesOf(index, span);
@@ -45,8 +49,11 @@ export function scriptOf(jobs: readonly SimJob[], liar?: number): (index: number
     if (plan.throws.has(index)) return { ms, error: messageOf(index) };
     // An adaptive job lets some lies through by design.
     const redundancy = plan.shardable?.redundancy ?? 1;
-    if (tab === liar && redundancy !== 1 && redundancy !== 'adaptive') return { ms, value: 'a lie' };
-    if (plan.flaky && (plan.flaky.unsteady.has(index) || dice.fraction() < plan.flaky.share)) return { ms, value: dice.fraction() };
+    const lies = tab === liar && redundancy !== 1 && redundancy !== 'adaptive';
+    if (lies || (plan.flaky && (plan.flaky.unsteady.has(index) || dice.fraction() < plan.flaky.share))) {
+      onWrong?.(job, index, tab);
+      return { ms, value: lies ? 'a lie' : dice.fraction() };
+    }
     return plan.saves ? chainOf(job, index) : { ms, value: valueOf(job, index) };
   };
 }

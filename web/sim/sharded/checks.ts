@@ -7,18 +7,17 @@ import { valueOf } from '../items.ts';
 import { checkShown, type SimJob } from '../work.ts';
 import type { Process, World } from '../world.ts';
 import { isNondeterministic } from './checked-plan.ts';
+import type { Disputes } from './disputes.ts';
 
 const retryMs = 3_000;
 const readMsMax = 240_000;
 const cleanUpMsMax = 120_000;
 
-function checkResult({ violations }: World, job: SimJob, result: Result): void {
+function checkResult({ violations }: World, disputes: Disputes, job: SimJob, result: Result): void {
   const { index, by } = result;
   const item = `item ${index} of job ${job.number}`;
-  const { flaky, shardable } = job.plan;
-  // An item may fail if it is flaky, or if only the liar and one other donor are there. The submitter's own flake is final.
-  if (shardable?.v === 4 && result.checked === 'disputed' && 'error' in result) return;
-  if (flaky !== undefined && result.checked === 'trusted') return;
+  const { shardable } = job.plan;
+  if (shardable?.v === 4 && result.checked === 'disputed' && disputes.mayFail(job, index)) return;
   const actual = 'error' in result ? result.error.message : result.value;
   const expected = job.plan.throws.has(index) ? `item ${index} throws` : valueOf(job, index);
   if (actual !== expected) violations.add('S1', `${item} is "${String(actual)}" instead of "${expected}"`);
@@ -34,6 +33,7 @@ export class Reader {
 
   constructor(
     private readonly world: World,
+    private readonly disputes: Disputes,
     readonly process: Process,
     readonly job: SimJob,
   ) {
@@ -49,7 +49,7 @@ export class Reader {
         for await (const result of await lull.find(job.id!)) {
           if (result.index !== next && !job.cancelAsked)
             world.violations.add('S1', `job ${job.number} yields item ${result.index} in place of ${next}`);
-          checkResult(world, job, result);
+          checkResult(world, this.disputes, job, result);
           this.obstacle = `it is waiting for item ${++next}`;
         }
         if (next !== job.plan.items && !job.cancelAsked)
@@ -76,7 +76,7 @@ export async function checkAccepted(world: World, { kernel, memory }: Process, j
 }
 
 /** S1, S2 and S6: each job's submitter reads all results, and then a member of every group does. */
-export async function checkReadable(world: World, jobs: readonly SimJob[]): Promise<boolean> {
+export async function checkReadable(world: World, disputes: Disputes, jobs: readonly SimJob[]): Promise<boolean> {
   const kept = jobs.filter(({ cancelAsked }) => !cancelAsked);
   const read = (readers: readonly Reader[]) => {
     const missing = async () => {
@@ -85,9 +85,9 @@ export async function checkReadable(world: World, jobs: readonly SimJob[]): Prom
     };
     return until(world, readMsMax, 'all results are read', missing, 'S6');
   };
-  if (!(await read(kept.map((job) => new Reader(world, world.tabs[job.plan.submitter]!.process!, job))))) return false;
+  if (!(await read(kept.map((job) => new Reader(world, disputes, world.tabs[job.plan.submitter]!.process!, job))))) return false;
   const onePerGroup = new Map(world.live.map(({ process }) => [process!.kernel.self.group(), process!]));
-  return read([...onePerGroup.values()].flatMap((process) => kept.map((job) => new Reader(world, process, job))));
+  return read([...onePerGroup.values()].flatMap((process) => kept.map((job) => new Reader(world, disputes, process, job))));
 }
 
 /** S14: nobody but the liar is caught. */

@@ -61,6 +61,13 @@ test('one vote decides a checked item', async () => {
   expect(await violated(plans.checked)).toContain('S2');
 });
 
+test('an item fails as disputed although a tie-breaker is there', async () => {
+  const plant = handling('scheduler', 'standings', 'query', () => () => ({ members: [] }));
+  // Items outlast the wait for a tie-breaker.
+  const plan = smallPlan(4, { items: 8, itemMs: 15_000, shardable: { v: 4, redundancy: 2 } });
+  expect(await violated({ ...plan, tabs: plan.tabs.slice(0, 4), liar: 1 }, plant)).toContain('S1');
+});
+
 test('a delivery is recorded under the wrong lease', async () => {
   const lease = eventId('1'.repeat(64));
   const plant = handling(

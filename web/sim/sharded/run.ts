@@ -10,6 +10,7 @@ import type { Violation } from '../watch.ts';
 import { appendRest, putSource, submitJob, type SimJob } from '../work.ts';
 import { World, type Process, type WorldOptions } from '../world.ts';
 import { checkAccepted, checkAccusations, checkCleanUp, checkReadable, Reader } from './checks.ts';
+import { Disputes } from './disputes.ts';
 import { kindOf, shardedPlanOf, type GroupFault } from './plan.ts';
 
 const inspectEveryMs = 2_500;
@@ -46,9 +47,10 @@ export async function runSharded(seed: string, options: WorldOptions = {}, plan 
     return { number, plan: job, source, id: undefined, cancelAsked: false, shown: new Map() };
   });
   const submitted = () => jobs.filter(({ id }) => id !== undefined);
-  const script = scriptOf(jobs, plan.liar);
+  const disputes = new Disputes(jobs);
+  const script = scriptOf(jobs, plan.liar, (...run) => disputes.returnedWrong(...run));
   let runs = 0;
-  const world = new World(seed, plan, options, (index, span, tab) => {
+  const world = new World(seed, plan, { ...options, plant: disputes.observing(options.plant) }, (index, span, tab) => {
     runs++;
     return script(index, span, tab);
   });
@@ -70,7 +72,7 @@ export async function runSharded(seed: string, options: WorldOptions = {}, plan 
       if (process === undefined) continue;
       if (attendedBy.get(job) !== process) {
         attendedBy.set(job, process);
-        if (readsEarly) void new Reader(world, process, job);
+        if (readsEarly) void new Reader(world, disputes, process, job);
         if (job.plan.appends.length > 0) void appendRest(process, job, appendEveryMs);
       }
       if ((await summaryOf(process, job.id!))?.sharding !== undefined) covered.add(kindOf(job.plan));
@@ -94,7 +96,7 @@ export async function runSharded(seed: string, options: WorldOptions = {}, plan 
     // Before anybody reads, because a reader would tell its group that the job has ended.
     await checkCleanUp(world, submitted());
     await clock.finish(checkAccusations(world, submitted(), plan.liar));
-    if (await checkReadable(world, submitted())) await clock.finish(checkUsage(world, submitted()), finishMsMax);
+    if (await checkReadable(world, disputes, submitted())) await clock.finish(checkUsage(world, submitted()), finishMsMax);
     await clock.advance(inspectEveryMs);
   }
   const needed = submitted().reduce((sum, job) => sum + job.plan.items * quorumOf(job.plan.shardable!), 0);

@@ -8,6 +8,12 @@ test.each(['42', 'run-7', '1.10', '12345678901234567890'])('a form passes the se
   expect(await jobIn(new Response(form))).toMatchObject({ seed });
 });
 
+test.each(['audited', 'adaptive', 3])('a form takes the redundancy %s without quotes', async (redundancy) => {
+  const form = new FormData();
+  form.set('redundancy', String(redundancy));
+  expect(await jobIn(new Response(form))).toMatchObject({ redundancy });
+});
+
 test('a Python job gets its JSON as json.loads reads it', async () => {
   const items = ['2.0', '{"2": [1e3, "],\\":"], "1": {}}', '7'];
   const expected = { inputs: { items: items.map(parseJsonForPython) }, args: parseJsonForPython('1.0') };

@@ -65,6 +65,7 @@ function valueOf(text: string, otherwise: string): unknown {
 
 /** Those whose text is meant as it is; that of others is JSON. */
 const texts = new Set(['name', 'runtime', 'seed', 'sheet', 'separator', 'encoding', 'decimal']);
+const wordsOrNumbers = new Set(['skip', 'redundancy']);
 const tableOptions = new Set(['sheet', 'separator', 'encoding', 'decimal', 'header', 'skip', 'types']);
 
 async function specOf(form: FormData): Promise<Record<string, unknown>> {
@@ -105,7 +106,7 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
         break;
       default: {
         const read =
-          texts.has(name) || (name === 'skip' && value === 'none')
+          texts.has(name) || (typeof value === 'string' && wordsOrNumbers.has(name) && /^[a-z]+$/.test(value))
             ? value
             : valueOf(await asText(), `The field "${name.slice(0, 40)}" is JSON`);
         (name === 'range' || tableOptions.has(name) ? inputs : spec)[name] = read;
