@@ -261,7 +261,7 @@ test('nothing names a place of one machine', () => {
 const recorded = {
   version: 1,
   hashes: {
-    apps: 'cf6b5e7bfdb91eb5',
+    apps: 'e00a55398201be19',
     abuse: 'b3ecb11e4fc16cc5',
     blocks: '7fdc24a27dcf7091',
     directory: 'b6fb30d74ef16752',

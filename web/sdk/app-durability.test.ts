@@ -1,10 +1,12 @@
 // Apps outlive the tabs that keep them: whole kernels on a virtual clock, whose stores survive a crash.
 import { expect, test } from 'vitest';
+import type { PeerId } from '../kernel/lib/ids.ts';
 import { failure, unwrap } from '../kernel/lib/outcome.ts';
 import type { Storage } from '../kernel/platform.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { hosted, upTo } from './testing/hosted-app.ts';
+import { impostor } from './testing/impostor.ts';
 
 type World = Awaited<ReturnType<typeof hosted>>;
 
@@ -133,6 +135,84 @@ test('a stranger cannot talk a returning member out of its log', async () => {
   await clock.advance(20_000);
   await start(donors[1]!.name);
   expect(await done(member.lull.app(app.id).call('all'))).toEqual(upTo(30));
+});
+
+/** Replaces the keepers one by one, so that nobody whom the owner has named is left. Returns the new ones. */
+async function replaceKeepers({ group, clock, start, app }: World, keepers: readonly World['owner'][]) {
+  const successors = [];
+  for (const keeper of keepers) {
+    const next = await start(`donor after ${keeper.name}`);
+    await group.crash(keeper);
+    const members = () => next.lull.app(app.id).info?.members ?? [];
+    await clock.until(() => members().includes(next.peer) && !members().includes(keeper.peer), 30_000);
+    successors.push(next);
+  }
+  return successors;
+}
+
+test('a stranger who claims to keep the app while no keeper is online gets neither calls nor the restart', async () => {
+  const world = await hosted(3);
+  const { app, done, start, donors, owner } = world;
+  await written(world);
+  const told = unwrap(await done(owner.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
+  await closeAll(world);
+  const calls: unknown[] = [];
+  const stranger = await start('stranger', { services: impostor(told, calls) });
+  const [again, caller] = [await start('owner'), await start('caller')];
+  const claim = unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
+  for (const { peer } of [again, caller]) unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', claim, { peer })));
+  await expect(done(caller.lull.app(app.id).call('secret'))).rejects.toThrow(/Not enough of the people/);
+  await expect(done(again.lull.app(app.id).restart())).rejects.toThrow(/Nobody who keeps this app is online/);
+  expect(calls).toEqual([]);
+  for (const { name } of donors) await start(name);
+  expect(await done(caller.lull.app(app.id).call('all'))).toEqual(upTo(30));
+});
+
+test('keepers whom the owner has never seen prove themselves to a caller, and to the owner at a restart', async () => {
+  const world = await hosted(3);
+  const { app, done, start, group, donors, owner } = world;
+  await done(app.call(1));
+  await group.crash(owner);
+  const successors = await replaceKeepers(world, await replaceKeepers(world, donors));
+  expect(await done((await start('caller')).lull.app(app.id).call(2))).toBe(2);
+  await world.clock.advance(1_000);
+  await closeAll({ ...world, donors: successors });
+  await start(successors[0]!.name);
+  const again = (await start('owner')).lull.app(app.id);
+  await done(again.restart());
+  expect(await done(again.call('all'))).toEqual([1, 2]);
+});
+
+test('a certificate is good only for its holder, and the owner cuts its chain short', async () => {
+  const world = await hosted(3);
+  const { app, done, start, group, clock, owner, donors } = world;
+  await group.crash(owner);
+  await replaceKeepers(world, await replaceKeepers(world, donors));
+  const donor = await start('donor without a place');
+  const [peer] = (await done(donor.lull.app(app.id).find())).members as PeerId[];
+  const ofPrimary = async () =>
+    unwrap(await done(donor.bus.ask(appsContract, 'certificates', 'get', { app: app.id }, { peer: peer! }))).body;
+  const certificate = await ofPrimary();
+  const told = unwrap(await done(donor.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
+  unwrap(await done(donor.bus.ask(appsContract, 'apps', 'query', { app: told.app })));
+  const stolen = await done(donor.bus.ask(appsContract, 'certificates', 'update', { app: app.id, certificate }));
+  expect(stolen).toMatchObject({ fault: { message: 'That certificate does not go back to the owner.' } });
+  expect(certificate.links.length).toBeGreaterThan(1);
+  await start('owner');
+  await clock.advance(35_000);
+  expect((await ofPrimary()).links).toMatchObject([{ issuer: owner.bus.self.identity }]);
+});
+
+test('a member that comes back and knows none of the remaining members joins them', async () => {
+  const world = await hosted(3);
+  const { app, done, start, group, clock, owner, donors } = world;
+  await done(app.call(1));
+  await group.crash(owner);
+  const [gone, other] = await replaceKeepers(world, donors);
+  await group.crash(gone!);
+  const back = await start(donors[0]!.name);
+  await clock.until(() => other!.lull.app(app.id).info!.members.includes(back.peer), 30_000);
+  expect(await done(back.lull.app(app.id).call('all'))).toEqual([1]);
 });
 
 test('a call is not answered while the disk is full, and the app says why', async () => {

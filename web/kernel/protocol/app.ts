@@ -87,6 +87,23 @@ export const appStatement = (app: AppId): Uint8Array => encodeWire(['lull app v1
 export const historyStatement = (app: AppId, { number, members, state }: History): Uint8Array =>
   encodeWire(['lull app history v1', app, number, members, state]);
 
+/**
+ * A nonce that begins with this says that every keeper holds a certificate. Older tabs refuse unknown fields, and must still be able to call the
+ * app; TLS 1.3 signals through its random for the same reason.
+ */
+export const certifiedNoncePrefix = '6365727469666965';
+export const certificateLinksMax = 1_024;
+
+/** Proves that an identity keeps or has kept an app. The first issuer is the owner or is named by `history`; each signs for the next, the last for the holder. */
+export const certificateSchema = v.strictObject({
+  history: historySchema,
+  historySignature: bytes(64),
+  links: listOf(v.strictObject({ issuer: identityIdSchema, signature: bytes(64) }), certificateLinksMax),
+});
+export type Certificate = v.InferOutput<typeof certificateSchema>;
+/** `keeper` is an identity or one of its peers: both begin alike. */
+export const keeperStatement = (app: AppId, keeper: string): Uint8Array => encodeWire(['lull app keeper v1', app, keeper.slice(0, 32)]);
+
 /** What one caller has sent together. The numbers of a caller grow; it sends the next ones when these are answered. */
 export const callsSchema = v.strictObject({
   caller: peerIdSchema,

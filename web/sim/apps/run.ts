@@ -3,6 +3,7 @@
 // Afterwards the app has to answer again, and what all callers saw has to be linearizable.
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { decodeValue, encodeValue } from '../../kernel/lib/value-codec.ts';
+import { certifiedNoncePrefix } from '../../kernel/protocol/app.ts';
 import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
@@ -193,7 +194,14 @@ async function hosted(bus: Bus, now: number) {
   const code = unwrap(put).body.id;
   const image = { code, codeHash: unwrap(await bus.ask(blocksContract, 'objects', 'get', { id: code })).body.manifest.segments[0]!.hash };
   const { network, identity: owner } = bus.self;
-  const settings = { v: 2, name: 'A list', nonce: '0'.repeat(32), runtime: 'js', replicas: 3, callMs: 1_000 } as const;
+  const settings = {
+    v: 2,
+    name: 'A list',
+    nonce: certifiedNoncePrefix.padEnd(32, '0'),
+    runtime: 'js',
+    replicas: 3,
+    callMs: 1_000,
+  } as const;
   const manifest = { ...settings, ...image, network, owner, createdAt: now, expires };
   return { app: unwrap(await bus.ask(appsContract, 'apps', 'create', { manifest }, patiently)).body.app, image };
 }

@@ -5,6 +5,7 @@ import {
   appManifestSchema,
   callsSchema,
   callsTogetherMax,
+  certificateSchema,
   historySchema,
   logMessageSchema,
   passSchema,
@@ -96,6 +97,12 @@ export const appsContract = contract({
       get: operation('member', named, toldAppSchema),
       /** Its latest manifest. Asks around if this tab has not heard of it. Faults: 'not-found'. */
       lookup: operation('local', named, v.strictObject({ manifest: appManifestSchema })),
+    },
+    certificates: {
+      /** The asked tab's proof that it keeps or has kept the app. Faults: 'not-found'. */
+      get: operation('member', named, certificateSchema),
+      /** From the primary to a recruit, or from the owner to the primary. Answered once it is on disk. */
+      update: operation('member', v.strictObject({ app: id, certificate: certificateSchema }), empty),
     },
     owned: {
       /** Searches all groups for this identity's apps. They are in the `apps` publication when it resolves. */

@@ -8,7 +8,7 @@ import { appsContract, whyCharsMax, type Condition, type Standing } from '../../
 import { Addresses } from './addresses.ts';
 import { DivergenceCheck } from './divergence.ts';
 import type { InstanceNeeds } from './instance.ts';
-import { isSameIdentity, membersOf, type KnownApp } from './known.ts';
+import { isCertified, isSameIdentity, membersOf, type KnownApp } from './known.ts';
 import type { AppLog, LogLabel, LogStore } from './log-store.ts';
 import { isFree, nextChange, replicasWithStoreMin, type VoterStatus } from './members.ts';
 import { comparePositions, type MemberId, type Position } from './raft-types.ts';
@@ -24,6 +24,8 @@ const abandonedMs = 60_000;
 /** A move is called off when the owner has not asked for it for so long. */
 const moveMs = 3_000;
 export const wouldKeepMs = 2_000;
+
+const chainTooLong = 'This app has changed hands so often that it can take no new keepers until its owner opens a tab.';
 
 export interface KeeperNeeds extends InstanceNeeds {
   readonly context: AppsContext;
@@ -127,7 +129,8 @@ export class Keeper {
     if (!raft.leads) return (this.#diskProblem ?? (raft.leader === undefined ? noMajority : '')).slice(0, whyCharsMax);
     if (this.needs.hindrance(this.app) !== undefined)
       return 'The people who keep this app need their machines now, and nobody else is free.';
-    return (this.#diskProblem ?? broken ?? (saves.problem || this.#divergence.problem)).slice(0, whyCharsMax);
+    const exhausted = this.needs.registry.certificates.isExhausted(this.app) ? chainTooLong : '';
+    return (this.#diskProblem ?? broken ?? (saves.problem || this.#divergence.problem || exhausted)).slice(0, whyCharsMax);
   }
 
   /** Whether the app runs on none of its members, so that waiting will not help. */
@@ -149,7 +152,7 @@ export class Keeper {
     const isReply = message.t === 'appended' && message.term <= raft.term && raft.replicatesTo(sender);
     const named = raft.joining ? membersOf(this.app) : (this.#trustedStanding?.members ?? []);
     const isKnown = isReply || raft.members.includes(sender) || named.includes(peer) || this.addresses.reported?.members.includes(sender);
-    if (recipient !== this.label.member || !isKnown || !this.addresses.set(sender, peer)) return;
+    if (recipient !== this.label.member || !(isKnown || this.#isSuccessor(peer, message)) || !this.addresses.set(sender, peer)) return;
     // A removed replica with a higher term rejects every append, and the primary ignores it. It must time out to rejoin as a new one.
     if (message.t === 'append' && message.term >= raft.term) this.#heardAt = this.#now();
     raft.receive(sender, message);
@@ -196,9 +199,18 @@ export class Keeper {
     this.#announce();
   }
 
-  /** Who leads is not signed, and honest tabs pass on what strangers say. A log is at stake only on the word of a member that leads. */
+  /** Whether a keeper that joined while this member was away leads or campaigns. Raft repeats the message once its certificate is checked. */
+  #isSuccessor(peer: PeerId, { t }: AppMessage): boolean {
+    const { certificates } = this.needs.registry;
+    if (t === 'vote' || t === 'appended') return false;
+    void certificates.verify(this.app, peer);
+    return certificates.isTrusted(this.app, peer);
+  }
+
+  /** Without certificates, honest tabs pass on what strangers say. A log is then at stake only on the word of a member that leads. */
   get #trustedStanding(): Standing | null {
     const { standing, source } = this.app;
+    if (isCertified(this.app)) return standing;
     const isFirstHand = source !== undefined && source === standing?.primary;
     return isFirstHand && this.replica.raft.neededMembers.some((member) => isSameIdentity(member, source)) ? standing : null;
   }
@@ -328,9 +340,10 @@ export class Keeper {
       { app, ...(revision && { revision }) },
       { peer, timeoutMs: wouldKeepMs },
     );
+    const isRecruited = answer.ok && answer.value.body.keeps && (await registry.certificates.issue(this.app, peer));
     this.#asking = false;
     this.#conditions.delete(peer);
-    if (answer.ok && answer.value.body.keeps) raft.setLearner(peer);
+    if (isRecruited) raft.setLearner(peer);
     else this.#refusedAt.set(peer, this.#now());
   }
 }

@@ -124,7 +124,11 @@ export class Keepers {
   #start(app: KnownApp, log: AppLog & LogLabel): void {
     const keeper = new Keeper(app, { ...this.needs, store: this.#store }, log);
     this.running.set(app.id, keeper);
-    this.needs.registry.remember(app.id);
+    const { registry } = this.needs;
+    registry.remember(app.id);
+    // After a restart the history no longer names this member, but its log may still be asked for.
+    const certificate = registry.certificates.own(app);
+    if (certificate !== undefined) registry.certificates.accept(app, certificate).catch(() => undefined);
     keeper.look();
     this.changed();
   }

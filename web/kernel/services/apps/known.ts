@@ -8,6 +8,7 @@ import type { Platform } from '../../platform.ts';
 import {
   appManifestSchema,
   appStatement,
+  certifiedNoncePrefix,
   historyStatement,
   revisionStatement,
   type AppId,
@@ -38,6 +39,8 @@ export function manifestIn({ manifest }: SignedApp | Revision): AppManifest {
 
 export const revisionOf = ({ revision = 0 }: AppManifest): number => revision;
 export const hasEnded = ({ signed }: KnownApp): boolean => signed.history.members.length === 0;
+/** False if tabs of an older release may keep it: they hold no certificates. A revision cannot change this. */
+export const isCertified = ({ manifest }: KnownApp): boolean => manifest.nonce.startsWith(certifiedNoncePrefix);
 export const toldOf = ({ signed, standing, revision }: KnownApp): ToldApp => ({ app: signed, standing, ...(revision && { revision }) });
 
 /** Checks what somebody says an owner has signed. @throws FaultError */
@@ -56,7 +59,7 @@ export async function opened(
   return revision === undefined ? app : revised(platform, app, revision);
 }
 
-const fixed = ['owner', 'network', 'runtime', 'createdAt', 'expires'] as const;
+const fixed = ['owner', 'network', 'nonce', 'runtime', 'createdAt', 'expires'] as const;
 
 /** The app with this revision. @throws FaultError unless its owner has signed that */
 export async function revised({ signer }: Pick<Platform, 'signer'>, app: KnownApp, revision: Revision): Promise<KnownApp> {

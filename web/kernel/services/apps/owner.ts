@@ -5,6 +5,7 @@ import { encodeWire } from '../../lib/wire-codec.ts';
 import {
   appCallersMax,
   appManifestBytesMax,
+  certifiedNoncePrefix,
   revisionStatement,
   type AppId,
   type AppManifest,
@@ -15,7 +16,7 @@ import { appsContract, type AppChange } from '../../protocol/contracts/apps.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { wouldKeepMs } from './keeper.ts';
-import { hasEnded, membersOf, opened, revised, revisionOf, signedApp, type KnownApp } from './known.ts';
+import { hasEnded, isCertified, membersOf, opened, revised, revisionOf, signedApp, toldOf, type KnownApp } from './known.ts';
 import { firstMembers } from './members.ts';
 import type { Primaries } from './primaries.ts';
 import type { AppsContext, Registry } from './registry.ts';
@@ -31,6 +32,9 @@ const slowMs = 120_000;
 const noLog =
   'Nobody who keeps this app is online, and a restart would lose its latest calls. Wait until one of them is back. If all are gone for good, restart it from its last snapshot (fromSnapshot).';
 
+const noSnapshot =
+  'This tab has never heard from a keeper of the app, so it knows no snapshot. Restart it from a browser that had Lull open while it ran.';
+
 export class Owner {
   /** Each change builds on the one before. */
   #changing: Promise<unknown> = Promise.resolve();
@@ -42,13 +46,18 @@ export class Owner {
     private readonly whyDenied: (app: KnownApp) => string | undefined,
   ) {}
 
-  async host(manifest: AppManifest): Promise<KnownApp> {
-    const draft = (v: AppManifest['v']) => this.#signed(encoded({ ...manifest, v }), { number: 1, members: [], state: null });
+  host(manifest: AppManifest): Promise<KnownApp> {
+    return this.#begin(() => this.#firstDraft(manifest));
+  }
+
+  async #firstDraft(manifest: AppManifest): Promise<KnownApp> {
+    const nonce = (await this.#needsOlderKeeper(manifest)) ? manifest.nonce : certifiedNoncePrefix + manifest.nonce.slice(16);
+    const draft = (v: AppManifest['v']) => this.#signed(encoded({ ...manifest, nonce, v }), { number: 1, members: [], state: null });
     const latest = await draft(2);
     const isPlain = manifest.runtime === 'js' && manifest.args === undefined && manifest.access === undefined;
     // Tabs of an older version can keep and call a plain app, if it is written as they know it.
     const answers = isPlain ? await Promise.all(this.registry.people.map(({ peer }) => this.#ask(latest, peer))) : [];
-    return this.#begin(answers.some((answer) => !answer.ok && answer.fault.code === 'malformed') ? await draft(1) : latest);
+    return answers.some((answer) => !answer.ok && answer.fault.code === 'malformed') ? draft(1) : latest;
   }
 
   /** With `fromSnapshot` it also goes on where no log can be reached. */
@@ -75,11 +84,12 @@ export class Owner {
         registry.tell(app, [peer]);
         await registry.pull(id, peer);
       }
-    } else if (survey.found === 'snapshot' || fromSnapshot)
-      await this.#begin(
-        await this.#signed(signed.manifest, { number, members: [], state: standing?.state ?? signed.history.state }, revision),
-      );
-    else throw new FaultError('unreachable', noLog);
+      return;
+    }
+    if (survey.found === 'nothing' && !fromSnapshot) throw new FaultError('unreachable', noLog);
+    const state = standing?.state ?? signed.history.state;
+    if (survey.found === 'nothing' && standing === null && state === null) throw new FaultError('unreachable', noSnapshot);
+    await this.#begin(() => this.#signed(signed.manifest, { number, members: [], state }, revision));
   }
 
   async end(id: AppId): Promise<void> {
@@ -146,16 +156,35 @@ export class Owner {
     return this.registry.get(id) ?? app;
   }
 
-  /** Names the first members of the draft's history. */
-  async #begin(draft: KnownApp): Promise<KnownApp> {
+  /** Whether one of those who would be asked first runs a release without certificates. Others cannot weaken the app by posing as one. */
+  async #needsOlderKeeper({ replicas, codeHash: anyApp }: AppManifest): Promise<boolean> {
+    const candidates = firstMembers(this.registry.people, new Set()).slice(0, replicas);
+    return (await Promise.all(candidates.map((peer) => this.#isOlderRelease(anyApp, peer)))).includes(true);
+  }
+
+  async #isOlderRelease(app: AppId, peer: PeerId): Promise<boolean> {
+    const reply = await this.context.ask(appsContract, 'certificates', 'get', { app }, { peer, timeoutMs: wouldKeepMs });
+    return !reply.ok && reply.fault.code === 'unknown-uri';
+  }
+
+  /** Names the first members of a draft's history. The draft may depend on who is there. */
+  async #begin(drafted: () => Promise<KnownApp>): Promise<KnownApp> {
     const { clock } = this.context.platform;
-    const { signed, manifest, revision } = draft;
     for (const until = clock.now() + findMembersMs; clock.now() < until;) {
+      const draft = await drafted();
+      const { signed, manifest, revision } = draft;
       // Checked on every attempt: a new deny list may reach the donors before it reaches this tab.
       const denied = this.whyDenied(draft);
       if (denied !== undefined) throw new FaultError('refused', denied);
       const members = await this.#willing(draft, firstMembers(this.registry.people, new Set()), manifest.replicas);
-      if (members.length > 0) return this.#spread(await this.#signed(signed.manifest, { ...signed.history, members }, revision));
+      if (members.length > 0) {
+        const app = this.#spread(await this.#signed(signed.manifest, { ...signed.history, members }, revision));
+        // The owner may close the tab as soon as this resolves.
+        await Promise.all(
+          members.map((peer) => this.context.ask(appsContract, 'apps', 'update', toldOf(app), { peer, timeoutMs: wouldKeepMs })),
+        );
+        return app;
+      }
       await this.#pause();
     }
     throw new FaultError(
@@ -169,7 +198,7 @@ export class Owner {
     for (const peer of peers) {
       if (willing.length >= most) break;
       const answer = await this.#ask(app, peer);
-      if (answer.ok && answer.value.body.keeps) willing.push(peer);
+      if (answer.ok && answer.value.body.keeps && !(isCertified(app) && (await this.#isOlderRelease(app.id, peer)))) willing.push(peer);
     }
     return willing;
   }

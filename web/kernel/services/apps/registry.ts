@@ -10,7 +10,8 @@ import { appsContract, appsMax, toldAppSchema, type ToldApp } from '../../protoc
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { Call, ServiceContext } from '../../service.ts';
 import type { WriteOp } from '../../platform.ts';
-import { hasEnded, isLater, isMember, membersOf, opened, revisionOf, toldOf, type KnownApp } from './known.ts';
+import { Certificates } from './certificates.ts';
+import { hasEnded, isCertified, isLater, isMember, membersOf, opened, revisionOf, toldOf, type KnownApp } from './known.ts';
 import { LegacyApps } from './legacy.ts';
 import { AppLocator, askedPerGroup } from './locator.ts';
 
@@ -36,6 +37,7 @@ export class Registry {
   readonly #polls = new Map<string, Promise<boolean>>();
   readonly #locator: AppLocator;
   readonly legacy: LegacyApps;
+  readonly certificates: Certificates;
 
   constructor(
     private readonly context: AppsContext,
@@ -46,6 +48,7 @@ export class Registry {
   ) {
     this.#locator = new AppLocator(context);
     this.legacy = new LegacyApps(context);
+    this.certificates = new Certificates(context);
   }
 
   get all(): KnownApp[] {
@@ -76,9 +79,11 @@ export class Registry {
 
   /** Learns this identity's apps in all groups, and brings the known ones up to date. `members` may not have told a new tab yet. */
   async findOwn(members: readonly PeerId[] = []): Promise<void> {
-    const known = this.all.filter((app) => app.manifest.owner === this.context.self.identity && !hasEnded(app));
+    const own = () => this.all.filter((app) => app.manifest.owner === this.context.self.identity && !hasEnded(app));
+    const known = own();
     const unknown = (await this.#locator.ownApps(members)).filter(({ id }) => !this.#apps.has(id));
     await Promise.all([...unknown.map(({ id, peer }) => this.#poll(id, [peer])), ...known.map((app) => this.refresh(app))]);
+    for (const app of own()) if (this.isAlive(membersOf(app)[0]!)) void this.certificates.renew(app);
   }
 
   isAlive(peer: PeerId): boolean {
@@ -123,9 +128,10 @@ export class Registry {
     for (const peer of peers) if (peer !== context.self.peer) void context.ask(appsContract, 'apps', 'update', toldOf(app), { peer });
   }
 
-  /** Who leads is not signed. So a stranger's word is checked with the members known so far, as long as any of them is there. */
   async hear(told: ToldApp, { from, identity }: Pick<Call, 'from' | 'identity'>): Promise<void> {
     const app = { ...(await opened(this.context.platform, told)), source: from };
+    if (isCertified(app)) return this.#learnVerified(app, from, true);
+    // Without certificates, a stranger's word can only be checked with the members known so far, as long as any of them is there.
     const known = this.learn(this.#apps.has(app.id) ? { ...app, standing: null } : app);
     const witnesses = membersOf(known).filter((peer) => peer !== this.context.self.peer && this.isAlive(peer));
     const isOrphan = witnesses.length === 0 && !membersOf(known).includes(this.context.self.peer);
@@ -135,15 +141,27 @@ export class Registry {
   }
 
   /** Learns what `peer` knows of it. False if that is nothing. */
-  async pull(id: AppId, peer: PeerId): Promise<boolean> {
+  async pull(id: AppId, peer: PeerId, followsHints = true): Promise<boolean> {
     const told = await this.context.ask(appsContract, 'apps', 'get', { app: id }, { peer });
     this.#setReachable(peer, told.ok || told.fault.code === 'not-found');
     const app = told.ok ? await opened(this.context.platform, told.value.body).catch(() => undefined) : undefined;
     if (app?.id !== id) return false;
     // Members that a distant peer names count as alive until a request to them fails.
     if (this.#reachable.has(peer)) for (const member of membersOf(app)) if (!this.#reachable.has(member)) this.#setReachable(member, true);
-    this.learn({ ...app, source: peer });
+    if (isCertified(app)) await this.#learnVerified({ ...app, source: peer }, peer, followsHints);
+    else this.learn({ ...app, source: peer });
     return true;
+  }
+
+  /** Who leads is believed only from the owner or a keeper. What anybody else says is a hint at whom to ask. */
+  async #learnVerified(told: KnownApp, from: PeerId, followsHints: boolean): Promise<void> {
+    const bare = { ...told, standing: null };
+    const before = this.#apps.get(told.id);
+    const known = before === undefined ? bare : this.learn(bare);
+    if (told.standing !== null && (await this.certificates.verify(known, from))) return void this.learn(told);
+    const { standing } = this.learn(bare);
+    if (followsHints && told.standing !== null && (standing === null || !isLater(standing, told.standing)))
+      void this.#poll(told.id, membersOf(told), false);
   }
 
   /** Keeps the later of what is known and what is told. */
@@ -178,6 +196,7 @@ export class Registry {
 
   async load(): Promise<void> {
     const { platform } = this.context;
+    await this.certificates.load();
     const written = await platform.storage.entries('meta', this.#key(''));
     const apps: KnownApp[] = [];
     for (const [, value] of written.ok ? written.value : []) {
@@ -206,11 +225,11 @@ export class Registry {
   }
 
   /** Resolves as soon as one of `peers` knows the app, or with false once none does. */
-  #poll(id: AppId, peers: readonly PeerId[]): Promise<boolean> {
+  #poll(id: AppId, peers: readonly PeerId[], followsHints = true): Promise<boolean> {
     return new Promise((resolve) => {
       const polls = peers.map(async (peer) => {
         const key = `${id} ${peer}`;
-        const poll = this.#polls.get(key) ?? this.pull(id, peer).finally(() => this.#polls.delete(key));
+        const poll = this.#polls.get(key) ?? this.pull(id, peer, followsHints).finally(() => this.#polls.delete(key));
         this.#polls.set(key, poll);
         if (await poll) resolve(true);
       });
@@ -251,6 +270,7 @@ export class Registry {
 
   #forget({ id }: KnownApp): void {
     this.#apps.delete(id);
+    this.certificates.forget(id);
     if (!this.#written.delete(id)) return;
     this.#announce();
     void this.context.platform.storage.write([{ table: 'meta', key: this.#key(id), delete: true }]);

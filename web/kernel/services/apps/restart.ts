@@ -1,7 +1,7 @@
 // Chooses where a forced restart goes on from: the most up-to-date log that can be reached.
 import type { PeerId } from '../../lib/ids.ts';
 import { appsContract, type LogStatus } from '../../protocol/contracts/apps.ts';
-import { isMember, membersOf, type KnownApp } from './known.ts';
+import { isCertified, isMember, membersOf, type KnownApp } from './known.ts';
 import { comparePositions } from './raft-types.ts';
 import type { AppsContext, Registry } from './registry.ts';
 
@@ -22,15 +22,19 @@ export async function surveyLogs(context: AppsContext, registry: Registry, app: 
       const reply = await context.ask(appsContract, 'log', 'query', { app: id }, { peer });
       const isOlderMember = !reply.ok && reply.fault.code === 'unknown-uri' && membersOf(app).includes(peer);
       const { log, legacy } = reply.ok ? reply.value.body : { log: null, legacy: isOlderMember };
-      if ((log !== null || legacy) && peer !== context.self.peer) await registry.pull(id, peer);
+      const isClaim = log !== null || legacy;
+      if (isClaim && isCertified(app) && !(await registry.certificates.verify(app, peer))) return { peer, log: null, legacy: false };
+      if (isClaim && peer !== context.self.peer) await registry.pull(id, peer);
       return { peer, log, legacy };
     }),
   );
-  // Anybody can claim to have a log, so one of the current history counts only from those known as members.
+  // Without certificates, a log of the current history counts only from those known as members.
   const latest = registry.get(id) ?? app;
   const logs = replies
     .flatMap(({ peer, log }) =>
-      log !== null && (isMember(app, peer) || isMember(latest, peer) || log.history < latest.signed.history.number) ? [{ peer, log }] : [],
+      log !== null && (isCertified(app) || isMember(app, peer) || isMember(latest, peer) || log.history < latest.signed.history.number)
+        ? [{ peer, log }]
+        : [],
     )
     .toSorted((a, b) => b.log.history - a.log.history || comparePositions(b.log.last, a.log.last));
   const [best] = logs;

@@ -188,6 +188,20 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
           return { manifest: registry.living(app).manifest };
         },
       },
+      certificates: {
+        get: async ({ app }) => {
+          await loaded;
+          const certificate = registry.certificates.own(registry.living(app));
+          if (certificate === undefined) throw new FaultError('not-found', 'This tab has never kept that app.');
+          return certificate;
+        },
+        update: async ({ app, certificate }) => {
+          if (!keepers.expects(app)) throw new FaultError('refused', 'This tab does not keep that app.');
+          await registry.certificates.accept(registry.living(app), certificate);
+          registry.remember(app);
+          return {};
+        },
+      },
       owned: {
         lookup: async () => {
           await context.ask(membershipContract, 'members', 'lookup', {});

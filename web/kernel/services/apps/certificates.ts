@@ -1,0 +1,127 @@
+// Who may be believed about an app's members. Keepers are trusted not to lie, so it is enough to prove that one is or was a keeper: by a chain of
+// signatures that begins with the owner's, in which each keeper vouches for the one it has recruited.
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
+import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { parse } from '../../lib/parse.ts';
+import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
+import type { Signer } from '../../platform.ts';
+import {
+  certificateLinksMax,
+  certificateSchema,
+  historyStatement,
+  keeperStatement,
+  type AppId,
+  type Certificate,
+} from '../../protocol/app.ts';
+import { appsContract, appsMax } from '../../protocol/contracts/apps.ts';
+import type { ServiceContext } from '../../service.ts';
+import { isCertified, isMember, type KnownApp } from './known.ts';
+
+const provenMax = 8 * appsMax;
+
+/** Whether the owner has signed for this identity. `holder` is an identity, or one of its peers. */
+const isRoot = ({ manifest }: KnownApp, { members }: Certificate['history'], holder: string) =>
+  [manifest.owner, ...members].some((root) => root.slice(0, 32) === holder.slice(0, 32));
+
+export async function certifies(signer: Signer, app: KnownApp, certificate: Certificate, peer: PeerId): Promise<boolean> {
+  const { history, historySignature, links } = certificate;
+  if (!isRoot(app, history, links[0]?.issuer ?? peer)) return false;
+  if (!(await signer.verify(app.manifest.owner, historyStatement(app.id, history), historySignature))) return false;
+  for (const [i, { issuer, signature }] of links.entries())
+    if (!(await signer.verify(issuer, keeperStatement(app.id, links[i + 1]?.issuer ?? peer), signature))) return false;
+  return true;
+}
+
+export class Certificates {
+  /** This identity's own. They outlive its logs, so that a former keeper can still say where an app has gone. */
+  readonly #held = new Map<AppId, Certificate>();
+  /** By app and peer. */
+  readonly #proven = new Set<string>();
+  readonly #proving = new Map<string, Promise<boolean>>();
+  readonly #renewed = new Set<string>();
+
+  constructor(private readonly context: ServiceContext<typeof appsContract>) {}
+
+  async load(): Promise<void> {
+    const prefix = this.#key('');
+    const stored = await this.context.platform.storage.entries('meta', prefix);
+    for (const [key, value] of stored.ok ? stored.value : []) {
+      const parsed = parse(certificateSchema, value instanceof Uint8Array ? decodeWire(value) : undefined);
+      if (parsed.success) this.#held.set(key.slice(prefix.length), parsed.output);
+    }
+  }
+
+  forget(id: AppId): void {
+    if (this.#held.delete(id)) void this.context.platform.storage.write([{ table: 'meta', key: this.#key(id), delete: true }]);
+  }
+
+  own(app: KnownApp): Certificate | undefined {
+    const { history, historySignature } = app.signed;
+    return isRoot(app, history, this.context.self.identity) ? { history, historySignature, links: [] } : this.#held.get(app.id);
+  }
+
+  /** Stores it, unless one is held that is no longer. @throws FaultError */
+  async accept(app: KnownApp, certificate: Certificate): Promise<void> {
+    const { self, platform } = this.context;
+    if (certificate.links.length >= (this.#held.get(app.id)?.links.length ?? Infinity)) return;
+    if (!(await certifies(platform.signer, app, certificate, self.peer)))
+      throw new FaultError('refused', 'That certificate does not go back to the owner.');
+    unwrap(await platform.storage.write([{ table: 'meta', key: this.#key(app.id), value: encodeWire(certificate) }]));
+    this.#held.set(app.id, certificate);
+  }
+
+  /** Whether this tab's chain is too long to be extended. */
+  isExhausted(app: KnownApp): boolean {
+    return this.own(app)?.links.length === certificateLinksMax;
+  }
+
+  /** Vouches for `peer`. True once it has the certificate on disk, or needs none. */
+  async issue(app: KnownApp, peer: PeerId): Promise<boolean> {
+    if (!isCertified(app)) return true;
+    const { self, platform } = this.context;
+    const own = this.own(app);
+    if (own === undefined || this.isExhausted(app)) return false;
+    const link = { issuer: self.identity, signature: await platform.signer.sign(keeperStatement(app.id, peer)) };
+    const certificate = { ...own, links: [...own.links, link] };
+    return (await this.context.ask(appsContract, 'certificates', 'update', { app: app.id, certificate }, { peer })).ok;
+  }
+
+  /** By the owner, whose signature cuts the chain short for the primary and for all whom it recruits. */
+  async renew(app: KnownApp): Promise<void> {
+    const primary = app.standing?.primary;
+    const key = `${app.id} ${primary}`;
+    if (primary === undefined || this.#renewed.has(key) || !(await this.issue(app, primary))) return;
+    this.#renewed.add(key);
+    forgetOldest(this.#renewed, appsMax);
+  }
+
+  /** Whether `peer` is known to be the owner, or a present or former keeper, of a certified app. */
+  isTrusted(app: KnownApp, peer: PeerId): boolean {
+    if (!isCertified(app)) return false;
+    const isNamed = isRoot(app, app.signed.history, peer) || isMember(app, peer);
+    return isNamed || peerBelongsTo(peer, this.context.self.identity) || this.#proven.has(`${app.id} ${peer}`);
+  }
+
+  /** Like `isTrusted`, after asking an unknown peer for its certificate. */
+  async verify(app: KnownApp, peer: PeerId): Promise<boolean> {
+    if (!isCertified(app) || this.isTrusted(app, peer)) return isCertified(app);
+    const key = `${app.id} ${peer}`;
+    const proving = this.#proving.get(key) ?? this.#prove(app, peer).finally(() => this.#proving.delete(key));
+    this.#proving.set(key, proving);
+    return proving;
+  }
+
+  async #prove(app: KnownApp, peer: PeerId): Promise<boolean> {
+    const reply = await this.context.ask(appsContract, 'certificates', 'get', { app: app.id }, { peer });
+    if (!reply.ok || !(await certifies(this.context.platform.signer, app, reply.value.body, peer))) return false;
+    this.#proven.add(`${app.id} ${peer}`);
+    forgetOldest(this.#proven, provenMax);
+    return true;
+  }
+
+  #key(id: AppId): string {
+    const { network, identity } = this.context.self;
+    return `keeper/${network}/${identity}/${id}`;
+  }
+}
