@@ -314,3 +314,30 @@ test('an app that keeps data outside its state is told so, and wakes from its lo
   expect(app.info!.problem).toMatch(/variables outside `state`/);
   expect(await done(app.call('count'))).toBe(2);
 });
+
+const large = 'x'.repeat(125_000);
+
+test.each([
+  ['a call that was not the last', ['count', 1], 'count'],
+  ['a variable that the engine cannot see', ['secret'], 'secret'],
+])('hidden state is found after the first snapshot, by %s, and a long log is kept for it', async (_, calls, read) => {
+  const { app, done, clock } = await hosted(1);
+  await done(app.call(0));
+  await clock.advance(35_000);
+  for (const call of [...calls, ...upTo(36).map(() => large)]) await done(app.call(call));
+  await clock.until(() => app.info!.asleep, 120_000);
+  expect(app.info!.problem).toMatch(/behaves differently after a restore/);
+  expect(await done(app.call(read))).toBe(2);
+});
+
+test('variables that no call has read yet outlast sleep, and new settings that would lose them are refused', async () => {
+  const { app, done, clock } = await hosted(1);
+  await done(app.call('note'));
+  await clock.until(() => app.info!.asleep, 90_000);
+  expect(app.info!.problem).toMatch(/change variables outside `state`/);
+  expect(await done(app.call('peek'))).toBe(1);
+  await expect(done(app.configure({ args: 1 }))).rejects.toThrow(/outside `state`.*goes on as it was/);
+  expect(await done(app.call('peek'))).toBe(1);
+  await done(app.upgrade('mended'));
+  await clock.until(() => app.info!.problem === '', 35_000);
+});

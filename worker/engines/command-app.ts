@@ -75,6 +75,8 @@ export class CommandApp implements Program {
         return this.#call(decodeValue(item.call));
       case 'save':
         return this.#scheduler && concatBytes(new Snapshots().take(this.#machine, this.#scheduler.memories(), this.#clock).parts);
+      case 'variables':
+        return 'custom';
       case 'restore':
         return this.#restore(decodeValue(item.state) as Uint8Array | undefined);
       case 'retire':

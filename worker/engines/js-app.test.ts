@@ -1,7 +1,8 @@
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
 import { unsaveableStateError } from '../../web/kernel/protocol/app.ts';
 import { appOf, type AppModule } from './js-app.ts';
+import { variablesPrologue } from './module-variables.ts';
 
 type State = Record<string, unknown>;
 const moment = { at: 1_000, chance: 'ab'.repeat(32) };
@@ -98,4 +99,31 @@ test('crypto gives the same values on every replica', async () => {
   const first = (await (await started()).call(draw)) as unknown[];
   expect(await (await started()).call(draw)).toEqual(first);
   expect(new Set(first).size).toBe(3);
+});
+
+test.each([
+  ['const limit = 3;', 'limit + Math.max(1, 2)', 'unchanged'],
+  ['#!/usr/bin/env node\nlet a = 0, n = 0;', 'n++', 'changed-only'],
+  ['const { rows } = { rows: new Map([[1, []]]) };', '(state.n = rows.get(1).push(call))', 'changed'],
+  ['class Tally { static bytes = new Uint8Array(2); }', 'Tally.bytes[1]++', 'changed-only'],
+  ['', '(globalThis.leaked = 1)', 'changed-only'],
+  ['let n = 0; export const save = () => n;', 'n++', 'custom'],
+])('after `%s`, a call that does `%s` leaves the variables %s', async (declaration, expression, verdict) => {
+  onTestFinished(() => void Reflect.deleteProperty(globalThis, 'leaked'));
+  vi.stubGlobal('Date', Date);
+  vi.stubGlobal('crypto', { getRandomValues: (array: unknown) => array });
+  const code = `${declaration}\nexport function onCall(call, state) { return ${expression}; }`;
+  const url = `data:text/javascript;base64,${btoa(variablesPrologue(code) + code)}`;
+  const program = await appOf(() => import(/* @vite-ignore */ url) as Promise<AppModule>, moment);
+  await program.run({ kind: 'call', call: encodeValue(0), caller: '', place: 0, ...moment }, {});
+  expect(await program.run({ kind: 'variables' }, {})).toBe(verdict);
+});
+
+test('a large state that cannot be saved is reported by the snapshot, and a later call can mend it', async () => {
+  const app = await started();
+  await app.call((state) => (state['rows'] = Array.from({ length: 30_000 }, (_, i) => i)));
+  await app.call((state) => (state['board'] = new Board()));
+  await expect(app.save()).rejects.toThrow('class Board');
+  await app.call((state) => delete state['board']);
+  expect((await app.save()).length).toBeGreaterThan(30_000);
 });

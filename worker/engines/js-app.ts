@@ -1,17 +1,19 @@
 // An app in JavaScript: a module with `onCall(call, state, task)`, whose state is there again at the next call.
 import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
-import { unsaveableStateError, type AppItem, type Moment } from '../../web/kernel/protocol/app.ts';
+import { unsaveableStateError, type AppItem, type Moment, type Variables } from '../../web/kernel/protocol/app.ts';
 import { LoadError } from '../item-errors.ts';
 import { itemRandom } from '../item-random.ts';
 import { seedGlobals } from '../seeded-globals.ts';
 import { decodeState, flattened, inspectState, type Inspection } from './app-state.ts';
 import type { Program } from './engine.ts';
+import { variablesExport, watchVariables, type VariableGetters } from './module-variables.ts';
 
 export interface AppModule {
   readonly onCall?: (call: unknown, state: unknown, task: object) => unknown;
   /** For state that is no plain data. */
   readonly save?: (state: unknown) => unknown;
   readonly restore?: (saved: unknown, task: object) => unknown;
+  readonly [variablesExport]?: VariableGetters;
 }
 
 /** A state with more values is inspected only when it is saved, because that would slow down every call. */
@@ -24,13 +26,21 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
   let current = sourcesOf(origin, 0);
   const sources = { now: () => current.now(), random: () => current.random() };
   replaceGlobals(sources);
-  const { onCall, save, restore } = await load();
+  const builtIns = new Set(Object.keys(globalThis));
+  const { onCall, save, restore, [variablesExport]: getters = {} } = await load();
   if (typeof onCall !== 'function')
     throw new LoadError('The code has no function onCall: it must have `export function onCall(call, state) { ... }`.');
   let state: unknown = {};
   const inspect = (revives = false) => inspectState(state, revives || restore !== undefined);
   /** Of the state as it is now, if known. One that is too large to inspect again stands until the next save. */
   let inspection: Inspection | undefined;
+
+  const watch = () => (save === undefined ? watchVariables(getters, builtIns) : undefined);
+  let haveVariablesChanged = watch();
+  const variables = (): Variables => {
+    if (haveVariablesChanged === undefined) return 'custom';
+    return haveVariablesChanged() ? (isEmpty(state) ? 'changed-only' : 'changed') : 'unchanged';
+  };
 
   /** Only the call that spoils the state is refused, so that an app whose state is spoilt already can mend it. */
   const guarded = async (isNew: boolean, call: () => unknown) => {
@@ -64,15 +74,18 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
       if (item.kind === 'call')
         return guarded(item.isNew === true, () => onCall(decodeValue(item.call), state, { ...task, caller: item.caller }));
       if (item.kind === 'save' || item.kind === 'retire') return snapshot(item.kind === 'retire');
+      if (item.kind === 'variables') return variables();
       if (item.state === null) return undefined;
       const saved = decodeState(item.state);
       inspection = undefined;
       state = restore === undefined ? saved : ((await restore(saved, task)) ?? {});
+      if (restore !== undefined) haveVariablesChanged = watch();
       return undefined;
     },
   };
 }
 
+const isEmpty = (state: unknown) => Object.getPrototypeOf(state) === Object.prototype && Object.keys(state as object).length === 0;
 const advice = (problem: string) => `The state contains ${problem}. Keep plain data there, or export save and restore.`;
 
 interface Sources {

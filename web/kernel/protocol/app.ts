@@ -169,6 +169,13 @@ export interface Moment {
 /** The name of the error with which a sandbox asks for a new call to be undone. */
 export const unsaveableStateError = 'UnsaveableStateError';
 
+/**
+ * Whether calls have changed the variables of a JavaScript app's module. 'changed-only': they have, and its state is empty. 'custom': it exports
+ * `save`, which may cover them.
+ */
+export const variablesSchema = v.picklist(['unchanged', 'changed', 'changed-only', 'custom']);
+export type Variables = v.InferOutput<typeof variablesSchema>;
+
 /** One item of an app's sandbox, as an encoded value. */
 export type AppItem =
   /** `place` tells the calls of one moment apart. `isNew`: it is not in the log yet, so it can still be refused. */
@@ -180,6 +187,7 @@ export type AppItem =
       readonly isNew?: boolean;
     })
   | { readonly kind: 'save' }
+  | { readonly kind: 'variables' }
   | { readonly kind: 'restore'; readonly state: Uint8Array }
   /** An upgrade: the old version's answer to 'retire' is the state that the new one inherits; null if nobody has called yet. */
   | (Moment & { readonly kind: 'retire' })

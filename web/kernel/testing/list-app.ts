@@ -2,6 +2,7 @@
 //
 //   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
 //   'size'  its length      'drift'  appends a number that differs between sandboxes      'count'  counts in a variable that is not saved
+//   'note'  counts there without telling      'peek'  tells that count      'secret'  counts where the engine cannot see it      'spoil'  spoils the state
 //
 // The code 'unloadable' does not load, 'choosy' takes no state from another version, and 'unsaveable' cannot restore what it saves.
 import { success, unwrap } from '../lib/outcome.ts';
@@ -61,16 +62,21 @@ export function listSandbox(clock: Clock): ListSandbox {
 
 function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: AppItem) => Promise<unknown> {
   let list: unknown[] = [];
-  let count = 0;
+  let [count, secret] = [0, 0];
   return async (item) => {
     if (item.kind === 'inherit' && code === 'choosy') throw new Error('That is not my kind of list.');
     if (item.kind === 'restore' && code === 'unsaveable') throw new Error('That is no list.');
+    if (item.kind === 'variables') return count === 0 ? 'unchanged' : list.length === 0 ? 'changed-only' : 'changed';
+    if (item.kind === 'save' && list.includes('spoil')) throw new Error('The state contains a function.');
     if (item.kind === 'save' || item.kind === 'retire') return list;
     if (item.kind !== 'call') return void (list = item.state === null ? [] : (decodeValue(item.state) as unknown[]));
     const call = decodeValue(item.call) as string | number | { readonly read: number };
     if (typeof call === 'object') return unwrap(await host.read!({ file: 0, from: call.read, end: call.read + 1 }))[0]![0];
     if (call === 'code') return [code, decodeValue(job.args)];
     if (call === 'count') return ++count;
+    if (call === 'note') return void count++;
+    if (call === 'peek') return count;
+    if (call === 'secret') return ++secret;
     if (call === 'size') return list.length;
     if (call === 'drift') return list.push(++drifts);
     return call === 'all' ? list : list.push(call);

@@ -17,8 +17,8 @@ export class DivergenceCheck {
     private readonly app: AppId,
   ) {}
 
-  /** Asks at once, before the followers get later entries. `hash` is undefined where the leader could not save its own state. */
-  async compare(index: number, hash: Promise<string | undefined>, followers: readonly PeerId[]): Promise<void> {
+  /** Asks at once, before the followers get later entries. `hash` is undefined where the leader could not save its own state. True if one differs. */
+  async compare(index: number, hash: Promise<string | undefined>, followers: readonly PeerId[]): Promise<boolean> {
     const request = { app: this.app, index };
     const verdicts = await Promise.all(
       followers.map(async (peer) => {
@@ -32,5 +32,6 @@ export class DivergenceCheck {
       }),
     );
     if (verdicts.includes('same') && !verdicts.includes('different')) this.problem = '';
+    return verdicts.includes('different');
   }
 }

@@ -2,18 +2,21 @@
 import { equalBytes } from '../../lib/bytes.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
+import { parse } from '../../lib/parse.ts';
 import { lengthOf } from '../../lib/pieces.ts';
 import { addUsed, type Used } from '../../lib/used.ts';
-import { encodeValue } from '../../lib/value-codec.ts';
+import { decodeValue, encodeValue } from '../../lib/value-codec.ts';
 import type { Platform } from '../../platform.ts';
 import {
   appStateBytesMax,
+  variablesSchema,
   type AppAnswer,
   type AppItem,
   type AppManifest,
   type CallsTurn,
   type RevisedTurn,
   type Revision,
+  type Variables,
 } from '../../protocol/app.ts';
 import type { SandboxJob } from '../../protocol/sandbox.ts';
 import type { UsageLine } from '../../protocol/usage.ts';
@@ -64,7 +67,10 @@ export class Instance {
 
   /** @throws Error in a sentence, as all methods do */
   async start(state: ObjectId | null): Promise<void> {
-    const saved = state === null ? undefined : await this.needs.objects.saved(state);
+    return this.restore(state === null ? undefined : await this.needs.objects.saved(state));
+  }
+
+  async restore(saved: Saved | undefined): Promise<void> {
     if (saved?.revision) this.app = await revised(this.needs.platform, this.app, saved.revision);
     for (const [caller, number, answers] of saved?.answered ?? []) this.answered.set(caller, { number, answers });
     await this.#open(this.#stage, this.app);
@@ -125,6 +131,11 @@ export class Instance {
     return { state: await this.#state({ kind: 'save' }), answered, revision: this.app.revision };
   }
 
+  async variables(): Promise<Variables> {
+    const parsed = parse(variablesSchema, decodeValue(await this.#stage.ask({ kind: 'variables' })));
+    return parsed.success ? parsed.output : 'custom';
+  }
+
   async #state(item: AppItem): Promise<Uint8Array | null> {
     return this.answered.size === 0 ? null : this.#stage.ask(item);
   }
@@ -139,7 +150,7 @@ export class Instance {
 }
 
 const argsOf = ({ args }: AppManifest) => args ?? encodeValue(undefined);
-const runsAlike = (a: AppManifest, b: AppManifest) =>
+export const runsAlike = (a: AppManifest, b: AppManifest) =>
   a.callMs === b.callMs && a.memoryMiB === b.memoryMiB && equalBytes(argsOf(a), argsOf(b));
 
 const jobOf = ({ id, manifest }: KnownApp, code: Uint8Array): SandboxJob => ({

@@ -81,7 +81,7 @@ export class Keeper {
         },
         compareReplicas: (index, hash) => {
           const running = this.#presentFollowers.filter((one) => this.#conditions.get(one) === 'ready');
-          void this.#divergence.compare(
+          return this.#divergence.compare(
             index,
             hash,
             running.map((one) => this.addresses.peerOf(one)),
@@ -130,7 +130,7 @@ export class Keeper {
     if (this.needs.hindrance(this.app) !== undefined)
       return 'The people who keep this app need their machines now, and nobody else is free.';
     const exhausted = this.needs.registry.certificates.isExhausted(this.app) ? chainTooLong : '';
-    return (this.#diskProblem ?? broken ?? (saves.problem || this.#divergence.problem || exhausted)).slice(0, whyCharsMax);
+    return (this.#diskProblem ?? broken ?? (saves.problem || this.#divergence.problem || saves.warning || exhausted)).slice(0, whyCharsMax);
   }
 
   /** Whether the app runs on none of its members, so that waiting will not help. */

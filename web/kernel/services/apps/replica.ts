@@ -10,14 +10,16 @@ import { FaultError } from '../../lib/outcome.ts';
 import type { Calls, CallsTurn, Moment, Revision, Turn } from '../../protocol/app.ts';
 import type { UsageLine } from '../../protocol/usage.ts';
 import { whyNotAllowed } from './access.ts';
-import { Instance, type Answers } from './instance.ts';
+import { emptyStateWarning, HiddenStateCheck, isWorthRetaining, type Captured, type Replaced } from './hidden-state.ts';
+import { Instance, runsAlike, type Answers } from './instance.ts';
 import { manifestIn, revisionOf, type KnownApp } from './known.ts';
 import type { AppLog } from './log-store.ts';
 import type { Entry, MemberId, RaftMessage } from './raft-types.ts';
 import { Raft, type RaftDeps } from './raft.ts';
-import { SavePlan } from './save-plan.ts';
+import { SavePlan, type SaveOutcome } from './save-plan.ts';
 import { Snapshots, type SnapshotDeps } from './snapshots.ts';
 import { messageOf, StageLost } from './stage.ts';
+import { TrialAborted, Trials } from './trials.ts';
 import { Users, withTurns } from './usage.ts';
 
 const sleepAfterMs = 60_000;
@@ -35,8 +37,8 @@ export type AppMessage = RaftMessage<Turn, ObjectId | null>;
 export interface ReplicaNeeds extends SnapshotDeps, Pick<RaftDeps<Turn, ObjectId | null>, 'self' | 'persist' | 'send' | 'changed'> {
   /** The latest that this tab has heard of the app. */
   app(): KnownApp;
-  /** The leader is saving its state at the entry `index`. */
-  compareReplicas(index: number, hash: Promise<string | undefined>): void;
+  /** The leader is saving its state at the entry `index`. Resolves with whether a replica differs, and so waits for that snapshot. */
+  compareReplicas(index: number, hash: Promise<string | undefined>): Promise<boolean>;
 }
 
 /** Undefined where this member cannot answer: another may, or the same later. */
@@ -69,7 +71,9 @@ export class Replica {
   /** The usage in a saved state, so that it is read at most once. */
   #savedUsage: { readonly state: ObjectId | null; readonly lines: readonly UsageLine[] } = { state: null, lines: [] };
   #instance: Instance | undefined;
+  readonly #trials: Trials;
   readonly #snapshots: Snapshots;
+  readonly #hiddenState: HiddenStateCheck;
   /** The instance has diverged, and is replaced once there is a snapshot of this entry. */
   #resetAt = Infinity;
   /** The last entry that the instance has done. On the primary it may not be committed yet. */
@@ -93,7 +97,9 @@ export class Replica {
     this.#usedAt = clock.now();
     this.#awake = standing?.asleep !== true;
     this.saves = new SavePlan(clock);
-    this.#snapshots = new Snapshots(needs);
+    this.#trials = new Trials(needs);
+    this.#snapshots = new Snapshots(needs, this.#trials);
+    this.#hiddenState = new HiddenStateCheck(this.#trials, (bytes) => this.#snapshots.hash(bytes));
     this.raft = new Raft(
       {
         clock,
@@ -148,7 +154,7 @@ export class Replica {
   /** Called regularly, for what depends on time: sleeping, saving, trying again. */
   tick(): void {
     const isIdle = !this.#working && this.#waiting.size === 0 && this.#now() - this.#usedAt >= sleepAfterMs;
-    if (isIdle && (this.saves.isClean || this.saves.problem !== '' || this.broken !== undefined || !this.raft.leads)) {
+    if (isIdle && (!this.saves.isPending || this.broken !== undefined || !this.raft.leads)) {
       this.#awake = false;
       this.#drop();
     }
@@ -221,6 +227,10 @@ export class Replica {
     return [...this.raft.committedAfter(snapshot.index), ...uncommitted].slice(0, index - snapshot.index).map(({ body }) => body);
   }
 
+  #logUpTo(index: number): Replaced {
+    return { snapshot: this.raft.snapshot.state, turns: this.#turnsUpTo(index) };
+  }
+
   #now(): number {
     return this.needs.platform.clock.now();
   }
@@ -255,12 +265,13 @@ export class Replica {
   #yield(): void {
     this.#calls.length = this.#revisions.length = this.#held.length = 0;
     this.#heir = undefined;
+    this.#hiddenState.forgetPass();
     if (this.#applied > this.raft.commitIndex) this.#drop();
     for (const reply of [...this.#waiting]) reply(undefined);
   }
 
   #drop(): void {
-    this.#snapshots.abort();
+    this.#trials.abort();
     this.#instance?.kill();
     this.#instance = undefined;
     this.#applied = 0;
@@ -369,7 +380,8 @@ export class Replica {
       else if (last !== undefined && calls.number <= last.number)
         this.#whenCommitted(() => reply(calls.number === last.number ? last.answers : undefined));
       else if (refusal !== undefined) reply(new FaultError('refused', refusal));
-      else if (this.saves.isFull) reply(undefined);
+      else if (this.saves.isFull(calls.identity === app.manifest.owner))
+        reply(this.saves.problem === '' ? undefined : new FaultError('refused', `The app's log is full. ${this.saves.problem}`));
       else taken.set(calls.caller, queued);
     }
     return [...taken.values()];
@@ -405,11 +417,17 @@ export class Replica {
     if (!isRepeat && revisionOf(manifestIn(revision)) !== revisionOf(manifest) + 1)
       return reply(new FaultError('refused', 'The app has just been changed from another tab. Try again.'));
     try {
+      const next = manifestIn(revision);
+      // New settings need a new sandbox, which gets only the state.
+      if (next.version === manifest.version && !runsAlike(manifest, next)) {
+        const captured = await capture(instance);
+        if (captured.variables.startsWith('changed')) await this.#hiddenState.run(captured, this.#logUpTo(this.#applied));
+      }
       if (!isRepeat) await this.#adopt(instance, revision);
       if (this.#instance === instance) this.#whenCommitted(() => reply(true));
     } catch (error) {
       this.#drop();
-      reply(new FaultError('refused', `${messageOf(error).slice(0, 200)} The app goes on as it was.`));
+      reply(new FaultError('refused', `${messageOf(error).slice(0, 240)} The app goes on as it was.`));
     }
   }
 
@@ -423,28 +441,38 @@ export class Replica {
   async #save(instance: Instance): Promise<void> {
     const { raft } = this;
     const [index, term, end] = [this.#applied, raft.term, this.saves.begin()];
-    // A long log is compacted even if variables are lost by it: else the app would stop when the log is full.
-    const replaced = this.saves.isLong ? undefined : { snapshot: raft.snapshot.state, turns: this.#turnsUpTo(index) };
-    const saved = instance.save();
-    const hash = saved.then(({ state }) => this.#snapshots.hash(state));
-    this.needs.compareReplicas(
+    const log = this.#logUpTo(index);
+    const capturing = capture(instance);
+    const hashing = capturing.then(({ saved }) => this.#snapshots.hash(saved.state));
+    const diverges = this.needs.compareReplicas(
       index,
-      hash.catch(() => undefined),
+      hashing.catch(() => undefined),
     );
-    // Calls wait while the state is taken, but not while it is stored.
-    void Promise.all([saved, hash, instance.app.manifest.v > 1 ? this.usage(index) : undefined])
-      .then(async ([state, stateHash, usage]) => {
-        const object = await this.#snapshots.store(instance.app, { ...state, usage }, stateHash, raft);
-        if (this.#instance !== instance) return end();
-        await this.#snapshots.verify(instance.app, object, state, replaced);
+    // Calls wait while the state is taken, but not while it is checked and stored.
+    void Promise.all([capturing, hashing, instance.app.manifest.v > 1 ? this.usage(index) : undefined])
+      .then(async ([captured, hash, usage]): Promise<SaveOutcome | undefined> => {
+        const { app, saved, variables } = captured;
+        if (this.#instance !== instance) return undefined;
+        await this.#hiddenState.run(captured, log);
+        if (this.saves.mayPostpone && isWorthRetaining(variables, log) && !(await diverges))
+          return { postponed: true, warning: variables === 'changed-only' ? emptyStateWarning : '' };
+        const object = await this.#snapshots.store(app, { ...saved, usage }, hash, raft);
+        if (this.#instance !== instance) return undefined;
+        await this.#snapshots.verify(app, object, saved);
         this.#savedUsage = { state: object, lines: usage ?? [] };
         if (raft.term === term) raft.append({ kind: 'saved', index, state: object });
-        return end();
+        return undefined;
       })
-      .catch((error: unknown) => end(this.#allowed ? messageOf(error) : undefined));
-    await saved.catch((error: unknown) => error instanceof StageLost && this.#drop());
+      .then(end, (error: unknown) => end(this.#allowed && !(error instanceof TrialAborted) ? { failure: messageOf(error) } : undefined));
+    await capturing.catch((error: unknown) => error instanceof StageLost && this.#drop());
   }
 }
+
+const capture = async (instance: Instance): Promise<Captured> => ({
+  app: instance.app,
+  saved: await instance.save(),
+  variables: await instance.variables(),
+});
 
 const changesState = (turn: Turn | null): turn is Exclude<Turn, { kind: 'saved' }> => turn !== null && turn.kind !== 'saved';
 

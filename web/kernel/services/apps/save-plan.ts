@@ -4,58 +4,72 @@ import type { Turn } from '../../protocol/app.ts';
 
 const saveAfterMs = 30_000;
 const saveAfterBytes = 4 * 1024 * 1024;
+/** A snapshot that might lose data is postponed until the log has so much. */
+const postponedBytesMax = 32 * 1024 * 1024;
 /** With so much in the log, calls are refused until a state is saved. */
 const logBytesMax = 64 * 1024 * 1024;
+/** The owner may go on, to read the data out or to mend the state. */
+const ownerLogBytesMax = 80 * 1024 * 1024;
 /** Roughly what an entry takes in memory beside its calls. */
 const entryBytes = 1_024;
 /** Saving takes at most a tenth of the time. */
 const restFactor = 9;
 
+export type SaveOutcome = { readonly failure: string } | { readonly postponed: true; readonly warning: string };
+
 export class SavePlan {
   /** Why the last try failed; '' if it did not. */
   problem = '';
+  /** What may be lost when a postponed snapshot is taken after all. */
+  warning = '';
+  #isPostponed = false;
   #bytes = 0;
   #dueAt = Infinity;
   #notBefore = 0;
 
   constructor(private readonly clock: Clock) {}
 
-  get isClean(): boolean {
-    return this.#bytes === 0;
+  /** Whether it is worth staying awake for a snapshot. */
+  get isPending(): boolean {
+    return this.#dueAt < Infinity && this.problem === '';
   }
 
-  get isLong(): boolean {
-    return this.#bytes > saveAfterBytes;
+  get mayPostpone(): boolean {
+    return this.#bytes <= postponedBytesMax;
   }
 
-  get isFull(): boolean {
-    return this.#bytes > logBytesMax;
+  isFull(forOwner: boolean): boolean {
+    return this.#bytes > (forOwner ? ownerLogBytesMax : logBytesMax);
   }
 
   get isDue(): boolean {
-    return this.clock.now() >= Math.max(this.#dueAt, this.#notBefore);
+    const isOverdue = this.#isPostponed && !this.mayPostpone;
+    return isOverdue || this.clock.now() >= Math.max(this.#dueAt, this.#notBefore);
   }
 
   committed(turn: Turn | null): void {
     if (turn === null || turn.kind === 'saved') return;
     this.#bytes += turn.kind === 'calls' ? turn.calls.calls.reduce((sum, { length }) => sum + length, entryBytes) : entryBytes;
-    this.#dueAt = Math.min(this.#dueAt, this.clock.now() + (this.#bytes > saveAfterBytes ? 0 : saveAfterMs));
+    this.#dueAt = Math.min(this.#dueAt, this.clock.now() + (this.#bytes > saveAfterBytes && !this.#isPostponed ? 0 : saveAfterMs));
   }
 
   /** The log has been cut, and these turns are left. */
   cut(left: readonly (Turn | null)[]): void {
-    [this.#bytes, this.#dueAt, this.problem] = [0, Infinity, ''];
+    [this.#bytes, this.#dueAt, this.problem, this.warning, this.#isPostponed] = [0, Infinity, '', '', false];
     for (const turn of left) this.committed(turn);
   }
 
-  /** Nothing is due until the returned function is called, with why it failed if it did. */
-  begin(): (problem?: string) => void {
-    const beganAt = this.clock.now();
-    this.#notBefore = Infinity;
-    return (problem) => {
+  /** Nothing is due until the returned function is called, with the outcome if no snapshot was taken. */
+  begin(): (outcome?: SaveOutcome) => void {
+    const [beganAt, bytes] = [this.clock.now(), this.#bytes];
+    [this.#notBefore, this.#isPostponed] = [Infinity, false];
+    return (outcome) => {
       const now = this.clock.now();
-      this.problem = problem === undefined ? '' : `The app's state cannot be saved. ${problem}`;
-      this.#notBefore = now + Math.max(restFactor * (now - beganAt), problem === undefined ? 1_000 : saveAfterMs);
+      this.problem = outcome && 'failure' in outcome ? `The app's state cannot be saved. ${outcome.failure}` : '';
+      this.#notBefore = now + Math.max(restFactor * (now - beganAt), outcome === undefined ? 1_000 : saveAfterMs);
+      if (outcome === undefined || 'failure' in outcome) return;
+      [this.#isPostponed, this.warning] = [true, outcome.warning];
+      if (this.#bytes === bytes) this.#dueAt = Infinity;
     };
   }
 }

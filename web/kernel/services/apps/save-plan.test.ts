@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import type { Turn } from '../../protocol/app.ts';
+import { VirtualClock } from '../../testing/virtual-clock.ts';
+import { SavePlan } from './save-plan.ts';
+
+const turnOf = (mebibytes: number) => ({ kind: 'calls', calls: { calls: [{ length: mebibytes * 2 ** 20 }] } }) as unknown as Turn;
+
+test('a postponed snapshot lets the app sleep, and is due at once before the log can fill', () => {
+  const plan = new SavePlan(new VirtualClock());
+  plan.committed(turnOf(5));
+  plan.begin()({ postponed: true, warning: '' });
+  expect([plan.isPending, plan.isDue]).toEqual([false, false]);
+  plan.committed(turnOf(20));
+  expect([plan.isPending, plan.isDue, plan.mayPostpone]).toEqual([true, false, true]);
+  plan.committed(turnOf(10));
+  expect([plan.isDue, plan.mayPostpone, plan.isFull(false)]).toEqual([true, false, false]);
+});

@@ -1,0 +1,37 @@
+// Second instances of an app, for as long as it takes to try something that must not touch the one that answers.
+import { Instance, type InstanceNeeds } from './instance.ts';
+import type { KnownApp } from './known.ts';
+
+/** The instance that answers was stopped, which says nothing about the app. */
+export class TrialAborted extends Error {}
+
+export class Trials {
+  readonly #running = new Set<Instance>();
+  #aborts = 0;
+
+  constructor(private readonly needs: InstanceNeeds) {}
+
+  async run<T>(app: KnownApp, use: (trial: Instance) => Promise<T>): Promise<T> {
+    const trial = new Instance(app, this.needs);
+    this.#running.add(trial);
+    try {
+      return await use(trial);
+    } finally {
+      trial.kill();
+      this.#running.delete(trial);
+    }
+  }
+
+  abort(): void {
+    for (const trial of this.#running) trial.kill();
+    this.#aborts++;
+  }
+
+  /** Returns a function that throws if the trials have been aborted since now. */
+  guard(): () => void {
+    const aborts = this.#aborts;
+    return () => {
+      if (aborts !== this.#aborts) throw new TrialAborted('The trial was interrupted.');
+    };
+  }
+}
