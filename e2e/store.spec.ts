@@ -5,6 +5,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { hostList } from './harness/app-hosts.ts';
+import { called, membersOf } from './harness/app-kills.ts';
 import { collect, expect, openCluster, submitRange, waitingCode } from './harness/cluster.ts';
 import { freePort } from './harness/ports.ts';
 import { donate, Profile } from './harness/profile.ts';
@@ -82,6 +84,29 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
     expect(results.map((result) => 'value' in result && result.value)).toEqual(Array.from({ length: 20 }, (_, item) => 2 * item));
     expect(await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file)).toBe(text);
     expect(await restarted.end('SIGTERM')).toBe(0);
+  } finally {
+    await opened.close();
+  }
+});
+
+test('a store is the vote and the log with which one donor wakes an app', async () => {
+  test.setTimeout(180_000);
+  const opened = await openCluster({}, 'shared');
+  const { cluster } = opened;
+  try {
+    const store = lull('store', '--url', cluster.server.url);
+    await store.says(joined);
+    const [stale, ahead] = [await cluster.join(), await cluster.join()];
+    for (const { page } of [stale, ahead]) await donate(page);
+    const id = await hostList(ahead.page);
+    await expect.poll(() => membersOf(ahead.page, id), { timeout: 60_000 }).toHaveLength(3);
+    await stale.page.close();
+    for (const n of [1, 2, 3]) await called(ahead.page, id, n);
+    await Promise.all([ahead.profile.close(), store.end('SIGKILL')]);
+
+    await lull('store', '--url', cluster.server.url).says(joined);
+    const page = await stale.profile.tab(cluster.server.url);
+    await expect.poll(() => called(page, id, 'all').catch(String), { timeout: 90_000 }).toEqual([1, 2, 3]);
   } finally {
     await opened.close();
   }

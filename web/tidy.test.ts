@@ -261,9 +261,9 @@ test('nothing names a place of one machine', () => {
 const recorded = {
   version: 1,
   hashes: {
-    apps: 'e00a55398201be19',
+    apps: '5334ab7eeef3d5d5',
     abuse: 'b3ecb11e4fc16cc5',
-    blocks: '7fdc24a27dcf7091',
+    blocks: '2083e7a227ea2809',
     directory: 'b6fb30d74ef16752',
     executor: '97152068c5d7d86f',
     frame: '8c93e7250dfad2cb',

@@ -1,7 +1,7 @@
 // The methods of an app that every front end forwards. /sdk.js includes this table, so it holds only plain data.
 import type { AppCopy, AppInfo, AppSource, Upgraded } from '../sdk/app-types.ts';
 import type { Finding } from '../sdk/usage-types.ts';
-import type { AppSettings, UpgradeOptions } from './app-spec.ts';
+import type { AppSettings, RestartOptions, UpgradeOptions } from './app-spec.ts';
 import type { Method } from './method.ts';
 
 export interface AppMethods {
@@ -28,10 +28,10 @@ export interface AppMethods {
   /** By its owner: it is forgotten everywhere. */
   end(): Promise<void>;
   /**
-   * By its owner, when most of its keepers are gone for good: goes on from the best log that is online, and loses the calls that only the others
-   * had. Rejects if there is none, unless `fromSnapshot` accepts the loss of all calls since the last snapshot.
+   * By its owner, when most of its keepers are gone for good: begins a new history from the best log that is online, without the calls that
+   * only the others have. Rejects if there is none.
    */
-  restart(options?: { readonly fromSnapshot?: boolean }): Promise<void>;
+  restart(options?: RestartOptions): Promise<void>;
 }
 
 export type AppMethod = keyof AppMethods;
@@ -53,6 +53,10 @@ export const appMethods: Readonly<Record<AppMethod, Method>> = {
   revoke: { arity: 1, costly: true, http: { summary: 'Revokes an invitation', body: callerName } },
   move: { arity: 1, costly: true },
   copies: { costly: true, http: { verb: 'get', summary: 'The running replicas, the primary first', returns: { type: 'array' } } },
-  restart: { arity: 1, costly: true, http: { summary: 'Continues from the best log online, when most replicas are gone for good' } },
+  restart: {
+    arity: 1,
+    costly: true,
+    http: { summary: 'Continues from the best log online, when most replicas are gone for good', body: 'AppRestart', bodyIsOptional: true },
+  },
   end: { costly: true, http: { summary: 'Ends it and deletes its data' } },
 };

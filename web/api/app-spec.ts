@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { memoryMiBMax } from '../kernel/limits.ts';
 import { appMembersMax, callMsMax } from '../kernel/protocol/app.ts';
 import { filesByName, type SharedData } from './data.ts';
-import { anything, date, integer, oneOf, parseNumber, secondsFlag, type OptionsOf } from './option.ts';
+import { anything, boolean, date, integer, oneOf, parseNumber, secondsFlag, type OptionsOf } from './option.ts';
 
 /** What the owner can change while the app runs. */
 export interface AppSettings {
@@ -32,6 +32,13 @@ export interface UpgradeOptions extends Pick<AppSettings, 'args'> {
 export interface HostOptions extends AppSettings, UpgradeOptions {
   /** Default: in 14 days. */
   readonly expiresAt?: Date;
+}
+
+export interface RestartOptions {
+  /** If no keeper is online, go on from the last snapshot and lose all calls since. */
+  readonly fromSnapshot?: boolean;
+  /** Go back to the best log of this history, which an earlier restart has replaced. */
+  readonly history?: number;
 }
 
 export const appSettings = {
@@ -70,3 +77,16 @@ export const hostOptions = {
   ...upgradeOptions,
   expiresAt: { ...date, description: 'When the app and its state are deleted. Default: in 14 days.' },
 } as const satisfies OptionsOf<Omit<HostOptions, 'onStatus'>>;
+
+export const restartOptions = {
+  fromSnapshot: {
+    ...boolean,
+    description: 'If no keeper is online, go on from the last snapshot and lose all calls since.',
+    flag: { usage: '--from-snapshot', parse: () => true },
+  },
+  history: {
+    ...integer(1, 2 ** 31),
+    description: 'Go back to the best log of this history, which an earlier restart has replaced.',
+    flag: { usage: '--history <n>', parse: parseNumber },
+  },
+} as const satisfies OptionsOf<RestartOptions>;

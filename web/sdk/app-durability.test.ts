@@ -1,12 +1,15 @@
 // Apps outlive the tabs that keep them: whole kernels on a virtual clock, whose stores survive a crash.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { PeerId } from '../kernel/lib/ids.ts';
 import { failure, unwrap } from '../kernel/lib/outcome.ts';
 import type { Storage } from '../kernel/platform.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
+import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { hosted, upTo } from './testing/hosted-app.ts';
 import { impostor } from './testing/impostor.ts';
+
+vi.setConfig({ testTimeout: 60_000 });
 
 type World = Awaited<ReturnType<typeof hosted>>;
 
@@ -44,7 +47,7 @@ test('any majority wakes the app without its owner, even if the tabs were closed
   expect(await done((await start(last!.name)).lull.app(app.id).call(31))).toBe(31);
 });
 
-test('in a large group the members wake it without those who hold the slices of its snapshot', { timeout: 60_000 }, async () => {
+test('in a large group the members wake it without those who hold the slices of its snapshot', async () => {
   const world = await hosted(7);
   const { app, done, clock, start } = world;
   for (const n of upTo(12)) await done(app.call(String(n).repeat(60_000)));
@@ -55,7 +58,7 @@ test('in a large group the members wake it without those who hold the slices of 
   expect(await done((await start(keepers[2]!.name)).lull.app(app.id).call('size'))).toBe(12);
 });
 
-test('members that come back into different groups find each other', { timeout: 60_000 }, async () => {
+test('members that come back into different groups find each other', async () => {
   const world = await hosted(3, {}, 'first', 4);
   const { app, done, clock, start, donors } = world;
   await written(world);
@@ -254,6 +257,52 @@ test('a restart is refused while no log is online, and then takes the best one a
   expect(await done(again.call('all'))).toEqual(upTo(32));
 });
 
+test('a restart that came too early can be taken back, and so can that', async () => {
+  const world = await hosted(3);
+  const { app, done, clock, start, group } = world;
+  const [ahead, other, stale] = keepersOf(world);
+  await done(app.call('x'.repeat(100_000)));
+  await clock.advance(35_000);
+  await group.crash(stale!);
+  await done(app.call('in a snapshot'));
+  await clock.advance(35_000);
+  await done(app.call('in the log'));
+  for (const tab of [ahead!, other!]) await group.crash(tab);
+  await start(stale!.name);
+  await done(app.restart());
+  const back = [await start(ahead!.name), await start(other!.name)];
+  await clock.until(() => back.every(({ peer }) => app.info!.members.includes(peer)), 30_000);
+  const calls = async () => ((await done(app.call('all'))) as string[]).slice(1);
+  await done(app.call('later'));
+  await clock.advance(100_000);
+  expect([app.info!.history, await calls()]).toEqual([2, ['later']]);
+  await done(app.restart({ history: 1 }));
+  expect(await calls()).toEqual(['in a snapshot', 'in the log']);
+  await clock.advance(100_000);
+  await done(app.restart({ history: 2 }));
+  expect(await calls()).toEqual(['later']);
+  await expect(done(app.restart({ history: 9 }))).rejects.toThrow(/no history 9/);
+  await done(app.end());
+  await clock.advance(2_000);
+  expect((await Promise.all(back.map(logKeys))).flat()).toEqual([]);
+});
+
+test('a restart does not go back to a fenced log unasked', async () => {
+  const world = await hosted(2, { replicas: 1 });
+  const { app, done, group, primary, start, clock } = world;
+  await written(world);
+  const first = primary();
+  await group.crash(first);
+  await done(app.restart({ fromSnapshot: true }));
+  await done(app.call('later'));
+  await group.crash(primary());
+  await start(first.name);
+  await clock.advance(2_000);
+  await expect(done(app.restart())).rejects.toThrow(/Or go back to history 1/);
+  await done(app.restart({ history: 1 }));
+  expect(await done(app.call('all'))).toEqual(upTo(30));
+});
+
 test('when all keepers are gone for good, the owner can choose the last snapshot', async () => {
   const world = await hosted(2, { replicas: 1 });
   const { app, done, group, primary } = world;
@@ -340,4 +389,35 @@ test('variables that no call has read yet outlast sleep, and new settings that w
   expect(await done(app.call('peek'))).toBe(1);
   await done(app.upgrade('mended'));
   await clock.until(() => app.info!.problem === '', 35_000);
+});
+
+const limitStorage = ({ done }: World, { bus }: World['owner'], storageMiB: number) =>
+  done(bus.ask(resourcesContract, 'limits', 'update', { storageMiB }));
+
+test.each([1, 3])('with %i replicas, logs stay within the storage limit, and the app goes on when a donor has room', async (replicas) => {
+  const world = await hosted(replicas, { replicas });
+  const { app, done, donors, start } = world;
+  // With three, the primary has room, but no majority.
+  const limited = donors.filter((donor) => replicas === 1 || donor !== world.primary());
+  for (const donor of limited) await limitStorage(world, donor, 3);
+  let size = (await done(app.call('spoil'))) as number;
+  const filling = async () => {
+    while (size < 30) size = (await done(app.call(large))) as number;
+  };
+  await expect(filling()).rejects.toThrow(/storage limit is reached/);
+  for (const { storage } of limited) expect((await storage.estimate()).usedBytes).toBeLessThan(3 * 2 ** 20);
+  for (const n of upTo(limited.length)) await start(`donor with room ${n}`);
+  expect(await done(app.call('size'))).toBe(size);
+});
+
+test('a donor without storage to spare is not chosen, and one who lowers the limit hands the app on', async () => {
+  const world = await hosted(2, { replicas: 1 });
+  const { app, done, clock, primary, owner } = world;
+  await done(app.call(1));
+  const before = primary();
+  await limitStorage(world, before, 0);
+  await clock.until(async () => (await logKeys(before)).length === 0, 30_000);
+  expect(await done(app.call('all'))).toEqual([1]);
+  await limitStorage(world, primary(), 0);
+  await expect(done(owner.lull.host('second'))).rejects.toThrow(/storage to spare/);
 });

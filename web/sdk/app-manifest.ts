@@ -1,11 +1,12 @@
 // Checks what the owner of an app gives, stores its code and files, and makes the fields of its manifest. Throws LullError.
-import { appSettings } from '../api/app-spec.ts';
+import { appSettings, restartOptions } from '../api/app-spec.ts';
+import { optionsProblem } from '../api/option.ts';
 import { hexOf } from '../kernel/lib/bytes.ts';
 import { parseCommandLine } from '../kernel/lib/command-line.ts';
 import { encodeValue } from '../kernel/lib/value-codec.ts';
 import { appArgsBytesMax, type AppManifest } from '../kernel/protocol/app.ts';
 import { sourceOf } from './app-source.ts';
-import type { AppSettings, AppSource, HostOptions, UpgradeOptions } from './app-types.ts';
+import type { AppSettings, AppSource, HostOptions, RestartOptions, UpgradeOptions } from './app-types.ts';
 import { checkedExpiry, checkOptions } from './argument-checks.ts';
 import { badInput } from './errors.ts';
 import { givenFiles, isRef } from './given-files.ts';
@@ -44,6 +45,15 @@ export async function firstManifest(host: KernelHost, code: AppSource, options: 
 }
 
 /** Only those that are given. */
+export function restartOf(given: RestartOptions = {}): RestartOptions {
+  checkOptions(given);
+  const problem = optionsProblem(restartOptions, given);
+  if (problem !== undefined) throw badInput(problem);
+  if (given.fromSnapshot === true && given.history !== undefined)
+    throw badInput('A restart goes on from a snapshot or from a history, not both.');
+  return given;
+}
+
 export function settingsOf(given: AppSettings = {}): Partial<Pick<AppManifest, keyof AppSettings>> {
   checkOptions(given);
   for (const [setting, option] of Object.entries(appSettings)) {

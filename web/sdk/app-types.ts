@@ -3,7 +3,7 @@ import type { AppMethods } from '../api/app-methods.ts';
 import type { HostOptions } from '../api/app-spec.ts';
 import type { ObjectRef } from './types.ts';
 
-export type { AppSettings, HostOptions, UpgradeOptions } from '../api/app-spec.ts';
+export type { AppSettings, HostOptions, RestartOptions, UpgradeOptions } from '../api/app-spec.ts';
 
 /** What a call sees beside its value. Clock and random numbers are the same on every machine that keeps the app. */
 export interface CallTask {
@@ -59,6 +59,8 @@ export interface AppInfo {
   readonly runtime: 'js' | 'wasi';
   /** 1, and one more with each upgrade. */
   readonly version: number;
+  /** 1, and one more with each restart. */
+  readonly history: number;
   /** The object with the module's text or the command line. */
   readonly code: string;
   readonly codeHash: string;

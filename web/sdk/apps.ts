@@ -7,7 +7,7 @@ import type { Signer } from '../kernel/platform.ts';
 import { callBytesMax, callerNameCharsMax, passStatement, type Pass } from '../kernel/protocol/app.ts';
 import { appsContract, type AppChange, type AppView } from '../kernel/protocol/contracts/apps.ts';
 import type { Bus } from '../kernel/service.ts';
-import { firstManifest, settingsOf, storedImage } from './app-manifest.ts';
+import { firstManifest, restartOf, settingsOf, storedImage } from './app-manifest.ts';
 import { streamOf } from './app-stream.ts';
 import type { App, AppInfo, Apps } from './app-types.ts';
 import { badInput, LullError, valueOf } from './errors.ts';
@@ -138,7 +138,7 @@ function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' |
       valueOf(await (await bus()).ask(appsContract, 'apps', 'delete', { app }, patiently), 'The app could not be ended');
     },
     async restart(options) {
-      const request = { app, fromSnapshot: options?.fromSnapshot === true };
+      const request = { app, ...restartOf(options) };
       valueOf(await (await bus()).ask(appsContract, 'apps', 'replace', request, patiently), 'The app could not be started again');
     },
   };
@@ -178,6 +178,7 @@ const infoOf = ({ id, manifest, history, standing, here, problem }: AppView): Ap
   replicas: manifest.replicas,
   runtime: manifest.runtime === 'wasi' ? 'wasi' : 'js',
   version: manifest.version ?? 1,
+  history: history.number,
   code: manifest.code,
   codeHash: manifest.codeHash,
   args: argsIn(manifest.args),

@@ -19,7 +19,10 @@ async function lull(words: string[], input = '') {
     if (value === 'refused' || value === 'unreachable') throw new LullError(value, 'No.');
     return value;
   };
-  const net = { app: () => ({ info: { runtime: 'js' }, call }), close: () => undefined };
+  const net = {
+    app: () => ({ info: { runtime: 'js' }, call, restart: async (options: object) => JSON.stringify(options) }),
+    close: () => undefined,
+  };
   const said = { out: '', err: '' };
   const code = await runAppCommand(
     commandOf(words, { XDG_CONFIG_HOME: folder }) as AppCommand,
@@ -45,6 +48,7 @@ test.each([
   [['call', 'poll'], '64 hex digits'],
   [['call', id, 'select', '1'], 'in quotes'],
   [['apps', 'grant', id], 'grant <app> <name>'],
+  [['apps', 'end', id, '--from-snapshot'], 'lull apps restart'],
   [['host', 'app.py'], 'Python cannot be hosted'],
   [['host', 'absent.mjs'], 'no such file'],
   [['host', 'absent app.js'], 'no absent.wasm'],
@@ -60,4 +64,8 @@ test('a stream goes on after a refused call, and stops where nobody answers', as
 
 test('an answer cannot steer the terminal', async () => {
   expect((await lull(['call', id, 'a\u001B[2Jb'])).out).toBe('a[2Jb\n');
+});
+
+test('a restart passes its options on', async () => {
+  expect((await lull(['apps', 'restart', id, '--from-snapshot', '--history', '2'])).out).toBe('{"fromSnapshot":true,"history":2}\n');
 });

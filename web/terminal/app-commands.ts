@@ -29,7 +29,7 @@ export function runAppCommand(command: AppCommand, around: Surroundings): Promis
 async function listOrChange(net: Apps, { change }: AppsCommand): Promise<string> {
   if (change === undefined) return (await Promise.all((await allApps(net)).map((info) => lineOf(info)))).join('');
   const app = net.app(change.id);
-  const credential = await (change.action === 'restart' ? app.restart() : app[change.action](change.name));
+  const credential = await (change.action === 'restart' ? app.restart(change.restart) : app[change.action](change.name));
   return typeof credential === 'string' ? `${credential}\n` : '';
 }
 

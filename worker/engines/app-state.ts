@@ -20,6 +20,11 @@ const tagOf = (value: object) => Object.prototype.toString.call(value).slice(8, 
 const kinds: Readonly<Record<string, Kind>> = { Array: 'array', Object: 'object', Map: 'map', Set: 'set' };
 const kindOf = (value: object): Kind => kinds[tagOf(value)] ?? 'leaf';
 
+const isUnsaveable = (value: unknown) =>
+  typeof value === 'function' ||
+  typeof value === 'symbol' ||
+  (isObject(value) && kindOf(value) === 'leaf' && refusalOf(value) !== undefined);
+
 function childrenOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'array') return value as unknown[];
   if (kind === 'set') return [...(value as Set<unknown>)];
@@ -79,11 +84,12 @@ export function inspectState(state: unknown, revives: boolean): Inspection {
   return { problem: bytes > appStateBytesMax ? `more than ${appStateBytesMax / 2 ** 20} MiB` : undefined, isTree, count };
 }
 
-/** A value whose encoding `decodeState` turns into `state` again. */
-export function flattened(state: unknown): unknown {
+/** A value whose encoding `decodeState` turns into `state` again. With `asText`, what cannot be saved is replaced by its text. */
+export function flattened(state: unknown, asText = false): unknown {
   const indexes = new Map<object, number>([[[state], 0]]);
   const nodes: Node[] = [];
   const link = (child: unknown) => {
+    if (asText && isUnsaveable(child)) return String(child);
     if (!isObject(child)) return child;
     if (!indexes.has(child)) indexes.set(child, indexes.size);
     return [indexes.get(child)];
@@ -97,14 +103,17 @@ export function flattened(state: unknown): unknown {
       kind === 'leaf' ? [value] : Array.from(childrenOf(value, kind), (child) => (child === undefined ? [] : link(child))),
     ]);
   }
-  return new ExtData(graphExtension, encodeValue(['graph', nodes]));
+  return new ExtData(graphExtension, encodeValue([asText ? 'graph with text' : 'graph', nodes]));
 }
 
-export function decodeState(bytes: Uint8Array): unknown {
+/** `revives`: the app's own `restore` gets it. */
+export function decodeState(bytes: Uint8Array, revives: boolean): unknown {
   const extension = extensionHeads.includes(bytes[0]!) ? decode(bytes) : undefined;
   if (extension instanceof ExtData && extension.type === graphExtension) {
     const [kind, nodes] = decodeUnbounded(extension.data as Uint8Array) as [string, Node[]];
-    if (kind === 'graph') return unflattened(nodes);
+    if (kind === 'graph with text' && !revives)
+      throw new TypeError('The state contains values that cannot be saved. The new version must export restore, which gets them as text.');
+    if (kind === 'graph' || kind === 'graph with text') return unflattened(nodes);
   }
   return decodeUnbounded(bytes);
 }

@@ -26,6 +26,7 @@ async function started(module: AppModule = {}) {
       return run({ kind: 'call', call: encodeValue(0), caller: '', place: 0, isNew, ...moment });
     },
     save: async () => encodeValue(await run({ kind: 'save' })),
+    retire: async () => encodeValue(await run({ kind: 'retire', ...moment })),
     restore: (state: Uint8Array) => run({ kind: 'restore', state }),
   };
 }
@@ -126,4 +127,14 @@ test('a large state that cannot be saved is reported by the snapshot, and a late
   await expect(app.save()).rejects.toThrow('class Board');
   await app.call((state) => delete state['board']);
   expect((await app.save()).length).toBeGreaterThan(30_000);
+});
+
+test('a state that cannot be saved is mended by an upgrade to a version that exports restore', async () => {
+  const old = await started();
+  await old.call((state) => Object.assign(state, { rows: [1, /a/g], symbol: Symbol('s') }), false);
+  const retired = await old.retire();
+  await expect((await started()).restore(retired)).rejects.toThrow('must export restore');
+  const next = await started({ restore: (saved) => saved });
+  await next.restore(retired);
+  expect(await next.call((state) => state)).toEqual({ rows: [1, '/a/g'], symbol: 'Symbol(s)' });
 });

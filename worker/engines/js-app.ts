@@ -57,10 +57,11 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
     });
   };
 
-  /** `revives`: at an upgrade, classes are for the next version to restore. */
+  /** `revives`: at an upgrade, classes and whatever else cannot be saved are for the next version to restore. */
   const snapshot = (revives: boolean) => {
     if (save !== undefined) return save(state);
     inspection = inspect(revives);
+    if (inspection.problem !== undefined && revives) return flattened(state, true);
     if (inspection.problem !== undefined) throw new TypeError(advice(inspection.problem));
     return inspection.isTree ? state : flattened(state);
   };
@@ -76,7 +77,7 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
       if (item.kind === 'save' || item.kind === 'retire') return snapshot(item.kind === 'retire');
       if (item.kind === 'variables') return variables();
       if (item.state === null) return undefined;
-      const saved = decodeState(item.state);
+      const saved = decodeState(item.state, restore !== undefined);
       inspection = undefined;
       state = restore === undefined ? saved : ((await restore(saved, task)) ?? {});
       if (restore !== undefined) haveVariablesChanged = watch();

@@ -1,5 +1,6 @@
 // A program that several people keep alive: what its owner has signed, and what its members and callers tell each other.
 import * as v from 'valibot';
+import { peerId, type PeerId } from '../lib/ids.ts';
 import { encodeWire } from '../lib/wire-codec.ts';
 import { runtimes } from '../lib/runtimes.ts';
 import { buffersPerMessageMax, memoryMiBMax, sharedFilesMax } from '../limits.ts';
@@ -66,12 +67,16 @@ export const passStatement = (app: AppId, identity: string): Uint8Array => encod
 /** Where its log begins. The owner begins another one where the members of the last are gone for good; the highest number counts. */
 export const historySchema = v.strictObject({
   number: positive,
-  /** All of different people. Empty: the owner has ended the app. One that has a log of an earlier history goes on with it. */
+  /** All of different people. Empty: the owner has ended the app. A restart from a log names that log's `successorOf`. */
   members: listOf(peerIdSchema, appMembersMax),
   /** The saved state that it goes on from. */
   state: v.nullable(objectIdSchema),
 });
 export type History = v.InferOutput<typeof historySchema>;
+
+/** The member that a log becomes when the owner restarts the app from it. One page may have created logs in several histories. */
+export const successorOf = ({ member, history }: { readonly member: PeerId; readonly history: number }): PeerId =>
+  peerId(`${member.slice(0, 33)}${(history % 2 ** 32).toString(16).padStart(8, '0')}${member.slice(-8)}`);
 
 export const signedAppSchema = v.strictObject({
   manifest: bytes(appManifestBytesMax),

@@ -50,8 +50,9 @@ class App:
     def revoke(self, name: str) -> None:
         self._post("revoke", json.dumps(name).encode())
 
-    def restart(self) -> None:
-        self._post("restart")
+    def restart(self, **options: Any) -> None:
+        """For when most keepers are gone for good. The options are `fromSnapshot` and `history`."""
+        self._post("restart", dump_fields(options) if options else None)
 
     def end(self) -> None:
         self._post("end")

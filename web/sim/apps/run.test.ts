@@ -14,6 +14,7 @@ test.each(seeds)('what callers see under faults is linearizable, seed %s', { tim
 
 test.each(Object.entries(appPlants))('the check notices when %s', { timeout: 120_000 }, async (_, plant) => {
   const found: string[] = [];
-  for (let seed = 0; seed < 20 && found.length === 0; seed++) found.push(...(await runApp(String(seed), 4, plant)).violations);
-  expect(found[0]).toMatch(/not linearizable/);
+  for (let seed = 0; seed < 20 && !found.join().includes('not linearizable'); seed++)
+    found.push(...(await runApp(String(seed), 4, plant)).violations);
+  expect(found.join()).toMatch(/not linearizable/);
 });

@@ -1,5 +1,5 @@
 // `lull host`, `lull call` and `lull apps`.
-import { appSettings, type AppSettings } from '../../api/app-spec.ts';
+import { appSettings, restartOptions, type AppSettings, type RestartOptions } from '../../api/app-spec.ts';
 import { parseJson } from '../../kernel/lib/exact-json.ts';
 import { parseInvite } from '../../kernel/lib/invite.ts';
 import { defaultSiteUrl } from '../../node/site.ts';
@@ -39,6 +39,7 @@ interface OwnerAction {
   readonly id: string;
   /** Of a caller. */
   readonly name: string;
+  readonly restart: RestartOptions;
 }
 
 export interface AppsCommand extends OfSite {
@@ -122,16 +123,19 @@ const apps: CommandDefinition<AppsCommand> = {
   details:
     'The actions are end <app>, restart <app>, grant <app> <name> and revoke <app> <name>. grant prints a credential for the caller.',
   examples: ['lull apps', 'lull apps grant $APP Ada', 'lull apps end $APP'],
-  flags: { Site: siteFlags },
+  flags: { Restart: flagHelpOf(restartOptions), Site: siteFlags },
   parse(invocation) {
     const [first, ...rest] = invocation.words;
+    const restart = optionsIn(restartOptions, invocation.flags);
+    if (first !== 'restart' && Object.keys(restart).length > 0)
+      throw new UsageError('--from-snapshot and --history are for "lull apps restart".');
     if (first === undefined) return { kind: 'apps', ...siteOf(invocation) };
     const [app = '', name = ''] = rest;
     const action = first as OwnerAction['action'];
     if (rest.length - 1 !== actions[action])
       throw new UsageError('After "lull apps" comes nothing, or: end <app>, restart <app>, grant <app> <name>, revoke <app> <name>.');
     const { id, ...site } = siteAndIdOf(app, invocation);
-    return { kind: 'apps', ...site, change: { action, id, name } };
+    return { kind: 'apps', ...site, change: { action, id, name, restart } };
   },
 };
 

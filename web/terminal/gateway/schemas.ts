@@ -2,7 +2,7 @@
 // SDK's types say which properties there are, so none can be missing.
 import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
-import { appSettings, hostOptions, upgradeOptions } from '../../api/app-spec.ts';
+import { appSettings, hostOptions, restartOptions, upgradeOptions } from '../../api/app-spec.ts';
 import * as api from '../../api/data.ts';
 import { jobOptions } from '../../api/job-spec.ts';
 import { date, type Options } from '../../api/option.ts';
@@ -201,6 +201,7 @@ const app: PropertiesOf<AppInfo> = {
   members: list(text(), 'The tabs that keep it; the first one answers.'),
   runtime: { enum: ['js', 'wasi'] },
   version: whole(),
+  history: whole(),
   code: id('The object with its code.'),
   codeHash: text(),
   createdAt: { type: 'number', description: 'In ms since 1970.' },
@@ -218,6 +219,7 @@ export const schemas = {
   NewApp: object({ code: appCode, ...propertiesOf(hostOptions) }, ['code']),
   AppVersion: object({ code: appCode, ...propertiesOf(upgradeOptions) }, ['code']),
   AppSettings: object(settings, []),
+  AppRestart: object(propertiesOf(restartOptions), []),
   Job: object({ ...propertiesOf(jobOptions), inputs }, ['code', 'inputs']),
   Form: form,
   Inputs: inputs,

@@ -32,6 +32,7 @@ const app: AppInfo = {
   replicas: 3,
   runtime: 'js',
   version: 1,
+  history: 1,
   code: id,
   codeHash: id,
   args: undefined,
@@ -129,6 +130,7 @@ describe('/openapi.json', () => {
     '/apps/{id}/call': { vote: 'tea' },
     '/apps/{id}/upgrade': { code: 'notes', programs: { notes: { $bytes: '' } } },
     '/apps/{id}/configure': { access: 'invited' },
+    '/apps/{id}/restart': { fromSnapshot: true },
     '/apps/{id}/grant': 'Guest',
     '/apps/{id}/revoke': 'Guest',
   };

@@ -14,7 +14,7 @@ import {
   signedAppSchema,
 } from '../app.ts';
 import { contract, operation } from '../contract.ts';
-import { bufferIndex, empty, hashSchema, listOf, natural, objectIdSchema, peerIdSchema, text } from '../schemas.ts';
+import { bufferIndex, empty, hashSchema, listOf, natural, objectIdSchema, peerIdSchema, positive, text } from '../schemas.ts';
 import { usageLineSchema, usageLinesMax } from '../usage.ts';
 
 export const appsMax = 256;
@@ -54,9 +54,9 @@ export type AppChange = v.InferOutput<typeof appChangeSchema>;
 
 /**
  * How a copy is doing. 'ready': it could take over at once. 'busy': its person needs the machine for now. 'leaving': they do not want
- * the app any more. 'broken': the app does not run there. 'store': a store node, which votes and runs nothing.
+ * the app any more. 'broken': the app does not run there. 'full': its log cannot grow. 'store': a store node, which votes and runs nothing.
  */
-const conditionSchema = v.picklist(['ready', 'starting', 'busy', 'leaving', 'broken', 'store']);
+const conditionSchema = v.picklist(['ready', 'starting', 'busy', 'leaving', 'broken', 'full', 'store']);
 export type Condition = v.InferOutput<typeof conditionSchema>;
 
 /** A store's log of an app. `members` is empty while the log is not in use; `state` is that of its snapshot. */
@@ -88,7 +88,7 @@ export const appsContract = contract({
       /** By its owner: the members forget it. */
       delete: operation('local', named, empty),
       /** By its owner, when most of its members are gone for good: goes on from the best log that can be reached. */
-      replace: operation('local', v.strictObject({ app: id, fromSnapshot: v.optional(v.boolean()) }), empty),
+      replace: operation('local', v.strictObject({ app: id, fromSnapshot: v.optional(v.boolean()), history: v.optional(positive) }), empty),
       /** Whether the asked tab would keep it now. */
       query: operation('member', v.omit(toldAppSchema, ['standing']), v.strictObject({ keeps: v.boolean() })),
       /** What the sender knows of it. */
@@ -161,10 +161,10 @@ export const appsContract = contract({
         }),
         empty,
       ),
-      /** The asked store's log. `member`: the asker's. `legacy`: the app was last kept by a release without logs on disk. */
+      /** The asked store's latest log, or that of `history`. `member`: the asker's. `legacy`: the app was last kept by a release without logs on disk. */
       query: operation(
         'member',
-        v.strictObject({ app: id, member: v.optional(peerIdSchema) }),
+        v.strictObject({ app: id, member: v.optional(peerIdSchema), history: v.optional(positive) }),
         v.strictObject({ log: v.nullable(logStatusSchema), legacy: v.boolean() }),
       ),
     },

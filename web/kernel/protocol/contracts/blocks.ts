@@ -140,6 +140,10 @@ export const blocksContract = contract({
         }),
       ),
     },
+    reservation: {
+      /** Room for what the apps service stores by itself. `usedBytes` count even if they do not fit, and `grantedBytes` are then fewer. */
+      replace: operation('local', v.strictObject({ usedBytes: amount, wantedBytes: amount }), v.strictObject({ grantedBytes: amount })),
+    },
     copies: {
       /**
        * Fetches an object, wherever it is, and keeps it for this group. For its `owner`, also if this tab keeps nothing for others.

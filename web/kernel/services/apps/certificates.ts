@@ -76,9 +76,8 @@ export class Certificates {
     return this.own(app)?.links.length === certificateLinksMax;
   }
 
-  /** Vouches for `peer`. True once it has the certificate on disk, or needs none. */
+  /** Vouches for `peer`. True once it has the certificate on disk. */
   async issue(app: KnownApp, peer: PeerId): Promise<boolean> {
-    if (!isCertified(app)) return true;
     const { self, platform } = this.context;
     const own = this.own(app);
     if (own === undefined || this.isExhausted(app)) return false;
@@ -91,7 +90,7 @@ export class Certificates {
   async renew(app: KnownApp): Promise<void> {
     const primary = app.standing?.primary;
     const key = `${app.id} ${primary}`;
-    if (primary === undefined || this.#renewed.has(key) || !(await this.issue(app, primary))) return;
+    if (!isCertified(app) || primary === undefined || this.#renewed.has(key) || !(await this.issue(app, primary))) return;
     this.#renewed.add(key);
     forgetOldest(this.#renewed, appsMax);
   }

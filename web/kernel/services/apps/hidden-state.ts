@@ -8,7 +8,7 @@ import type { Trials } from './trials.ts';
 
 const turnsTogetherMax = 64;
 /** A costlier comparison is made only where there is a reason. */
-const routineMax = { cpuMs: 1_000, stateBytes: 4 * 1024 * 1024 };
+const routineMax = { cpuMs: 1_000, stateBytes: 16 * 1024 * 1024 };
 /** Callers wait for so long when the app wakes from its log. */
 const retainedCpuMsMax = 10_000;
 
@@ -28,6 +28,12 @@ export interface Captured {
   readonly saved: Saved;
   readonly variables: Variables;
 }
+
+export const capture = async (instance: Instance): Promise<Captured> => ({
+  app: instance.app,
+  saved: await instance.save(),
+  variables: await instance.variables(),
+});
 
 const callsIn = ({ turns }: Replaced) => turns.filter((turn) => turn?.kind === 'calls');
 const cpuMsOf = (log: Replaced) => callsIn(log).reduce((sum, { metered }) => sum + (metered?.used.cpuMs ?? 1), 0);

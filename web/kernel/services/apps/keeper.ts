@@ -9,7 +9,7 @@ import { Addresses } from './addresses.ts';
 import { DivergenceCheck } from './divergence.ts';
 import type { InstanceNeeds } from './instance.ts';
 import { isCertified, isSameIdentity, membersOf, type KnownApp } from './known.ts';
-import type { AppLog, LogLabel, LogStore } from './log-store.ts';
+import { labelOf, noRoom, type AppLog, type LogLabel, type LogStore } from './log-store.ts';
 import { isFree, nextChange, replicasWithStoreMin, type VoterStatus } from './members.ts';
 import { comparePositions, type MemberId, type Position } from './raft-types.ts';
 import { noMajority, type AppsContext, type Registry } from './registry.ts';
@@ -25,6 +25,7 @@ const abandonedMs = 60_000;
 const moveMs = 3_000;
 export const wouldKeepMs = 2_000;
 
+const outOfRoom = `The app takes no calls, because its log has no room. ${noRoom} It needs a higher limit, or another donor.`;
 const chainTooLong = 'This app has changed hands so often that it can take no new keepers until its owner opens a tab.';
 
 export interface KeeperNeeds extends InstanceNeeds {
@@ -56,8 +57,8 @@ export class Keeper {
     log: AppLog & LogLabel,
   ) {
     const { context, registry, store } = needs;
-    const { member, history, expires } = log;
-    this.label = { member, history, expires };
+    const { member } = log;
+    this.label = labelOf(log);
     this.addresses = new Addresses(context, registry, member);
     this.#divergence = new DivergenceCheck(context, first.id);
     this.#retention = new Retention(needs.objects, needs.platform);
@@ -68,12 +69,15 @@ export class Keeper {
         self: member,
         app: () => this.app,
         persist: async (unstable) => {
-          const written = await store.write(first.id, this.label, unstable, () => registry.record(this.app));
+          const written = await store.write(this.label, unstable, () => registry.record(this.app));
           this.#diskProblem = written.ok ? undefined : `The app's log cannot be written. ${written.fault.message}`;
+          // Ahead of the acknowledgement, so that the primary sends no more.
+          if (store.quota.isFull) this.#report();
           return written.ok;
         },
         send: (to, message) => this.#send(to, message),
         changed: () => this.#announce(),
+        hasRoom: () => this.#hasRoom,
         hasOlderRelease: () => this.addresses.includesOlderRelease(this.app, this.#presentFollowers),
         dropState: (state) => {
           const peers = [...registry.people.map(({ peer }) => peer), ...this.#followers.map((one) => this.addresses.peerOf(one))];
@@ -105,7 +109,7 @@ export class Keeper {
   get condition(): Condition {
     const { broken, isReady } = this.replica;
     const hindrance = this.needs.hindrance(this.app);
-    if (hindrance !== 'leaving' && this.#diskProblem !== undefined) return 'broken';
+    if (hindrance !== 'leaving' && (this.#diskProblem !== undefined || this.needs.store.quota.isFull)) return 'full';
     return hindrance ?? (broken !== undefined ? 'broken' : isReady ? 'ready' : 'starting');
   }
 
@@ -130,7 +134,12 @@ export class Keeper {
     if (this.needs.hindrance(this.app) !== undefined)
       return 'The people who keep this app need their machines now, and nobody else is free.';
     const exhausted = this.needs.registry.certificates.isExhausted(this.app) ? chainTooLong : '';
-    return (this.#diskProblem ?? broken ?? (saves.problem || this.#divergence.problem || saves.warning || exhausted)).slice(0, whyCharsMax);
+    return (
+      this.#diskProblem ??
+      broken ??
+      (this.#hasRoom ? undefined : outOfRoom) ??
+      (saves.problem || this.#divergence.problem || saves.warning || exhausted)
+    ).slice(0, whyCharsMax);
   }
 
   /** Whether the app runs on none of its members, so that waiting will not help. */
@@ -190,8 +199,7 @@ export class Keeper {
     for (const [peer, at] of this.#refusedAt) if (this.#now() - at > refusedMs) this.#refusedAt.delete(peer);
     for (const member of this.#conditions.keys()) if (!raft.leads || !raft.replicatesTo(member)) this.#conditions.delete(member);
     if (this.#move !== undefined && (!raft.leads || this.#now() > this.#move.until)) this.#move = undefined;
-    if (!raft.leads && this.primary !== undefined)
-      needs.context.tell(appsContract, 'copies', 'update', { app: app.id, condition: this.condition }, this.primary);
+    this.#report();
     const missing = this.#followers.filter((member) => (raft.leads ? this.#isAbsent(member) : !raft.hasLeader));
     this.addresses.locate(app, missing);
     if (!raft.joining) this.#retention.retain(app.manifest, raft.snapshot.state);
@@ -215,6 +223,14 @@ export class Keeper {
     return isFirstHand && this.replica.raft.neededMembers.some((member) => isSameIdentity(member, source)) ? standing : null;
   }
 
+  /** Whether a majority that includes this member can store more calls. */
+  get #hasRoom(): boolean {
+    const { members } = this.replica.raft;
+    return (
+      !this.needs.store.quota.isFull && 2 * members.filter((member) => this.#conditions.get(member) === 'full').length < members.length
+    );
+  }
+
   get #followers(): MemberId[] {
     return this.replica.raft.members.filter((member) => member !== this.label.member);
   }
@@ -236,6 +252,11 @@ export class Keeper {
     context.tell(appsContract, 'log', 'update', { app: this.first.id, history, message: message as never, ...names }, peer);
   }
 
+  #report(): void {
+    if (!this.replica.raft.leads && this.primary !== undefined)
+      this.needs.context.tell(appsContract, 'copies', 'update', { app: this.first.id, condition: this.condition }, this.primary);
+  }
+
   #isAbsent(member: MemberId): boolean {
     return this.replica.raft.silenceOf(member) > silentMs;
   }
@@ -251,7 +272,7 @@ export class Keeper {
     const peer = this.addresses.peerOf(member);
     if (condition === undefined && this.needs.storeNodes().includes(peer)) return 'store';
     const person = this.needs.registry.people.find((one) => one.peer === peer);
-    const isUnfit = ['busy', 'leaving', 'broken'].includes(condition ?? '') || (person !== undefined && !isFree(person));
+    const isUnfit = ['busy', 'leaving', 'broken', 'full'].includes(condition ?? '') || (person !== undefined && !isFree(person));
     return isUnfit ? 'unfit' : 'fit';
   }
 
@@ -324,7 +345,7 @@ export class Keeper {
       const condition = this.#conditions.get(peer);
       // Where a copy is missing, the log alone is worth having.
       const isNeeded = condition === 'store' || 1 + this.#presentFollowers.length < this.app.manifest.replicas;
-      if (condition === 'broken' || condition === 'leaving') this.#refusedAt.set(peer, this.#now());
+      if (condition === 'broken' || condition === 'full' || condition === 'leaving') this.#refusedAt.set(peer, this.#now());
       // Of too many members the next primary removes the last but itself: this tab, after a move.
       else if (isNeeded ? raft.hasCaughtUp(peer) : this.#isReady(peer)) raft.reconfigure([...this.#followers, self, peer]);
       return;
@@ -340,10 +361,17 @@ export class Keeper {
       { app, ...(revision && { revision }) },
       { peer, timeoutMs: wouldKeepMs },
     );
-    const isRecruited = answer.ok && answer.value.body.keeps && (await registry.certificates.issue(this.app, peer));
+    const isRecruited = answer.ok && answer.value.body.keeps && (await this.#admit(peer));
     this.#asking = false;
     this.#conditions.delete(peer);
     if (isRecruited) raft.setLearner(peer);
     else this.#refusedAt.set(peer, this.#now());
+  }
+
+  async #admit(peer: PeerId): Promise<boolean> {
+    const { context, registry } = this.needs;
+    if (isCertified(this.app)) return registry.certificates.issue(this.app, peer);
+    // Older tabs follow only a member that has the id of its page.
+    return this.label.member === context.self.peer || !(await this.addresses.includesOlderRelease(this.app, [peer]));
   }
 }

@@ -1,15 +1,19 @@
 // The logs that this store holds, and a keeper for each that may run. A log outlives its keeper: it is discarded only when the app is over, or
-// goes on without it.
+// its members have replaced it. One that a restart has fenced off stays, so that the owner can go back to it.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
-import type { AppId } from '../../protocol/app.ts';
+import type { ObjectId } from '../../lib/ids.ts';
+import { successorOf, type AppId } from '../../protocol/app.ts';
 import { appsMax, type LogStatus } from '../../protocol/contracts/apps.ts';
 import { Keeper, type KeeperNeeds } from './keeper.ts';
 import { hasEnded, type KnownApp } from './known.ts';
-import { LogStore, type AppLog, type LogHeader, type LogLabel } from './log-store.ts';
+import { LogQuota } from './log-quota.ts';
+import { labelOf, LogStore, type AppLog, type LogLabel } from './log-store.ts';
 import type { OperatorRules } from './operator-rules.ts';
 
 /** How many apps one tab keeps for others and for its own person. A store node runs none of them. */
 const keptMax = { tab: 8, storeNode: 64 };
+/** With the fenced ones. */
+const logsPerAppMax = 16;
 
 export class Keepers {
   readonly running = new Map<AppId, Keeper>();
@@ -25,7 +29,7 @@ export class Keepers {
     private readonly changed: () => void,
   ) {
     const { self, platform } = needs.context;
-    this.#store = new LogStore(platform.storage, `${self.network}/${self.identity}`);
+    this.#store = new LogStore(platform.storage, `${self.network}/${self.identity}`, new LogQuota(needs.context, platform.clock));
   }
 
   /** A second tab leaves the logs to the tab that speaks for the store. */
@@ -41,9 +45,9 @@ export class Keepers {
   }
 
   /** False where there is no room for another log. */
-  promise(id: AppId): boolean {
-    const held = new Set([...this.running.keys(), ...this.#store.headers.keys()]).add(id);
-    if (!this.#isOpen || held.size > (this.needs.platform.profileRole === 'store' ? keptMax.storeNode : keptMax.tab)) return false;
+  async promise(id: AppId): Promise<boolean> {
+    const { quota, usedBytes } = this.#store;
+    if (!this.#hasPlaceFor(id) || !(await quota.hasRoom(usedBytes))) return false;
     this.#promised.add(id);
     forgetOldest(this.#promised, appsMax);
     return true;
@@ -57,23 +61,30 @@ export class Keepers {
   join(app: KnownApp, joining: boolean): void {
     const { id, signed, manifest } = app;
     const { number: history, members, state } = signed.history;
-    const stored = this.#store.headers.get(id);
-    const hasLog = this.running.has(id) || (stored !== undefined && (stored.history === history || isChosen(stored, app)));
-    if (hasLog || !this.#promised.has(id) || !this.promise(id)) return;
+    if (this.hasCurrentLog(id) || !this.#promised.has(id) || !this.#hasPlaceFor(id)) return;
     this.#promised.delete(id);
-    void this.#store.discard(id);
-    const label = { member: this.needs.context.self.peer, history, expires: manifest.expires };
+    const label = { app: id, origin: history, member: this.needs.context.self.peer, history, expires: manifest.expires };
     this.#start(app, { ...label, term: 0, votedFor: undefined, joining, snapshot: { index: 0, term: 0, members, state }, entries: [] });
   }
 
-  status(id: AppId): LogStatus | null {
+  hasCurrentLog(id: AppId): boolean {
+    return this.running.has(id) || this.#store.logsOf(id).some((log) => !this.#isFenced(log));
+  }
+
+  /** The snapshots on which fenced logs build. */
+  fencedSnapshots(id: AppId): (ObjectId | null)[] {
+    return this.#store.logsOf(id).flatMap((log) => (this.#isFenced(log) ? [log.snapshot.state] : []));
+  }
+
+  /** Of the latest log, unless a history is `wanted`. */
+  status(id: AppId, wanted?: number): LogStatus | null {
     const keeper = this.running.get(id);
-    if (keeper !== undefined) {
+    if (keeper !== undefined && (wanted ?? keeper.label.history) === keeper.label.history) {
       const { last, neededMembers, leads, snapshot } = keeper.replica.raft;
       const { member, history } = keeper.label;
       return { member, history, last, members: [...neededMembers], leads, state: snapshot.state };
     }
-    const header = this.#store.headers.get(id);
+    const header = this.#store.logsOf(id).find(({ history }) => (wanted ?? history) === history);
     if (header === undefined) return null;
     return { member: header.member, history: header.history, last: header.last, members: [], leads: false, state: header.snapshot.state };
   }
@@ -86,38 +97,46 @@ export class Keepers {
       const app = registry.get(id);
       if (app?.signed.history.number !== keeper.label.history || this.rules.whyDenied(app) !== undefined) this.#stop(id);
       else if (keeper.isRemoved) {
-        void this.#store.discard(id);
+        void this.#store.discard(keeper.label);
         this.#stop(id);
       } else keeper.look();
     }
-    for (const [id, header] of this.#store.headers) {
-      if (this.running.has(id) || this.#store.isBusy(id)) continue;
-      const app = registry.get(id);
-      const isOver = app !== undefined && (isObsolete(header, app) || this.rules.whyDenied(app) !== undefined);
-      if (isOver || header.expires < this.needs.platform.clock.wall()) void this.#store.discard(id);
-      else if (app !== undefined && this.#mayResume(header, app)) void this.#resume(id);
+    for (const header of this.#store.headers.values()) {
+      if (this.running.has(header.app) || this.#store.isBusy(header)) continue;
+      const app = registry.get(header.app);
+      const isOver = app !== undefined && (hasEnded(app) || this.rules.whyDenied(app) !== undefined);
+      if (isOver || header.expires < this.needs.platform.clock.wall()) void this.#store.discard(header);
+      else if (app !== undefined && mayResume(header, app)) void this.#resume(header);
     }
+    this.#store.quota.look(this.#store.usedBytes, this.running.size > 0);
   }
 
-  #mayResume(label: LogLabel, app: KnownApp): boolean {
-    return label.history === app.signed.history.number || isChosen(label, app);
+  #hasPlaceFor(id: AppId): boolean {
+    const current = [...this.#store.headers.values()].filter((log) => !this.#isFenced(log)).map(({ app }) => app);
+    const most = this.needs.platform.profileRole === 'store' ? keptMax.storeNode : keptMax.tab;
+    return this.#isOpen && new Set([...this.running.keys(), ...current, id]).size <= most && this.#store.logsOf(id).length < logsPerAppMax;
   }
 
-  async #resume(id: AppId): Promise<void> {
-    const read = await this.#store.read(id);
-    const app = this.needs.registry.get(id);
-    if (!read.ok || !this.#isOpen || app === undefined || this.running.has(id)) return;
+  #isFenced(label: LogLabel): boolean {
+    const app = this.needs.registry.get(label.app);
+    return app !== undefined && label.history < app.signed.history.number && !isChosen(label, app);
+  }
+
+  async #resume(label: LogLabel): Promise<void> {
+    const read = await this.#store.read(label);
+    const app = this.needs.registry.get(label.app);
+    if (!read.ok || !this.#isOpen || app === undefined || this.running.has(app.id)) return;
     const log = read.value;
-    if (log === undefined) return void this.#store.discard(id);
-    if (!this.#mayResume(log, app)) return;
+    if (log === undefined) return void this.#store.discard(label);
+    if (!mayResume(log, app)) return;
     const history = app.signed.history.number;
     if (log.history === history) return this.#start(app, log);
     // A forced restart: this log goes on in a new term, with itself as the only member.
-    const { member, expires, snapshot } = log;
-    const term = log.term + 1;
+    const { snapshot } = log;
+    const [member, term] = [successorOf(log), log.term + 1];
     const after = snapshot.index + log.entries.length;
     const forced = { term, votedFor: member, joining: false, snapshot, after, entries: [{ term, body: null, members: [member] }] };
-    const written = await this.#store.write(id, { member, history, expires }, forced, () => this.needs.registry.record(app));
+    const written = await this.#store.write({ ...labelOf(log), member, history }, forced, () => this.needs.registry.record(app));
     if (written.ok) this.look();
   }
 
@@ -141,12 +160,7 @@ export class Keepers {
 }
 
 /** Whether the owner has restarted the app from this log. */
-const isChosen = ({ member, history }: LogLabel, { signed: { history: next } }: KnownApp) =>
-  next.number > history && next.members.length === 1 && next.members[0] === member;
+const isChosen = (label: LogLabel, { signed: { history: next } }: KnownApp) =>
+  next.number > label.history && next.members[0] === successorOf(label);
 
-/** A log of an earlier history is kept until the new one has a second copy, in case another restart needs it. */
-const isObsolete = (header: LogHeader, app: KnownApp) =>
-  hasEnded(app) ||
-  (header.history < app.signed.history.number &&
-    !isChosen(header, app) &&
-    (app.standing?.members.length ?? 0) >= Math.min(2, app.manifest.replicas));
+const mayResume = (label: LogLabel, app: KnownApp) => label.history === app.signed.history.number || isChosen(label, app);

@@ -1,16 +1,21 @@
-// The Raft logs of this store on disk: for each app a header, and one record for each entry. The table `meta` is written with strict durability.
+// The Raft logs of this store on disk: for each log a header, and one record for each entry. The table `meta` is written with strict durability.
 import * as v from 'valibot';
-import { success, type Outcome } from '../../lib/outcome.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { parse } from '../../lib/parse.ts';
+import { lengthOf } from '../../lib/pieces.ts';
 import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import type { Storage, WriteOp } from '../../platform.ts';
 import { entrySchema, positionSchema, snapshotSchema, type AppId, type Turn } from '../../protocol/app.ts';
-import { amount, natural, peerIdSchema } from '../../protocol/schemas.ts';
+import { amount, hashSchema, natural, peerIdSchema } from '../../protocol/schemas.ts';
+import type { LogQuota } from './log-quota.ts';
 import type { PersistentState } from './raft-types.ts';
 import type { Unstable } from './raft.ts';
 
 const headerSchema = v.strictObject({
+  app: hashSchema,
+  /** The history in which the log was created. A restart from it raises only `history`. */
+  origin: natural,
   member: peerIdSchema,
   history: natural,
   expires: amount,
@@ -19,11 +24,19 @@ const headerSchema = v.strictObject({
   joining: v.boolean(),
   snapshot: snapshotSchema,
   last: positionSchema,
+  /** Of its entries. */
+  bytes: natural,
 });
 export type LogHeader = v.InferOutput<typeof headerSchema>;
 /** Whose log it is. */
-export type LogLabel = Pick<LogHeader, 'member' | 'history' | 'expires'>;
+export type LogLabel = Pick<LogHeader, 'app' | 'origin' | 'member' | 'history' | 'expires'>;
+export const labelOf = ({ app, origin, member, history, expires }: LogLabel): LogLabel => ({ app, origin, member, history, expires });
 export type AppLog = PersistentState<Turn, ObjectId | null>;
+
+type LogId = string;
+const logIdOf = ({ app, origin }: LogLabel): LogId => `${app}.${origin}`;
+/** Roughly. */
+const headerBytes = 1_024;
 
 const decoded = <T>(schema: v.GenericSchema<unknown, T>, value: unknown): T | undefined => {
   const parsed = parse(schema, value instanceof Uint8Array ? decodeWire(value) : undefined);
@@ -31,95 +44,132 @@ const decoded = <T>(schema: v.GenericSchema<unknown, T>, value: unknown): T | un
 };
 const deletion = (key: string): WriteOp => ({ table: 'meta', key, delete: true });
 
+export const noRoom = "A keeper's storage limit is reached.";
+
 export class LogStore {
   /** As they are on disk. */
-  readonly headers = new Map<AppId, LogHeader>();
+  readonly headers = new Map<LogId, LogHeader>();
+  /** Of the entries of the logs that were read or written, by index. */
+  readonly #sizes = new Map<LogId, Map<number, number>>();
   /** The operations on one log run in order. */
-  readonly #tails = new Map<AppId, Promise<unknown>>();
+  readonly #tails = new Map<LogId, Promise<unknown>>();
+  #writingBytes = 0;
 
   /** `scope` keeps the logs of other networks and identities apart. */
   constructor(
     private readonly storage: Storage,
     private readonly scope: string,
+    readonly quota: LogQuota,
   ) {}
+
+  get usedBytes(): number {
+    return [...this.headers.values()].reduce((sum, { bytes }) => sum + headerBytes + bytes, this.#writingBytes);
+  }
 
   /** Reads the headers. */
   async open(): Promise<Outcome<void>> {
-    const prefix = this.#headerKey('');
-    const found = await this.storage.entries('meta', prefix);
+    const found = await this.storage.entries('meta', this.#headerKey(''));
     if (!found.ok) return found;
-    for (const [key, value] of found.value) {
+    for (const [, value] of found.value) {
       const header = decoded(headerSchema, value);
-      if (header !== undefined) this.headers.set(key.slice(prefix.length), header);
+      if (header !== undefined) this.headers.set(logIdOf(header), header);
     }
     return success(undefined);
   }
 
+  /** The latest history first. */
+  logsOf(app: AppId): LogHeader[] {
+    return [...this.headers.values()].filter((header) => header.app === app).toSorted((a, b) => b.history - a.history);
+  }
+
   /** Undefined where there is no log, or entries are missing. */
-  read(app: AppId): Promise<Outcome<(AppLog & LogLabel) | undefined>> {
-    return this.#inOrder(app, async () => {
-      const header = this.headers.get(app);
+  read(label: LogLabel): Promise<Outcome<(AppLog & LogLabel) | undefined>> {
+    return this.#inOrder(label, async (id) => {
+      const header = this.headers.get(id);
       if (header === undefined) return success(undefined);
-      const found = await this.storage.entries('meta', this.#entryKey(app, ''));
+      const found = await this.storage.entries('meta', this.#entryKey(id, ''));
       if (!found.ok) return found;
-      const records = new Map(found.value);
-      const entries = indexes(header.snapshot.index, header.last.index).map((index) =>
-        decoded(entrySchema, records.get(this.#entryKey(app, index))),
-      );
-      return success(entries.every((entry) => entry !== undefined) ? { ...header, votedFor: header.votedFor, entries } : undefined);
+      const byKey = new Map(found.value);
+      const records = indexes(header.snapshot.index, header.last.index).map((at) => [at, byKey.get(this.#entryKey(id, at))] as const);
+      const entries = records.map(([, record]) => decoded(entrySchema, record));
+      if (!entries.every((entry) => entry !== undefined)) return success(undefined);
+      this.#sizes.set(id, new Map(records.map(([at, record]) => [at, (record as Uint8Array).length])));
+      return success({ ...header, votedFor: header.votedFor, entries });
     });
   }
 
-  /** `extra` is written atomically with the first header of a log. */
-  write(app: AppId, label: LogLabel, unstable: Unstable<Turn, ObjectId | null>, extra: () => WriteOp): Promise<Outcome<void>> {
-    return this.#inOrder(app, async () => {
+  /**
+   * `extra` is written atomically with the first header of a history. Only calls are refused for lack of room: the other entries are small, and
+   * are needed to make room or to hand the app on.
+   */
+  write(label: LogLabel, unstable: Unstable<Turn, ObjectId | null>, extra: () => WriteOp): Promise<Outcome<void>> {
+    return this.#inOrder(label, async (id) => {
       const { after, entries, snapshot, ...hardState } = unstable;
-      const before = this.headers.get(app);
+      const before = this.headers.get(id);
+      const sizes = this.#sizes.get(id) ?? new Map<number, number>();
       const index = after + entries.length;
       const term = entries.at(-1)?.term ?? (index === snapshot.index ? snapshot.term : before!.last.term);
-      const header = { ...label, ...hardState, snapshot: { ...snapshot, members: [...snapshot.members] }, last: { index, term } };
-      const obsolete = before && [
-        ...indexes(before.snapshot.index, Math.min(snapshot.index, before.last.index)),
-        ...indexes(index, before.last.index),
-      ];
+      const obsolete = before
+        ? [...indexes(before.snapshot.index, Math.min(snapshot.index, after, before.last.index)), ...indexes(after, before.last.index)]
+        : [];
+      const records = entries.map((entry) => encodeWire(entry));
+      const growth = lengthOf(records) - obsolete.reduce((sum, at) => sum + (sizes.get(at) ?? 0), 0);
+      const hasCalls = entries.some(({ body }) => body?.kind === 'calls');
+      if (hasCalls && growth > 0 && !(await this.quota.admit(this.usedBytes, growth))) return failure('storage', noRoom);
+      const header = {
+        ...label,
+        ...hardState,
+        snapshot: { ...snapshot, members: [...snapshot.members] },
+        last: { index, term },
+        bytes: (before?.bytes ?? 0) + growth,
+      };
+      this.#writingBytes += Math.max(0, growth);
       const written = await this.storage.write([
         ...(before?.history === label.history ? [] : [extra()]),
-        ...(obsolete ?? []).map((at) => deletion(this.#entryKey(app, at))),
-        ...entries.map((entry, i): WriteOp => ({ table: 'meta', key: this.#entryKey(app, after + 1 + i), value: encodeWire(entry) })),
-        { table: 'meta', key: this.#headerKey(app), value: encodeWire(header) },
+        ...obsolete.filter((at) => at <= after || at > index).map((at) => deletion(this.#entryKey(id, at))),
+        ...records.map((value, i): WriteOp => ({ table: 'meta', key: this.#entryKey(id, after + 1 + i), value })),
+        { table: 'meta', key: this.#headerKey(id), value: encodeWire(header) },
       ]);
-      if (written.ok) this.headers.set(app, header);
+      this.#writingBytes -= Math.max(0, growth);
+      if (!written.ok) return written;
+      for (const at of obsolete) sizes.delete(at);
+      for (const [i, { length }] of records.entries()) sizes.set(after + 1 + i, length);
+      this.#sizes.set(id, sizes);
+      this.headers.set(id, header);
       return written;
     });
   }
 
-  discard(app: AppId): Promise<Outcome<void>> {
-    return this.#inOrder(app, async () => {
-      const keys = await this.storage.keys('meta', this.#entryKey(app, ''));
-      const written = keys.ok ? await this.storage.write([this.#headerKey(app), ...keys.value].map(deletion)) : keys;
-      if (written.ok) this.headers.delete(app);
+  discard(label: LogLabel): Promise<Outcome<void>> {
+    return this.#inOrder(label, async (id) => {
+      const keys = await this.storage.keys('meta', this.#entryKey(id, ''));
+      const written = keys.ok ? await this.storage.write([this.#headerKey(id), ...keys.value].map(deletion)) : keys;
+      if (written.ok) for (const kept of [this.headers, this.#sizes]) kept.delete(id);
       return written;
     });
   }
 
-  isBusy(app: AppId): boolean {
-    return this.#tails.has(app);
+  isBusy(label: LogLabel): boolean {
+    return this.#tails.has(logIdOf(label));
   }
 
-  #inOrder<T>(app: AppId, operation: () => Promise<T>): Promise<T> {
-    const result: Promise<T> = (this.#tails.get(app) ?? Promise.resolve()).then(operation).finally(() => {
-      if (this.#tails.get(app) === result) this.#tails.delete(app);
-    });
-    this.#tails.set(app, result);
+  #inOrder<T>(label: LogLabel, operation: (id: LogId) => Promise<T>): Promise<T> {
+    const id = logIdOf(label);
+    const result: Promise<T> = (this.#tails.get(id) ?? Promise.resolve())
+      .then(() => operation(id))
+      .finally(() => {
+        if (this.#tails.get(id) === result) this.#tails.delete(id);
+      });
+    this.#tails.set(id, result);
     return result;
   }
 
-  #headerKey(app: AppId): string {
-    return `raft/${this.scope}/header/${app}`;
+  #headerKey(id: LogId): string {
+    return `raft/${this.scope}/header/${id}`;
   }
 
-  #entryKey(app: AppId, index: number | ''): string {
-    return `raft/${this.scope}/entry/${app}/${index}`;
+  #entryKey(id: LogId, index: number | ''): string {
+    return `raft/${this.scope}/entry/${id}/${index}`;
   }
 }
 

@@ -70,6 +70,12 @@ export class AppObjects {
     return this.#references.has(id) ? this.#references.get(id) : (await this.envelope(id)).reference;
   }
 
+  /** Whether `id` is one of `snapshots` or the state of one, or may be. */
+  async isPartOf(id: ObjectId, snapshots: readonly (ObjectId | null)[]): Promise<boolean> {
+    const references = await Promise.all(snapshots.map((snapshot) => this.referenceIn(snapshot))).catch(() => undefined);
+    return references === undefined || snapshots.includes(id) || references.some((reference) => reference?.object === id);
+  }
+
   /** Keeps whole copies in this store. @throws FaultError */
   async retain(files: readonly ObjectId[], snapshot: ObjectId | null): Promise<void> {
     const copy = async (id: ObjectId | null | undefined) =>

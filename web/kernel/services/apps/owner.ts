@@ -7,11 +7,13 @@ import {
   appManifestBytesMax,
   certifiedNoncePrefix,
   revisionStatement,
+  successorOf,
   type AppId,
   type AppManifest,
   type History,
   type Revision,
 } from '../../protocol/app.ts';
+import type { RequestOf } from '../../protocol/contract.ts';
 import { appsContract, type AppChange } from '../../protocol/contracts/apps.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
@@ -60,33 +62,38 @@ export class Owner {
     return answers.some((answer) => !answer.ok && answer.fault.code === 'malformed') ? draft(1) : latest;
   }
 
-  /** With `fromSnapshot` it also goes on where no log can be reached. */
-  async restart(id: AppId, fromSnapshot: boolean): Promise<void> {
+  /** With `fromSnapshot` it also goes on where no log can be reached. With `history` it goes back to a log that a restart has fenced off. */
+  async restart(id: AppId, { fromSnapshot, history }: Omit<RequestOf<typeof appsContract, 'apps', 'replace'>, 'app'>): Promise<void> {
     const { context, registry } = this;
     const { clock } = context.platform;
     await context.ask(membershipContract, 'members', 'lookup', {});
     const known = await this.#own(id);
-    let survey = await surveyLogs(context, registry, known);
+    if (history !== undefined && history > known.signed.history.number)
+      throw new FaultError('not-found', `The app has no history ${history}: its latest is ${known.signed.history.number}.`);
+    let survey = await surveyLogs(context, registry, known, history);
     // Tabs that have just opened need a moment to be found, and a majority to elect a leader.
     const isUndecided = () => survey.found === 'nothing' || (survey.found === 'log' && survey.isMajority);
     for (const until = clock.now() + surveyMs; isUndecided() && clock.now() < until;) {
       await this.#pause();
-      survey = await surveyLogs(context, registry, known);
+      survey = await surveyLogs(context, registry, known, history);
     }
     const { signed, standing, revision } = registry.living(id);
     const number = signed.history.number + 1;
     if (survey.found === 'leader') return;
     if (survey.found === 'log') {
       const { peer, log } = survey;
-      const app = this.#spread(await this.#signed(signed.manifest, { number, members: [log.member], state: log.state }, revision));
+      const app = this.#spread(await this.#signed(signed.manifest, { number, members: [successorOf(log)], state: log.state }, revision));
       for (const until = clock.now() + findMembersMs; registry.living(id).standing === null; await this.#pause()) {
-        if (clock.now() > until) throw new FaultError('unreachable', 'The tab with the latest log has stopped answering. Try again.');
+        if (clock.now() > until)
+          throw new FaultError('unreachable', `The tab with the best log has stopped answering. Try again, with history ${log.history}.`);
         registry.tell(app, [peer]);
         await registry.pull(id, peer);
       }
       return;
     }
-    if (survey.found === 'nothing' && !fromSnapshot) throw new FaultError('unreachable', noLog);
+    if (history !== undefined) throw new FaultError('unreachable', `Nobody who has a log of history ${history} is online.`);
+    if (survey.found === 'nothing' && fromSnapshot !== true)
+      throw new FaultError('unreachable', noLog + (survey.earlier === undefined ? '' : ` Or go back to history ${survey.earlier}.`));
     const state = standing?.state ?? signed.history.state;
     if (survey.found === 'nothing' && standing === null && state === null) throw new FaultError('unreachable', noSnapshot);
     await this.#begin(() => this.#signed(signed.manifest, { number, members: [], state }, revision));
@@ -189,7 +196,7 @@ export class Owner {
     }
     throw new FaultError(
       'unreachable',
-      'Nobody here can keep the app now. It needs at least one person who donates, in an up-to-date tab.',
+      'Nobody here can keep the app now. It needs at least one person who donates, in an up-to-date tab with storage to spare.',
     );
   }
 

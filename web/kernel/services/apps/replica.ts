@@ -7,12 +7,14 @@
 import { equalBytes, hexOf } from '../../lib/bytes.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
+import { lengthOf } from '../../lib/pieces.ts';
 import type { Calls, CallsTurn, Moment, Revision, Turn } from '../../protocol/app.ts';
 import type { UsageLine } from '../../protocol/usage.ts';
 import { whyNotAllowed } from './access.ts';
-import { emptyStateWarning, HiddenStateCheck, isWorthRetaining, type Captured, type Replaced } from './hidden-state.ts';
+import { capture, emptyStateWarning, HiddenStateCheck, isWorthRetaining, type Replaced } from './hidden-state.ts';
 import { Instance, runsAlike, type Answers } from './instance.ts';
 import { manifestIn, revisionOf, type KnownApp } from './known.ts';
+import { uncommittedBytesMax } from './log-quota.ts';
 import type { AppLog } from './log-store.ts';
 import type { Entry, MemberId, RaftMessage } from './raft-types.ts';
 import { Raft, type RaftDeps } from './raft.ts';
@@ -37,6 +39,8 @@ export type AppMessage = RaftMessage<Turn, ObjectId | null>;
 export interface ReplicaNeeds extends SnapshotDeps, Pick<RaftDeps<Turn, ObjectId | null>, 'self' | 'persist' | 'send' | 'changed'> {
   /** The latest that this tab has heard of the app. */
   app(): KnownApp;
+  /** Whether the members can store more calls. */
+  hasRoom(): boolean;
   /** The leader is saving its state at the entry `index`. Resolves with whether a replica differs, and so waits for that snapshot. */
   compareReplicas(index: number, hash: Promise<string | undefined>): Promise<boolean>;
 }
@@ -231,6 +235,10 @@ export class Replica {
     return { snapshot: this.raft.snapshot.state, turns: this.#turnsUpTo(index) };
   }
 
+  #uncommittedBytes(): number {
+    return this.raft.uncommitted.reduce((sum, { body }) => sum + (body?.kind === 'calls' ? lengthOf(body.calls.calls) : 0), 0);
+  }
+
   #now(): number {
     return this.needs.platform.clock.now();
   }
@@ -320,8 +328,8 @@ export class Replica {
     const { manifest, revision } = this.needs.app();
     if (revision !== undefined && revisionOf(manifest) > revisionOf(instance.app.manifest)) return this.#adopt(instance, revision);
     if (this.#revisions.length > 0) return this.#leadRevision(instance, this.#revisions.shift()!);
-    if (this.saves.isDue) return this.#save(instance);
-    return this.#calls.length > 0 ? this.#leadCalls(instance) : undefined;
+    if (this.saves.isDue(!this.needs.hasRoom())) return this.#save(instance);
+    return this.#calls.length > 0 && this.#uncommittedBytes() < uncommittedBytesMax ? this.#leadCalls(instance) : undefined;
   }
 
   async #start(): Promise<void> {
@@ -372,17 +380,22 @@ export class Replica {
   /** The waiting calls that have to be done, at most one batch of each caller. Replies to those that do not. */
   #take({ answered, app }: Instance): QueuedCalls[] {
     const taken = new Map<PeerId, QueuedCalls>();
+    let bytes = this.#uncommittedBytes();
     for (const queued of this.#calls.splice(0)) {
       const { calls, credential, reply } = queued;
       const last = answered.get(calls.caller);
       const refusal = whyNotAllowed(app.manifest, calls.identity, credential);
-      if (taken.has(calls.caller) || taken.size >= turnsTogetherMax) this.#calls.push(queued);
+      if (taken.has(calls.caller) || taken.size >= turnsTogetherMax || bytes >= uncommittedBytesMax) this.#calls.push(queued);
       else if (last !== undefined && calls.number <= last.number)
         this.#whenCommitted(() => reply(calls.number === last.number ? last.answers : undefined));
       else if (refusal !== undefined) reply(new FaultError('refused', refusal));
       else if (this.saves.isFull(calls.identity === app.manifest.owner))
         reply(this.saves.problem === '' ? undefined : new FaultError('refused', `The app's log is full. ${this.saves.problem}`));
-      else taken.set(calls.caller, queued);
+      else if (!this.needs.hasRoom()) reply(undefined);
+      else {
+        taken.set(calls.caller, queued);
+        bytes += lengthOf(calls.calls);
+      }
     }
     return [...taken.values()];
   }
@@ -454,7 +467,7 @@ export class Replica {
         const { app, saved, variables } = captured;
         if (this.#instance !== instance) return undefined;
         await this.#hiddenState.run(captured, log);
-        if (this.saves.mayPostpone && isWorthRetaining(variables, log) && !(await diverges))
+        if (this.saves.mayPostpone && this.needs.hasRoom() && isWorthRetaining(variables, log) && !(await diverges))
           return { postponed: true, warning: variables === 'changed-only' ? emptyStateWarning : '' };
         const object = await this.#snapshots.store(app, { ...saved, usage }, hash, raft);
         if (this.#instance !== instance) return undefined;
@@ -467,12 +480,6 @@ export class Replica {
     await capturing.catch((error: unknown) => error instanceof StageLost && this.#drop());
   }
 }
-
-const capture = async (instance: Instance): Promise<Captured> => ({
-  app: instance.app,
-  saved: await instance.save(),
-  variables: await instance.variables(),
-});
 
 const changesState = (turn: Turn | null): turn is Exclude<Turn, { kind: 'saved' }> => turn !== null && turn.kind !== 'saved';
 

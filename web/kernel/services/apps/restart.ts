@@ -12,14 +12,16 @@ export type Survey =
   | { readonly found: 'log'; readonly peer: PeerId; readonly log: LogStatus; readonly isMajority: boolean }
   /** It was last kept by a release without logs on disk, so its snapshot is all there is. */
   | { readonly found: 'snapshot' }
-  | { readonly found: 'nothing' };
+  /** `earlier`: the latest history of which a fenced log is online. */
+  | { readonly found: 'nothing'; readonly earlier: number | undefined };
 
-export async function surveyLogs(context: AppsContext, registry: Registry, app: KnownApp): Promise<Survey> {
+/** Looks for logs of `history`, by default the current one. */
+export async function surveyLogs(context: AppsContext, registry: Registry, app: KnownApp, history: number | undefined): Promise<Survey> {
   const { id } = app;
   const peers = new Set([context.self.peer, ...registry.people.map(({ peer }) => peer), ...(await registry.distantPeers(id))]);
   const replies = await Promise.all(
     [...peers].map(async (peer) => {
-      const reply = await context.ask(appsContract, 'log', 'query', { app: id }, { peer });
+      const reply = await context.ask(appsContract, 'log', 'query', { app: id, ...(history && { history }) }, { peer });
       const isOlderMember = !reply.ok && reply.fault.code === 'unknown-uri' && membersOf(app).includes(peer);
       const { log, legacy } = reply.ok ? reply.value.body : { log: null, legacy: isOlderMember };
       const isClaim = log !== null || legacy;
@@ -28,19 +30,22 @@ export async function surveyLogs(context: AppsContext, registry: Registry, app: 
       return { peer, log, legacy };
     }),
   );
-  // Without certificates, a log of the current history counts only from those known as members.
   const latest = registry.get(id) ?? app;
+  const { number } = latest.signed.history;
+  // Without certificates, a log of the current history counts only from those known as members.
   const logs = replies
     .flatMap(({ peer, log }) =>
-      log !== null && (isCertified(app) || isMember(app, peer) || isMember(latest, peer) || log.history < latest.signed.history.number)
-        ? [{ peer, log }]
-        : [],
+      log !== null && (isCertified(app) || isMember(app, peer) || isMember(latest, peer) || log.history < number) ? [{ peer, log }] : [],
     )
     .toSorted((a, b) => b.log.history - a.log.history || comparePositions(b.log.last, a.log.last));
-  const [best] = logs;
-  if (best === undefined) return { found: replies.some(({ legacy }) => legacy) ? 'snapshot' : 'nothing' };
-  const current = logs.filter(({ log }) => log.history === latest.signed.history.number);
-  if (current.some(({ log }) => log.leads)) return { found: 'leader' };
-  const voters = current.filter(({ log }) => best.log.members.includes(log.member));
+  // Going back to an earlier history gives up the later ones, so only the owner can decide that.
+  const candidates = logs.filter(({ log }) => log.history === (history ?? number));
+  const [best] = candidates;
+  if (best === undefined) {
+    const isLegacy = history === undefined && logs.length === 0 && replies.some(({ legacy }) => legacy);
+    return isLegacy ? { found: 'snapshot' } : { found: 'nothing', earlier: logs[0]?.log.history };
+  }
+  if (candidates.some(({ log }) => log.leads)) return { found: 'leader' };
+  const voters = candidates.filter(({ log }) => best.log.members.includes(log.member));
   return { found: 'log', ...best, isMajority: voters.length * 2 > best.log.members.length };
 }

@@ -9,9 +9,9 @@ test('a postponed snapshot lets the app sleep, and is due at once before the log
   const plan = new SavePlan(new VirtualClock());
   plan.committed(turnOf(5));
   plan.begin()({ postponed: true, warning: '' });
-  expect([plan.isPending, plan.isDue]).toEqual([false, false]);
+  expect([plan.isPending, plan.isDue(false)]).toEqual([false, false]);
   plan.committed(turnOf(20));
-  expect([plan.isPending, plan.isDue, plan.mayPostpone]).toEqual([true, false, true]);
+  expect([plan.isPending, plan.isDue(false), plan.mayPostpone]).toEqual([true, false, true]);
   plan.committed(turnOf(10));
-  expect([plan.isDue, plan.mayPostpone, plan.isFull(false)]).toEqual([true, false, false]);
+  expect([plan.isDue(false), plan.mayPostpone, plan.isFull(false)]).toEqual([true, false, false]);
 });

@@ -42,9 +42,10 @@ export class SavePlan {
     return this.#bytes > (forOwner ? ownerLogBytesMax : logBytesMax);
   }
 
-  get isDue(): boolean {
+  /** `needsRoom`: the log may not grow. */
+  isDue(needsRoom: boolean): boolean {
     const isOverdue = this.#isPostponed && !this.mayPostpone;
-    return isOverdue || this.clock.now() >= Math.max(this.#dueAt, this.#notBefore);
+    return isOverdue || this.clock.now() >= Math.max(needsRoom && this.#bytes > 0 ? 0 : this.#dueAt, this.#notBefore);
   }
 
   committed(turn: Turn | null): void {

@@ -3,7 +3,7 @@
 //   owner.ts    signs the app, names its first members, changes it
 //   keeper.ts   is a member: replica.ts applies the replicated log (raft.ts) to a running instance (instance.ts)
 //   caller.ts   sends calls to whoever leads, as registry.ts has heard
-import type { PeerId } from '../../lib/ids.ts';
+import type { ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { lengthOf } from '../../lib/pieces.ts';
 import type { Cancel } from '../../platform.ts';
@@ -71,7 +71,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       if (history.members.includes(self.peer)) keepers.join(app, false);
     } else {
       const replaced = replacedState(before.standing, app.standing);
-      if (replaced !== null && mayDropState(app.id, app.source)) objects.drop(app.id, replaced);
+      if (replaced !== null) void dropState(app, replaced, app.source);
     }
     // Members in other groups count as gone until they have been asked.
     const hasNewMembers = app.standing !== null && membersOf(app).join() !== (before && membersOf(before).join());
@@ -126,9 +126,11 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   const keepers: Keepers = new Keepers({ context, platform, registry, objects, cores, whyDenied, hindrance, storeNodes }, rules, changed);
   const kept = keepers.running;
 
-  /** A store with a log gives up a snapshot only on the word of the leader that it follows. */
-  const mayDropState = (id: AppId, source: PeerId | undefined) =>
-    keepers.status(id) === null || (source !== undefined && source === kept.get(id)?.primary);
+  /** A store with a log gives up a snapshot only on the word of the leader that it follows. What an earlier history needs stays. */
+  const dropState = async ({ id, signed }: KnownApp, state: ObjectId, source: PeerId | undefined) => {
+    if (keepers.hasCurrentLog(id) && (source === undefined || source !== kept.get(id)?.primary)) return;
+    if (!(await objects.isPartOf(state, [signed.history.state, ...keepers.fencedSnapshots(id)]))) objects.drop(id, state);
+  };
 
   /** @throws FaultError unless the caller leads an app that this tab keeps */
   const keptForPrimary = (id: AppId, { from }: Call): Keeper => {
@@ -172,13 +174,13 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       apps: {
         create: async ({ manifest }) => ({ app: (await owner.host({ ...manifest, owner: self.identity })).id }),
         delete: ({ app }) => owner.end(app).then(() => ({})),
-        replace: ({ app, fromSnapshot = false }) => owner.restart(app, fromSnapshot).then(() => ({})),
+        replace: ({ app, ...options }) => owner.restart(app, options).then(() => ({})),
         query: async (told) => {
           const app = await opened(platform, { ...told, standing: null });
           await loaded;
           const isWelcome =
             (hindrance(app) ?? 'store') === 'store' && whyDenied(app) === undefined && app.manifest.network === self.network;
-          return { keeps: isWelcome && keepers.promise(app.id) };
+          return { keeps: isWelcome && (await keepers.promise(app.id)) };
         },
         update: (told, call) => registry.hear(told, call).then(() => ({})),
         get: ({ app }) => toldOf(registry.get(app) ?? registry.living(app)),
@@ -257,7 +259,8 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       },
       states: {
         delete: ({ app, state }, { from }) => {
-          if (registry.get(app)?.standing?.primary === from && mayDropState(app, from)) objects.drop(app, state);
+          const known = registry.get(app);
+          if (known?.standing?.primary === from) void dropState(known, state, from);
           return {};
         },
       },
@@ -317,11 +320,11 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
           kept.get(id)?.receive(from, message, sender, recipient);
           return {};
         },
-        query: async ({ app: id, member }, { from }) => {
+        query: async ({ app: id, member, history }, { from }) => {
           await loaded;
           if (member !== undefined) kept.get(id)?.greet(from, member);
           const app = registry.get(id);
-          return { log: keepers.status(id), legacy: app !== undefined && registry.legacy.includes(app) };
+          return { log: keepers.status(id, history), legacy: app !== undefined && registry.legacy.includes(app) };
         },
       },
     },

@@ -18,6 +18,8 @@ export interface Usage {
 
 export class Room {
   #usedBytes = 0;
+  /** The part of `#usedBytes` that is set aside for data outside the store. */
+  #reservedBytes = 0;
   #limitBytes = allowedBytesDefault;
   #hostBytes = Infinity;
   /** What the browser has really given, whatever it estimates. */
@@ -40,6 +42,18 @@ export class Room {
 
   took(bytes: number): void {
     this.#usedBytes += bytes;
+  }
+
+  /** Replaces the reservation, in which `usedBytes` count in any case. Returns how much of `wantedBytes` fits. */
+  async reserve(usedBytes: number, wantedBytes: number, makeRoom: (bytes: number) => Promise<unknown>): Promise<number> {
+    const available = () => Math.max(0, this.#allowed() - this.#usedBytes + this.#reservedBytes);
+    if (wantedBytes > available()) await makeRoom(wantedBytes - this.#reservedBytes);
+    const granted = Math.min(wantedBytes, available());
+    const change = Math.max(usedBytes, granted) - this.#reservedBytes;
+    this.#reservedBytes += change;
+    this.#usedBytes += change;
+    if (change !== 0) this.changed();
+    return granted;
   }
 
   usage(): Usage {
@@ -85,7 +99,7 @@ export class Room {
 
   /** Everything is gone, for the reason in `message`. */
   empty(message: string): void {
-    this.#usedBytes = this.#hostBytes = 0;
+    this.#usedBytes = this.#reservedBytes = this.#hostBytes = 0;
     this.#lackedBytes = 0;
     this.#refusal = message;
   }

@@ -221,6 +221,12 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
           return { objects, next: null };
         },
       },
+      reservation: {
+        replace: async ({ usedBytes, wantedBytes }) => {
+          await loaded;
+          return { grantedBytes: await store.reserve(usedBytes, wantedBytes) };
+        },
+      },
       copies: {
         create: async ({ id, owner, groups = [], retain }) => {
           await loaded;

@@ -71,9 +71,9 @@ export class SliceStore {
     await this.sweep();
   }
 
-  limit(bytes: number): void {
-    this.#room.limit(bytes);
-  }
+  limit = (bytes: number): void => this.#room.limit(bytes);
+
+  reserve = (used: number, wanted: number): Promise<number> => this.#room.reserve(used, wanted, (bytes) => this.#makeRoom(bytes));
 
   usage(): Usage & { readonly objects: number } {
     return { ...this.#room.usage(), objects: this.#book.size };
