@@ -1,7 +1,7 @@
 // Audited jobs over whole kernels, through the public API.
 import { expect, test, vi } from 'vitest';
-import { auditReason } from '../kernel/lib/audit-reason.ts';
-import type { Scripted } from '../kernel/testing/scripted-sandbox.ts';
+import { auditReason, auditRunningReason } from '../kernel/lib/audit-reason.ts';
+import { scriptedSandbox, type Scripted } from '../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from './testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -21,6 +21,29 @@ test('results are pending, and the job says why, until the submitter has recompu
   await net.donate(submitter!);
   expect(await net.settle(job.results())).toMatchObject(tripled(1_000).map((value) => ({ value, checked: 'audited' })));
   expect(new Set(submitter!.started).size).toBe(74);
+});
+
+test('a long audit says whether it is running', async () => {
+  const net = await open(tripleIn(2_000));
+  const submitter = net.tabs[0]!;
+  const job = await net.map(20, audited);
+  await net.eventually(() => job.reason === auditReason);
+  await net.donate(submitter);
+  await net.eventually(() => job.reason === auditRunningReason, 20_000);
+  await net.settle(submitter.lull.donate(false));
+  await net.eventually(() => job.reason === auditReason, 20_000);
+});
+
+test('audits of several jobs do not start a sandbox for each item', async () => {
+  const net = await open(tripleIn(2));
+  const sandbox = scriptedSandbox(net.clock, (index) => ({ ms: 2, value: 3 * index }));
+  await net.kill([net.tabs[0]!]);
+  const submitter = await net.join('submitter', false, { sandbox });
+  const jobs = [await net.map(200, audited, submitter), await net.map(201, audited, submitter)];
+  await net.eventually(() => jobs.every(({ reason }) => reason === auditReason));
+  await net.donate(submitter);
+  expect(await net.settle(Promise.all(jobs.map(({ done }) => done)))).toEqual(['done', 'done']);
+  expect(sandbox.opened.length).toBeLessThanOrEqual(16);
 });
 
 test('while the submitter is away, others see that the job waits for its audit', async () => {

@@ -87,6 +87,7 @@ test('a long item goes on in its lanes when its donors change', async () => {
   for (const tab of [c, d, c, d]) await give(tab, 10_000);
   expect(job.state).toBe('done');
   expect(await net.settle(job.results())).toMatchObject([{ value: chained(work), checked: 'agreed' }]);
+  expect((await net.settle(job.overview())).checks?.price).toBeCloseTo(2);
 });
 
 test('each donor of a lane is credited with its own time', async () => {

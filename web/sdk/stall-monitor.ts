@@ -1,5 +1,6 @@
 // Gives a stalled job its reason. Only the donors know why they do not run it, so the groups that it depends on are asked.
 import { GroupCaller } from '../kernel/group-caller.ts';
+import { auditReason, auditRunningReason } from '../kernel/lib/audit-reason.ts';
 import type { GroupId, JobId } from '../kernel/lib/ids.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
@@ -19,7 +20,8 @@ const recentEventsMax = 100;
 const silent: ExclusionCode = 'silent';
 
 const decidedOf = ({ committed, failed }: JobSummary) => committed + failed;
-const hasWork = (job: JobSummary) => (job.state === 'queued' || job.state === 'running') && decidedOf(job) < job.items;
+const hasWork = (job: JobSummary) =>
+  (job.state === 'queued' || job.state === 'running') && (decidedOf(job) < job.items || job.reason === auditReason);
 
 interface Stall {
   readonly decided: number;
@@ -41,6 +43,7 @@ export class StallMonitor {
   explain(job: JobSummary): JobSummary {
     const stall = this.#stalls.get(job.id);
     if (stall?.decided !== decidedOf(job) || !hasWork(job)) return job;
+    if (job.reason === auditReason) return stall.reason === auditRunningReason ? { ...job, reason: stall.reason } : job;
     return job.reason === '' || stall.reason === noStorageReason ? { ...job, reason: stall.reason } : job;
   }
 
@@ -55,11 +58,18 @@ export class StallMonitor {
     if (next === undefined || this.#isProbing || now < Math.max(this.#nextProbeAt, next.stall.probeAt)) return;
     this.#nextProbeAt = next.stall.probeAt = now + probeEveryMs;
     this.#isProbing = true;
-    const reason = await probe(this.bus(), next.job).finally(() => (this.#isProbing = false));
+    const ask = next.job.reason === auditReason ? probeAudit : probe;
+    const reason = await ask(this.bus(), next.job).finally(() => (this.#isProbing = false));
     if (reason === next.stall.reason) return;
     next.stall.reason = reason;
     this.onChange();
   }
+}
+
+async function probeAudit(bus: Bus, { id: job, manifest }: JobSummary): Promise<string> {
+  const reply = await bus.ask(schedulerContract, 'standings', 'query', { job }, { timeoutMs: probeTimeoutMs });
+  const own = reply.ok ? reply.value.body.members.filter(({ identity }) => identity === manifest.submitter) : [];
+  return own.some(({ standing }) => (standing?.runs.length ?? 0) > 0) ? auditRunningReason : '';
 }
 
 async function probe(bus: Bus, job: JobSummary): Promise<string> {

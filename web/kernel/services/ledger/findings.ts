@@ -32,13 +32,13 @@ function differsInLastDigits(part: Part): boolean {
 
 /** A part that nobody has computed from its beginning is left out: the ledger does not know how long it takes. */
 function timesOf(part: Part): { readonly once: number; readonly spent: number } {
-  const { answers, sampled, verdict } = part;
-  if (verdict === undefined || answers.size === 0) return { once: 0, spent: 0 };
+  const { answers, relayed, sampled, verdict } = part;
+  const timed = [...(answers.size > 0 ? answers : relayed).values()];
+  if (verdict === undefined || timed.length === 0) return { once: 0, spent: 0 };
   const events = [...allAnswers(part).map(({ event }) => event), ...(sampled?.repeated ?? [])];
-  return {
-    once: sum([...answers.values()].map(({ event }) => event.body.tookMs)) / answers.size,
-    spent: sum(events.map(({ body }) => body.tookMs)),
-  };
+  const once = sum(timed.map(({ event }) => event.body.tookMs)) / timed.length;
+  // The answer of a shared lane has only its last stretch's time, but stands for a whole computation.
+  return { once, spent: sum(events.map(({ body }) => body.tookMs)) + relayed.size * once };
 }
 
 const sum = (amounts: readonly number[]): number => amounts.reduce((total, amount) => total + amount, 0);

@@ -8,6 +8,9 @@ import { acceptedSpansMax, failedRangesMax, type AuditState, type EventBody } fr
 import { wrongMaxOf, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
+const batchMs = 1_000;
+const batchItemsMax = 256;
+
 export interface Sample {
   /** The results under audit, fixed before the draw. Only these very events are accepted, so none can be replaced afterwards. */
   readonly pending: readonly DecidedSpan[];
@@ -31,6 +34,12 @@ export function drawFrom(pending: readonly DecidedSpan[], manifest: JobManifest,
     return { item: pending[at]!.range[0] + place - skipped, span: pending[at]! };
   });
   return { pending, drawn, before };
+}
+
+/** Short items share a run: between the runs of several jobs, a sandbox has to be started anew. There is a batch for each of `workers`. */
+export function batchesOf(drawn: Sample['drawn'], workers: number): Sample['drawn'][] {
+  const itemMs = drawn.reduce((sum, { span }) => sum + span.tookMs / countItems([span.range]), 0) / drawn.length;
+  return chunks(drawn, Math.max(1, Math.min(batchItemsMax, Math.ceil(drawn.length / workers), Math.floor(batchMs / (itemMs || 1)))));
 }
 
 /** Whether every pending item is recomputed, so that nothing is left to chance. */

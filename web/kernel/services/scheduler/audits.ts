@@ -1,10 +1,11 @@
 // Audits this identity's own jobs (rule 17): recomputes a sample of the donors' results, then accepts them all or voids some.
 import { backOffMs } from '../../lib/back-off.ts';
-import { concatBytes, equalBytes } from '../../lib/bytes.ts';
+import { concatBytes, hexOf } from '../../lib/bytes.ts';
 import type { IdentityId, JobId, ObjectId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { slicePacked } from '../../lib/packed.ts';
 import { announcedIn } from '../../lib/packed-hash.ts';
+import { intersect, union } from '../../lib/range-list.ts';
 import { decodeResultBlob, type ResultBlob } from '../../lib/result-blob.ts';
 import { rounded } from '../../lib/rounded.ts';
 import { bufferBytesMax, slowLineMsMax } from '../../limits.ts';
@@ -14,7 +15,7 @@ import type { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { checkingOf, type JobManifest } from '../../protocol/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
-import { authorsOf, conclude, drawFrom, isExhaustive, sampleSizeOf, type Mismatch, type Sample } from './audit-plan.ts';
+import { authorsOf, batchesOf, conclude, drawFrom, isExhaustive, sampleSizeOf, type Mismatch, type Sample } from './audit-plan.ts';
 import type { CheckRuns } from './check-runs.ts';
 import type { Committer } from './committer.ts';
 
@@ -32,6 +33,15 @@ interface Progress {
   readonly sample: Sample;
   readonly verdicts: Map<number, Mismatch | 'match'>;
   readonly unreadableSince: Map<number, number>;
+}
+
+/** The hash of what is compared of an item's result; null if the item failed. */
+type Value = string | null;
+
+interface Claimed {
+  readonly item: number;
+  readonly by: IdentityId;
+  readonly value: Value;
 }
 
 interface Audit {
@@ -87,12 +97,12 @@ export class Audits {
   /** @throws FaultError if it has to be continued later */
   async #complete(job: JobSummary, progress: Progress): Promise<void> {
     const { sample, verdicts } = progress;
-    const queue = sample.drawn.filter(({ item }) => !verdicts.has(item)).values();
+    const queue = batchesOf(
+      sample.drawn.filter(({ item }) => !verdicts.has(item)),
+      concurrency,
+    ).values();
     const work = async () => {
-      for (const { item, span } of queue) {
-        const verdict = await this.#check(job, item, span, progress);
-        if (verdict !== undefined) verdicts.set(item, verdict);
-      }
+      for (const batch of queue) await this.#check(job, batch, progress);
     };
     await Promise.all(Array.from({ length: concurrency }, work));
     if (verdicts.size < sample.drawn.length) throw new FaultError('unreachable', 'Some of the sample is still unchecked.');
@@ -102,34 +112,57 @@ export class Audits {
       if ((await this.committer.announce(job.id, body)) === undefined) throw new FaultError('storage', 'The audit could not be recorded.');
   }
 
-  /** Undefined if that cannot be told now. */
-  async #check(job: JobSummary, item: number, span: DecidedSpan, progress: Progress): Promise<Mismatch | 'match' | undefined> {
-    const { manifest } = job;
-    const [part] = (await this.#partsOf(job.id, span, [item, item + 1])) ?? [];
-    const mismatch = { item, by: part?.by };
-    const bytes = part && (await this.#fetch(part.result));
-    if (part === undefined || bytes === undefined) {
-      const now = this.context.platform.clock.now();
-      if (!progress.unreadableSince.has(item)) progress.unreadableSince.set(item, now);
-      return now - progress.unreadableSince.get(item)! >= unreadableMs ? mismatch : undefined;
-    }
-    const theirs = decodeResultBlob(bytes);
-    if (theirs === undefined || !isReadable(theirs, part) || part.outcome !== span.outcome) return mismatch;
-    const claimed = part.outcome === 'failed' ? null : valueIn(manifest, theirs, item);
-    const first = await this.#recompute(job, item);
-    if (first === undefined || isSame(first, claimed)) return first === undefined ? undefined : 'match';
+  /** Records the verdicts that can be told now. */
+  async #check(job: JobSummary, batch: Sample['drawn'], progress: Progress): Promise<void> {
+    const claims = await this.#claimsOf(job, batch, progress);
+    const first = await this.#recompute(job, claims);
+    const differing = claims.filter(({ item, value }) => first.has(item) && first.get(item) !== value);
     // This machine may have flaked. If it disagrees with itself and with the donor, the sample fails, but not through the donor's fault.
-    const second = await this.#recompute(job, item);
-    if (second === undefined || isSame(second, claimed)) return second === undefined ? undefined : 'match';
-    return isSame(first, second) ? mismatch : { item, by: undefined };
+    const second = await this.#recompute(job, differing);
+    for (const { item, by, value } of claims) {
+      const own = [first.get(item), second.get(item)];
+      if (own.includes(value)) progress.verdicts.set(item, 'match');
+      else if (second.has(item)) progress.verdicts.set(item, { item, by: own[0] === own[1] ? by : undefined });
+    }
   }
 
-  /** Undefined if the run was interrupted. */
-  async #recompute(job: JobSummary, item: number): Promise<Value | undefined> {
-    const { ended, runs } = await this.runs.run(job, [item, item + 1]);
-    const [run] = runs;
-    if (ended !== 'finished' || run === undefined) return undefined;
-    return run.failed.length > 0 ? null : valueIn(job.manifest, decodeResultBlob(run.bytes)!, item);
+  /** What donors have said of these items. A result that is invalid, or withheld for too long, gets its verdict instead. */
+  async #claimsOf(job: JobSummary, batch: Sample['drawn'], { verdicts, unreadableSince }: Progress): Promise<Claimed[]> {
+    const claims: Claimed[] = [];
+    let last: { readonly result: ObjectId; readonly bytes: Uint8Array | undefined } | undefined;
+    for (const { item, span } of batch) {
+      const [part] = (await this.#partsOf(job.id, span, [item, item + 1])) ?? [];
+      if (part !== undefined && part.result !== last?.result) last = { result: part.result, bytes: await this.#fetch(part.result) };
+      if (part === undefined || last?.bytes === undefined) {
+        const now = this.context.platform.clock.now();
+        if (!unreadableSince.has(item)) unreadableSince.set(item, now);
+        if (now - unreadableSince.get(item)! >= unreadableMs) verdicts.set(item, { item, by: part?.by });
+        continue;
+      }
+      const { by, outcome } = part;
+      const blob = decodeResultBlob(last.bytes);
+      if (blob === undefined || !isReadable(blob, part) || outcome !== span.outcome) verdicts.set(item, { item, by });
+      else claims.push({ item, by, value: outcome === 'failed' ? null : await this.#valueIn(job.manifest, blob, item) });
+    }
+    return claims;
+  }
+
+  /** Lacks the items that an interrupted run did not reach. */
+  async #recompute(job: JobSummary, claims: readonly Claimed[]): Promise<Map<number, Value>> {
+    const values = new Map<number, Value>();
+    const ranges = union(claims.map(({ item }): Range => [item, item + 1]));
+    for (const { range, failed, bytes } of ranges.length === 0 ? [] : (await this.runs.run(job, ranges)).runs) {
+      const blob = decodeResultBlob(bytes)!;
+      for (let item = range[0]; item < range[1]; item++)
+        values.set(item, intersect(failed, [[item, item + 1]]).length > 0 ? null : await this.#valueIn(job.manifest, blob, item));
+    }
+    return values;
+  }
+
+  async #valueIn(manifest: JobManifest, { values, first }: ResultBlob, item: number): Promise<Value> {
+    const { close } = checkingOf(manifest);
+    const value = slicePacked(values, item - first, item - first + 1);
+    return hexOf(await this.context.platform.digest.sha256((close === undefined ? value : rounded(value, close)).bytes));
   }
 
   /** The pending items of these authors, and those whose authors cannot be told. */
@@ -161,17 +194,6 @@ export class Audits {
     }
     return concatBytes(parts);
   }
-}
-
-/** What is compared of an item's result; null if the item failed. */
-type Value = Uint8Array | null;
-
-const isSame = (a: Value, b: Value): boolean => (a === null || b === null ? a === b : equalBytes(a, b));
-
-function valueIn(manifest: JobManifest, { values, first }: ResultBlob, item: number): Value {
-  const { close } = checkingOf(manifest);
-  const value = slicePacked(values, item - first, item - first + 1);
-  return (close === undefined ? value : rounded(value, close)).bytes;
 }
 
 function isDue({ manifest, audit, committed, failed, items, open, partial }: JobSummary): boolean {

@@ -33,7 +33,7 @@ export class CheckRuns {
   ) {}
 
   /** Without a `check` the items are simply computed. */
-  async run(job: JobSummary, [first, end]: Range, check?: Check): Promise<CheckOutcome> {
+  async run(job: JobSummary, ranges: readonly Range[], check?: Check): Promise<CheckOutcome> {
     if (!this.host.mayRun(job.id)) return { ended: 'stopped', message: '', runs: [] };
     const record = recordId(hexOf(this.context.platform.random.bytes(32)));
     this.#running.set(record, job.id);
@@ -41,7 +41,7 @@ export class CheckRuns {
       executorContract,
       'runs',
       'submit',
-      { job: job.id, record, ranges: [[first, end]], ...(check && { check }) },
+      { job: job.id, record, ranges: ranges.map(([first, end]): [number, number] => [first, end]), ...(check && { check }) },
       { timeoutMs: runTimeoutMs },
     );
     this.#running.delete(record);

@@ -111,7 +111,7 @@ export class Resumption implements StatePolicy {
     const to = ends[place];
     if (to === undefined) return false;
     const from = trail[trail.indexOf(to) - 1];
-    const outcome = await this.runs.run(this.job, [item, item + 1], {
+    const outcome = await this.runs.run(this.job, [[item, item + 1]], {
       kind: 'interval',
       from: from ? objectsOf(from) : [],
       to: objectsOf(to),

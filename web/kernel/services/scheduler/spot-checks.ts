@@ -113,14 +113,14 @@ export class SpotChecks {
   }
 
   async #compute(job: JobSummary, part: RoundPiece): Promise<boolean> {
-    const { ended, runs } = await this.runs.run(job, part.range);
+    const { ended, runs } = await this.runs.run(job, [part.range]);
     if (ended !== 'finished') return false;
     for (const run of runs) if (!(await this.committer.commit(job.id, job.manifest, null, run, [part]))) return false;
     return true;
   }
 
   async #recompute(job: JobSummary, { part, range, round }: ClosingCheck): Promise<boolean> {
-    const { ended, runs } = await this.runs.run(job, range);
+    const { ended, runs } = await this.runs.run(job, [range]);
     const [answer] = ended === 'finished' && runs[0] ? await this.committer.answersOf(job.manifest, runs[0], [{ range, round }]) : [];
     if (answer === undefined) return false;
     const { failed, resultHash, near } = answer;
@@ -136,7 +136,7 @@ export class SpotChecks {
   }
 
   async #compare(job: JobSummary, { own, other, ...part }: Comparison): Promise<boolean> {
-    const outcome = await this.runs.run(job, part.range, { kind: 'comparison', own, other });
+    const outcome = await this.runs.run(job, [part.range], { kind: 'comparison', own, other });
     if (outcome.ended !== 'finished' && outcome.ended !== 'unloadable') return false;
     const { same, problem } = outcome.ended === 'finished' ? verdictOf(outcome) : { same: false, problem: outcome.message };
     const body = {
