@@ -4,21 +4,34 @@ import { decode, ExtData } from '@msgpack/msgpack';
 import { refusalOf } from '../../web/kernel/lib/unsendable.ts';
 import { decodeUnbounded, encodeValue } from '../../web/kernel/lib/value-codec.ts';
 import { appStateBytesMax } from '../../web/kernel/protocol/app.ts';
+import { isBytes, overlapping, placementsOf, viewOn, type Bytes } from './overlapping-views.ts';
 
 /** Shared with the value codec's later types, whose first element names the kind. */
 const graphExtension = 7;
 const extensionHeads = [0xc7, 0xc8, 0xc9];
 /** Well within the encoder's limit. */
 const treeDepthMax = 64;
+/** A longer array is searched only for holes: listing its keys would take seconds. */
+const listedKeysMax = 1_000_000;
 
-type Kind = 'array' | 'object' | 'map' | 'set' | 'leaf';
+/** 'sparse': an array with holes or named properties. 'dictionary': an object without a prototype. 'view': bytes that overlap others. */
+type Kind = 'array' | 'sparse' | 'object' | 'dictionary' | 'map' | 'set' | 'view' | 'leaf';
 /** A child that is a list is the index of another node. */
 type Node = readonly [kind: Kind, children: readonly unknown[]];
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 const tagOf = (value: object) => Object.prototype.toString.call(value).slice(8, -1);
 const kinds: Readonly<Record<string, Kind>> = { Array: 'array', Object: 'object', Map: 'map', Set: 'set' };
-const kindOf = (value: object): Kind => kinds[tagOf(value)] ?? 'leaf';
+
+function kindOf(value: object): Kind {
+  const kind = kinds[tagOf(value)] ?? 'leaf';
+  if (kind === 'object') return Object.getPrototypeOf(value) === null ? 'dictionary' : kind;
+  if (kind !== 'array') return kind;
+  const { length } = value as unknown[];
+  if (length > listedKeysMax) return (value as unknown[]).findIndex((_, i) => !(i in value)) < 0 ? kind : 'sparse';
+  const keys = Object.keys(value);
+  return keys.length === length && (length === 0 || keys.at(-1) === String(length - 1)) ? kind : 'sparse';
+}
 
 const isUnsaveable = (value: unknown) =>
   typeof value === 'function' ||
@@ -29,7 +42,7 @@ function childrenOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'array') return value as unknown[];
   if (kind === 'set') return [...(value as Set<unknown>)];
   if (kind === 'leaf') return [];
-  const children: unknown[] = [];
+  const children: unknown[] = kind === 'sparse' ? ['length', (value as unknown[]).length] : [];
   if (kind === 'map') for (const [key, child] of value as Map<unknown, unknown>) children.push(key, child);
   else for (const key of Object.keys(value)) children.push(key, (value as Record<string, unknown>)[key]);
   return children;
@@ -51,13 +64,16 @@ export interface Inspection {
   readonly isTree: boolean;
   /** How many values were visited. */
   readonly count: number;
+  /** The typed arrays and buffers among them. */
+  readonly binary: readonly Bytes[];
 }
 
 /** `revives`: the app's own `restore` gives objects their classes back. */
 export function inspectState(state: unknown, revives: boolean): Inspection {
   const seen = new Set<object>();
   let [isTree, count, bytes] = [true, 0, 0];
-  const failed = (problem: string) => ({ problem, isTree, count });
+  const binary: Bytes[] = [];
+  const failed = (problem: string) => ({ problem, isTree, count, binary });
   for (let depth = 0, level: (readonly unknown[])[] = [[state]]; level.length > 0; depth++) {
     const next: typeof level = [];
     if (depth > treeDepthMax) isTree = false;
@@ -73,19 +89,26 @@ export function inspectState(state: unknown, revives: boolean): Inspection {
           const kind = kindOf(value);
           if (kind === 'object' && !revives && hasMethods(value))
             return failed(`an instance of the class ${value.constructor.name}, which would lose its methods`);
-          const refusal = kind === 'object' && Object.hasOwn(value, '__proto__') ? void (isTree = false) : refusalOf(value);
+          const needsGraph = kind === 'sparse' || kind === 'dictionary' || (kind === 'object' && Object.hasOwn(value, '__proto__'));
+          const refusal = needsGraph ? void (isTree = false) : refusalOf(value);
           if (refusal !== undefined) return failed(refusal);
           if (kind !== 'leaf') next.push(childrenOf(value, kind));
-          else if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) bytes += value.byteLength;
+          else if (isBytes(value)) bytes += binary[binary.push(value) - 1]!.byteLength;
         }
       }
     level = next;
   }
-  return { problem: bytes > appStateBytesMax ? `more than ${appStateBytesMax / 2 ** 20} MiB` : undefined, isTree, count };
+  return {
+    problem: bytes > appStateBytesMax ? `more than ${appStateBytesMax / 2 ** 20} MiB` : undefined,
+    isTree: isTree && overlapping(binary).length === 0,
+    count,
+    binary,
+  };
 }
 
 /** A value whose encoding `decodeState` turns into `state` again. With `asText`, what cannot be saved is replaced by its text. */
-export function flattened(state: unknown, asText = false): unknown {
+export function flattened(state: unknown, { binary }: Inspection, asText = false): unknown {
+  const placements = placementsOf(overlapping(binary));
   const indexes = new Map<object, number>([[[state], 0]]);
   const nodes: Node[] = [];
   const link = (child: unknown) => {
@@ -96,6 +119,11 @@ export function flattened(state: unknown, asText = false): unknown {
   };
   // The map grows while it is iterated.
   for (const value of indexes.keys()) {
+    const placement = placements.get(value);
+    if (placement !== undefined) {
+      nodes.push(['view', [link(placement.span), tagOf(value), placement.offset, (value as Bytes).byteLength]]);
+      continue;
+    }
     const kind = kindOf(value);
     // The empty list stands for undefined, which would become null in a list.
     nodes.push([
@@ -119,18 +147,33 @@ export function decodeState(bytes: Uint8Array, revives: boolean): unknown {
 }
 
 function unflattened(nodes: readonly Node[]): unknown {
-  const empty = { array: () => [], object: () => ({}), map: () => new Map(), set: () => new Set() };
-  const values = nodes.map(([kind, [leaf]]) => (kind === 'leaf' ? leaf : empty[kind]()));
+  const empty = {
+    array: () => [],
+    sparse: () => [],
+    object: () => ({}),
+    dictionary: (): unknown => Object.create(null),
+    map: () => new Map(),
+    set: () => new Set(),
+  };
+  const buffers = new Map<number, ArrayBuffer>();
+  const view = ([[span], type, offset, byteLength]: [[number], string, number, number]) => {
+    if (!buffers.has(span)) buffers.set(span, new Uint8Array(nodes[span]![1][0] as Uint8Array).buffer);
+    return viewOn(buffers.get(span)!, type, offset, byteLength);
+  };
+  const values = nodes.map(([kind, links]) =>
+    kind === 'leaf' ? links[0] : kind === 'view' ? view(links as Parameters<typeof view>[0]) : empty[kind](),
+  );
   for (const [index, [kind, links]] of nodes.entries()) {
-    if (kind === 'leaf') continue;
+    if (kind === 'leaf' || kind === 'view') continue;
     const value = values[index];
     const children = links.map((child) => (Array.isArray(child) ? values[child[0] as number] : child));
-    if (Array.isArray(value)) for (const child of children) value.push(child);
+    if (kind === 'array') for (const child of children) (value as unknown[]).push(child);
     else if (value instanceof Set) for (const child of children) value.add(child);
     else
       for (let i = 0; i < children.length; i += 2) {
         const [key, child] = [children[i], children[i + 1]];
         if (value instanceof Map) value.set(key, child);
+        else if (kind === 'sparse' && key === 'length') (value as unknown[]).length = child as number;
         else Object.defineProperty(value, key as string, { value: child, writable: true, enumerable: true, configurable: true });
       }
   }

@@ -59,6 +59,21 @@ test('shared references, cycles and a key called __proto__ survive saving', asyn
   expect(state['self']).toBe(state);
 });
 
+test('overlapping typed arrays, objects without a prototype, holes and properties of arrays survive saving', async () => {
+  const state = await afterSleep((s) => {
+    const buffer = new ArrayBuffer(64);
+    const [bytes, words] = [new Uint8Array(buffer, 11, 9), new Uint32Array(buffer, 12, 2).fill(7)];
+    Object.assign(s, { bytes, words, apart: new Uint8Array(buffer, 32, 2), counts: Object.create(null), match: 'abc'.match(/b/) });
+    s['holes'] = Object.assign([], { 2: 'x', length: 4 });
+  });
+  (state['words'] as Uint32Array)[1] = 9;
+  expect([...(state['bytes'] as Uint8Array)]).toEqual([0, 7, 0, 0, 0, 9, 0, 0, 0]);
+  expect(state['apart']).toEqual(new Uint8Array(2));
+  expect('constructor' in (state['counts'] as object)).toBe(false);
+  expect((state['match'] as RegExpMatchArray).index).toBe(1);
+  expect(state['holes']).toStrictEqual(Object.assign([], { 2: 'x', length: 4 }));
+});
+
 test('a plain state is saved as older releases read it', async () => {
   const app = await started();
   await app.call((state) => (state['rows'] = [{ a: 1 }]));

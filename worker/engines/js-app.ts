@@ -61,9 +61,9 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
   const snapshot = (revives: boolean) => {
     if (save !== undefined) return save(state);
     inspection = inspect(revives);
-    if (inspection.problem !== undefined && revives) return flattened(state, true);
+    if (inspection.problem !== undefined && revives) return flattened(state, inspection, true);
     if (inspection.problem !== undefined) throw new TypeError(advice(inspection.problem));
-    return inspection.isTree ? state : flattened(state);
+    return inspection.isTree ? state : flattened(state, inspection);
   };
 
   return {

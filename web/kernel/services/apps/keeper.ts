@@ -131,8 +131,9 @@ export class Keeper {
   get problem(): string {
     const { raft, broken, saves } = this.replica;
     if (!raft.leads) return (this.#diskProblem ?? (raft.leader === undefined ? noMajority : '')).slice(0, whyCharsMax);
-    if (this.needs.hindrance(this.app) !== undefined)
-      return 'The people who keep this app need their machines now, and nobody else is free.';
+    const hindrance = this.needs.hindrance(this.app);
+    if (hindrance === 'leaving') return 'The people who keep this app have chosen not to run it any more, and nobody else is free.';
+    if (hindrance !== undefined) return 'The people who keep this app need their machines now, and nobody else is free.';
     const exhausted = this.needs.registry.certificates.isExhausted(this.app) ? chainTooLong : '';
     return (
       this.#diskProblem ??

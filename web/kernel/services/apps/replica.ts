@@ -20,8 +20,8 @@ import type { Entry, MemberId, RaftMessage } from './raft-types.ts';
 import { Raft, type RaftDeps } from './raft.ts';
 import { SavePlan, type SaveOutcome } from './save-plan.ts';
 import { Snapshots, type SnapshotDeps } from './snapshots.ts';
-import { messageOf, StageLost } from './stage.ts';
-import { TrialAborted, Trials } from './trials.ts';
+import { messageOf, StageLost, wasStopped } from './stage.ts';
+import { Trials } from './trials.ts';
 import { Users, withTurns } from './usage.ts';
 
 const sleepAfterMs = 60_000;
@@ -476,7 +476,7 @@ export class Replica {
         if (raft.term === term) raft.append({ kind: 'saved', index, state: object });
         return undefined;
       })
-      .then(end, (error: unknown) => end(this.#allowed && !(error instanceof TrialAborted) ? { failure: messageOf(error) } : undefined));
+      .then(end, (error: unknown) => end(this.#allowed && !wasStopped(error) ? { failure: messageOf(error) } : undefined));
     await capturing.catch((error: unknown) => error instanceof StageLost && this.#drop());
   }
 }

@@ -18,6 +18,10 @@ export class StageLost extends Error {
   }
 }
 
+export const stopped = 'The sandbox was stopped.';
+/** Whether this tab has stopped it, which says nothing about the app. */
+export const wasStopped = (error: unknown): boolean => error instanceof StageLost && error.message === stopped;
+
 export interface ItemResult {
   /** An encoded value; empty where there is an `error`. */
   readonly data: Uint8Array;
@@ -77,7 +81,7 @@ export class Stage {
   }
 
   /** Works at any time, also while the code loads. */
-  kill(why = 'The sandbox was stopped.'): void {
+  kill(why = stopped): void {
     this.#lost ??= new StageLost(this.#results.length, why);
     this.#sandbox?.kill();
     this.#waiting?.reject(this.#lost);

@@ -1,9 +1,7 @@
 // Second instances of an app, for as long as it takes to try something that must not touch the one that answers.
 import { Instance, type InstanceNeeds } from './instance.ts';
 import type { KnownApp } from './known.ts';
-
-/** The instance that answers was stopped, which says nothing about the app. */
-export class TrialAborted extends Error {}
+import { StageLost, stopped } from './stage.ts';
 
 export class Trials {
   readonly #running = new Set<Instance>();
@@ -31,7 +29,7 @@ export class Trials {
   guard(): () => void {
     const aborts = this.#aborts;
     return () => {
-      if (aborts !== this.#aborts) throw new TrialAborted('The trial was interrupted.');
+      if (aborts !== this.#aborts) throw new StageLost(0, stopped);
     };
   }
 }
