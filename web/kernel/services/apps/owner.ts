@@ -111,12 +111,12 @@ export class Owner {
       const app = await this.#own(id);
       const manifest = encoded(changed(app.manifest, change));
       const revision = { manifest, signature: await context.platform.signer.sign(revisionStatement(id, manifest)) };
-      const next = await revised(context.platform, { ...app, standing: null }, revision);
-      const denied = change.code === undefined ? undefined : this.whyDenied(next);
+      const updated = await revised(context.platform, { ...app, standing: null }, revision);
+      const denied = change.code === undefined ? undefined : this.whyDenied(updated);
       if (denied !== undefined) throw new FaultError('refused', denied);
       const send = (peer: PeerId) => context.ask(appsContract, 'revisions', 'submit', { app: id, revision }, { peer, timeoutMs: slowMs });
       await this.primaries.ask(id, send, (reply) => reply.done);
-      return this.#spread(next).manifest;
+      return this.#spread(updated).manifest;
     });
     this.#changing = done.catch(() => undefined);
     return done;
