@@ -32,6 +32,7 @@ test('on one core, calls, timers and items take turns, and the core rests for it
     export const onCall = (call) => { if (call === 'ticks') return ticks; ${spin(300)} };`,
   );
   await called(user, app, 'spin');
+  await expect(donor).toHaveTitle(/^Running an app/);
   const job = await submit(user, `export default () => ${spin(3_000)}`, 1);
   await donor.waitForFunction(() => globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'));
   const call = (await called(user, app, 'spin')) as Interval;

@@ -2,6 +2,7 @@
 import { createStore, type StoreApi } from 'zustand/vanilla';
 import { abuseContract, type DeniedState } from '../kernel/protocol/contracts/abuse.ts';
 import { nameOf } from '../kernel/lib/names.ts';
+import { appsContract } from '../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
 import { groupsContract, type GroupsView } from '../kernel/protocol/contracts/groups.ts';
@@ -47,6 +48,8 @@ export interface Snapshot {
   readonly groups: Timed<GroupsView> | null;
   readonly resources: Timed<ResourceState> | null;
   readonly running: Timed<readonly Running[]>;
+  /** Whether this tab keeps an app that is awake. */
+  readonly runsApp: boolean;
   /** null until the ledger has answered. */
   readonly jobs: readonly JobSummary[] | null;
   readonly given: PublicationOf<typeof schedulerContract, 'given'>;
@@ -92,6 +95,7 @@ export function createSnapshotStore(): SnapshotStore {
     groups: null,
     resources: null,
     running: { value: [], atMs: 0 },
+    runsApp: false,
     jobs: null,
     given: { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0, waitingFor: '' },
     handOver: null,
@@ -130,6 +134,10 @@ export function connectSnapshots(
     bus.watch(executorContract, 'running', ({ running }) => {
       busy.are(coresBusy(running), performance.now());
       soon({ running: timed(running) });
+    }),
+    bus.watch(appsContract, 'apps', ({ apps }) => {
+      const runsApp = apps.some(({ here, standing }) => here && standing?.asleep === false);
+      if (runsApp !== store.getState().runsApp) atOnce({ runsApp });
     }),
     bus.watch(ledgerContract, 'jobs', ({ jobs }) => soon({ jobs })),
     bus.watch(schedulerContract, 'given', (given) => soon({ given })),

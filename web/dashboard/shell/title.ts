@@ -8,13 +8,14 @@ function update(change: Partial<typeof title>): void {
   document.title = [state, page, 'Lull'].filter((part) => part !== '').join(' · ');
 }
 
-function stateOf({ resources, running }: Snapshot): string {
+function stateOf({ resources, running, runsApp }: Snapshot): string {
   if (resources?.value.donating !== true) return '';
   const { reason, workersAllowed } = resources.value;
   if (reason.code === 'paused') return 'Paused';
   if (reason.code === 'frozen') return 'Asleep';
   if (workersAllowed === 0) return 'Waiting';
-  return running.value.length > 0 ? 'Computing' : 'Ready';
+  if (running.value.length > 0) return 'Computing';
+  return runsApp ? 'Running an app' : 'Ready';
 }
 
 export const setPageTitle = (page: string): void => update({ page });
