@@ -303,6 +303,13 @@ describe('from manifest version 4 on', () => {
     expect(fold.isDecided(0, 1)).toBe(true);
   });
 
+  it('an accepted result still names those who agreed, once they are suspected', () => {
+    const fold = foldFor(2, together(part(0), { 1: right, 2: right }), current);
+    fold.add(...named({ kind: 'accepted', spans: [{ range: part(0), event: fold.decidedSpans(0, 1)[0]!.event }] }, 0));
+    for (const event of [...outvoted(1, 1, [3, 4]), ...outvoted(2, 2, [3, 4])]) fold.add(...event);
+    expect(fold.decidedSpans(0, 1)).toMatchObject([{ checked: { how: 'agreed', others: [{ by: someIdentity(2) }] } }]);
+  });
+
   it("strangers neither outvote nor convict the submitter's own machine", () => {
     const parts = Array.from({ length: lossesToConvict }, (_, n) => [
       ...together(part(n), { 0: right, 1: wrong, 2: wrong }),

@@ -142,7 +142,15 @@ export class Votes {
   /** Who agrees with the computed event in `row`, which counts or was accepted. */
   checkOf(row: number, job: { readonly ended: boolean; readonly open: boolean }): NonNullable<DecidedSpan['checked']> {
     const part = this.#rows.get(row)!;
-    const { how, camp = [] } = part.verdict ?? {};
+    const { how, camp: winners = [] } = part.verdict ?? {};
+    const has = (answers: readonly Answer[]) => answers.some((answer) => answer.row === row);
+    // An accepted answer outlives its verdict, as when its donors come under suspicion. They have agreed on it all the same.
+    const camp =
+      has(winners) || !this.#byItem
+        ? winners
+        : (campsOf(part, [...votersOf(part).values()])
+            .map(independentIn)
+            .find(has) ?? []);
     const own = camp.find((answer) => answer.row === row);
     const others = own === undefined ? [] : camp.filter((answer) => answer !== own);
     const near = checkingOf(this.manifest).close === undefined ? undefined : own?.event.body.near;
