@@ -190,13 +190,15 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
     };
   }`);
   const page = await profile.tab(cluster.server.url);
-  // Without a store of its own the keeper has only what it asks for.
-  await donate((await cluster.join()).page, { storageMiB: 0 });
+  // The app's log reserves all of this storage before the file is added, so the keeper has only what it asks for.
+  await donate((await cluster.join()).page, { storageMiB: 2 });
   await seesMembers(page, 2);
   const id = await page.evaluate(async () => {
     const atlas = new Uint8Array(20 << 20).map((_, at) => at >> 20);
     const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
-    return (await globalThis.lull.host(code, { shared: { atlas } })).id;
+    const app = await globalThis.lull.host(code);
+    await app.upgrade(code, { shared: { atlas } });
+    return app.id;
   });
   expect(await called(page, id, 7)).toBe(7);
   const sentMiB = (await page.evaluate<number>('line.sent')) / 2 ** 20;

@@ -68,6 +68,8 @@ export interface KernelHost {
 }
 
 const appendTimeoutMs = 30_000;
+/** A setting is written to disk before the reply, which takes a while on a busy machine. */
+const settingOptions = { timeoutMs: 60_000 };
 const closableMsMax = 15_000;
 const ledgerReadMsMax = 300_000;
 /** How often to check while somebody is waiting. Others are only asked once this tab thinks that they have the data. */
@@ -376,9 +378,16 @@ export function createLull(host: KernelHost): Lull {
     },
     async donate(on, limits, options) {
       await host.started;
-      if (limits !== undefined) valueOf(await bus().ask(resourcesContract, 'limits', 'update', limits), 'The limits were not taken');
+      if (limits !== undefined)
+        valueOf(await bus().ask(resourcesContract, 'limits', 'update', limits, settingOptions), 'The limits were not taken');
       valueOf(
-        await bus().ask(resourcesContract, 'consent', 'replace', { donating: on, ...(options?.finish === true && { finish: true }) }),
+        await bus().ask(
+          resourcesContract,
+          'consent',
+          'replace',
+          { donating: on, ...(options?.finish === true && { finish: true }) },
+          settingOptions,
+        ),
         on ? 'Donating could not start' : 'Donating could not stop',
       );
     },
