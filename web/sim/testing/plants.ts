@@ -217,8 +217,9 @@ export const plants: Readonly<Record<string, Plant>> = {
   ),
   'a checkpoint is acknowledged before it is kept': handling('queue', 'checkpoints', 'insert', () => () => ({})),
   'an item goes on from what another one saved': handling('queue', 'checkpoints', 'lookup', (before) => async (request, call) => {
-    const { checkpoints } = await before(request, call);
+    const { checkpoints, ends } = await before(request, call);
     return {
+      ends,
       checkpoints: checkpoints.map((one: { object: string }) => {
         everSaved.add(one.object);
         return { ...one, object: [...everSaved].find((object) => object !== one.object) ?? one.object };
