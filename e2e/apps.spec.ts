@@ -193,13 +193,13 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
   // The app's log reserves all of this storage before the file is added, so the keeper has only what it asks for.
   await donate((await cluster.join()).page, { storageMiB: 2 });
   await seesMembers(page, 2);
-  const id = await page.evaluate(async () => {
-    const atlas = new Uint8Array(20 << 20).map((_, at) => at >> 20);
-    const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
-    const app = await globalThis.lull.host(code);
-    await app.upgrade(code, { shared: { atlas } });
-    return app.id;
-  });
+  const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
+  const id = await page.evaluate(async (text) => (await globalThis.lull.host(text)).id, code);
+  await page.waitForFunction(() => globalThis.lull.peers().every(({ offer }) => offer?.storage.keeps !== true));
+  await page.evaluate(
+    ([app, text]) => globalThis.lull.app(app).upgrade(text, { shared: { atlas: new Uint8Array(20 << 20).map((_, at) => at >> 20) } }),
+    [id, code] as const,
+  );
   expect(await called(page, id, 7)).toBe(7);
   const sentMiB = (await page.evaluate<number>('line.sent')) / 2 ** 20;
   console.log(`first answer after ${sentMiB.toFixed(1)} of 20 MiB`);

@@ -35,12 +35,12 @@ test("--local computes the user's own job, and nobody else's", async ({ shell })
 test('an audited job starts a local donor for its audit, or waits and says why', async ({ shell }) => {
   test.setTimeout(180_000);
   await donate((await cluster.join()).page);
-  const audited = lull(...squares, '--redundancy', 'audited', '--full');
-  const waiting = shell.start(audited, withoutBrowser);
+  const audited = [...squares, '--redundancy', 'audited'];
+  const results = lull('results', (await shell.run(lull(...audited, '--detach'), withoutBrowser)).stdout.trim(), '--full');
+  const waiting = shell.start(results, withoutBrowser);
   await expect.poll(() => waiting.output.stderr, { timeout: 60_000 }).toContain('its audit, which cannot run here');
   expect(waiting.output.stdout).toBe('');
-  // The auditor serves every job of its identity.
-  for (const { code, stdout } of [await shell.run(audited), await waiting.ended])
+  for (const { code, stdout } of [await shell.run(results), await waiting.ended, await shell.run(lull(...audited, '--full'))])
     expect([code, stdout.match(/"checked":"audited"/g)?.length]).toEqual([0, 3]);
 });
 
