@@ -61,6 +61,13 @@ test.each([
   expect(lines.filter((line) => line.giver !== giver).map(({ used }) => used.cpuMs)).toEqual(cpuMs);
 });
 
+test('a donor whose answer is checked by intervals is not credited again for the state that the check goes on from', () => {
+  const first = { ...part, event: eventId('d'.repeat(64)), by: ann, result: objectId('2'.repeat(64)) };
+  const credits = [first, part].map((one) => ({ part: one, ranges: [[0, 1]] as [number, number][] }));
+  const lines = linesOf(manifest, credits, new Map([[part.result, { ...reading, receipts: [receipt(ann, 40, { since: 0 })] }]]));
+  expect(lines.find((line) => line.giver === ann)!.used.cpuMs).toBe(50);
+});
+
 test.each([
   ["is somebody else's", { ...reading, by: taker }],
   ['is of fewer items', { by: giver, used: { calls: 1, outputBytes: 1_000 } }],

@@ -74,21 +74,31 @@ export function linesOf(
     const share = shareOf(credit, reading);
     const metered = share === 0 ? { unmetered: items } : addUsed({ unmetered: 0 }, reading!.used!, share);
     add(month, part, { ...metered, calls: items, cpuMs: items * msEach, users: 1 });
-    for (const { by, ms } of earlierStretches(credit, share === 0 ? [] : (reading!.receipts ?? []), itemMs - msEach, redeemed))
+    for (const { by, ms } of earlierStretches(credit, credits, share === 0 ? [] : (reading!.receipts ?? []), itemMs - msEach, redeemed))
       add(month, { by }, { calls: 0, cpuMs: ms, users: 1, unmetered: 0 });
   }
   return [...lines.values()].map((line) => ({ ...line, used: roundUsed(line.used) }));
 }
 
 /** A receipt counts once, and only for an item and round that count. Those of one item share `budgetMs`, since identities are free. */
-function earlierStretches({ part, ranges }: Credit, receipts: readonly Checkpoint[], budgetMs: number, redeemed: Set<string>) {
-  const valid = receipts.filter(({ item, round }) => round === part.round && ranges.some(([first, end]) => first <= item && item < end));
+function earlierStretches(
+  credit: Credit,
+  credits: readonly Credit[],
+  receipts: readonly Checkpoint[],
+  budgetMs: number,
+  redeemed: Set<string>,
+) {
+  const covers = ({ ranges }: Credit, item: number) => ranges.some(([first, end]) => first <= item && item < end);
+  // With 'intervals', the second answer goes on from a state of the first, whose author is credited for that work already.
+  const isCredited = ({ item, by, since }: Checkpoint) =>
+    since !== undefined && credits.some((other) => other !== credit && other.part.by === by && covers(other, item));
+  const valid = receipts.filter(({ item, round }) => round === credit.part.round && covers(credit, item));
   return [...new Set(valid.map(({ item }) => item))].flatMap((item) => {
     const ends = valid.filter((one) => one.item === item).toSorted((a, b) => a.step - b.step);
     const scale = Math.min(1, budgetMs / Math.max(1, ends.at(-1)!.step));
     return stretchesOf(ends).flatMap(({ by, ms }, place) => {
       const key = [item, by, ends[place]!.step].join();
-      if (redeemed.has(key) || ms * scale === 0) return [];
+      if (redeemed.has(key) || ms * scale === 0 || isCredited(ends[place]!)) return [];
       redeemed.add(key);
       return [{ by, ms: ms * scale }];
     });
