@@ -11,7 +11,7 @@ const graphExtension = 7;
 const extensionHeads = [0xc7, 0xc8, 0xc9];
 /** Well within the encoder's limit. */
 const treeDepthMax = 64;
-/** A longer array is searched only for holes: listing its keys would take seconds. */
+/** Listing the keys of a longer array would take seconds. */
 const listedKeysMax = 1_000_000;
 
 /** 'sparse': an array with holes or named properties. 'dictionary': an object without a prototype. 'view': bytes that overlap others. */
@@ -28,9 +28,18 @@ function kindOf(value: object): Kind {
   if (kind === 'object') return Object.getPrototypeOf(value) === null ? 'dictionary' : kind;
   if (kind !== 'array') return kind;
   const { length } = value as unknown[];
-  if (length > listedKeysMax) return (value as unknown[]).findIndex((_, i) => !(i in value)) < 0 ? kind : 'sparse';
+  if (length > listedKeysMax && Object.isExtensible(value)) return isDense(value as unknown[]) ? kind : 'sparse';
   const keys = Object.keys(value);
   return keys.length === length && (length === 0 || keys.at(-1) === String(length - 1)) ? kind : 'sparse';
+}
+
+/** Named properties can be listed cheaply only while the elements are taken out. */
+function isDense(array: unknown[]): boolean {
+  if (array.findIndex((_, i) => !(i in array)) >= 0) return false;
+  const elements = array.splice(0);
+  const hasNames = Object.keys(array).length > 0;
+  for (const element of elements) array.push(element);
+  return !hasNames;
 }
 
 const isUnsaveable = (value: unknown) =>

@@ -1,6 +1,7 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
 import { unsaveableStateError } from '../../web/kernel/protocol/app.ts';
+import { inspectState } from './app-state.ts';
 import { appOf, type AppModule } from './js-app.ts';
 import { variablesPrologue } from './module-variables.ts';
 
@@ -152,4 +153,11 @@ test('a state that cannot be saved is mended by an upgrade to a version that exp
   const next = await started({ restore: (saved) => saved });
   await next.restore(retired);
   expect(await next.call((state) => state)).toEqual({ rows: [1, '/a/g'], symbol: 'Symbol(s)' });
+});
+
+test('the named properties of a very long array are noticed, and the array is left as it was', () => {
+  const rows = Array.from({ length: 1_000_001 }, (_, i) => i);
+  expect(inspectState(rows, false).isTree).toBe(true);
+  expect(inspectState(Object.assign(rows, { columns: ['n'] }), false).isTree).toBe(false);
+  expect([rows.length, rows.every((row, i) => row === i)]).toEqual([1_000_001, true]);
 });
