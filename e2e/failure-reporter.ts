@@ -6,7 +6,9 @@ import type { TestCase as UnitTest } from 'vitest/node';
 
 function record(titles: readonly string[], error = ''): void {
   const file = process.env['FAILED_TESTS'];
-  const cause = stripVTControlCharacters(error).replaceAll(/\s+/g, ' ').slice(0, 300);
+  const text = stripVTControlCharacters(error).replaceAll(/\s+/g, ' ');
+  // A Python traceback names its cause last.
+  const cause = text.length > 600 ? `${text.slice(0, 250)} … ${text.slice(-350)}` : text;
   if (file !== undefined) appendFileSync(file, `        ${titles.join(' > ')}\n          ${cause}\n`);
 }
 

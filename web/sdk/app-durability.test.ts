@@ -368,6 +368,7 @@ const large = 'x'.repeat(125_000);
 
 test.each([
   ['a call that was not the last', ['count', 1], 'count'],
+  ['a read that follows its write', ['set', 'peek'], 'peek'],
   ['a variable that the engine cannot see', ['secret'], 'secret'],
 ])('hidden state is found after the first snapshot, by %s, and a long log is kept for it', async (_, calls, read) => {
   const { app, done, clock } = await hosted(1);
@@ -408,6 +409,22 @@ test.each([1, 3])('with %i replicas, logs stay within the storage limit, and the
   for (const { storage } of limited) expect((await storage.estimate()).usedBytes).toBeLessThan(3 * 2 ** 20);
   for (const n of upTo(limited.length)) await start(`donor with room ${n}`);
   expect(await done(app.call('size'))).toBe(size);
+});
+
+test('calls in flight when a majority lowers its limit do not keep the app from moving on', async () => {
+  const world = await hosted(3);
+  const { app, done, clock, donors, start } = world;
+  let size = (await done(app.call('spoil'))) as number;
+  const limited = donors.filter((donor) => donor !== world.primary());
+  await done(app.call(large));
+  for (const donor of limited) await limitStorage(world, donor, 0);
+  const filling = async () => {
+    while (size < 30) size = (await done(app.call(large))) as number;
+  };
+  await expect(filling()).rejects.toThrow(/storage limit is reached/);
+  for (const n of upTo(2)) await start(`donor with room ${n}`);
+  await clock.until(async () => (await Promise.all(limited.map(logKeys))).flat().length === 0, 60_000);
+  expect(await done(app.call('size'))).toBeGreaterThanOrEqual(size);
 });
 
 test('a donor without storage to spare is not chosen, and one who lowers the limit hands the app on', async () => {

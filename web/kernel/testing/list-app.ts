@@ -3,6 +3,7 @@
 //   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
 //   'size'  its length      'drift'  appends a number that differs between sandboxes      'count'  counts in a variable that is not saved
 //   'note'  counts there without telling      'peek'  tells that count      'secret'  counts where the engine cannot see it      'spoil'  spoils the state
+//   'set'  sets the count to 2
 //
 // The code 'unloadable' does not load, 'choosy' takes no state from another version, and 'unsaveable' cannot restore what it saves.
 import { success, unwrap } from '../lib/outcome.ts';
@@ -75,6 +76,7 @@ function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: A
     if (call === 'code') return [code, decodeValue(job.args)];
     if (call === 'count') return ++count;
     if (call === 'note') return void count++;
+    if (call === 'set') return void (count = 2);
     if (call === 'peek') return count;
     if (call === 'secret') return ++secret;
     if (call === 'size') return list.length;

@@ -121,7 +121,7 @@ const apps: CommandDefinition<AppsCommand> = {
   usage: '[action app [name]]',
   summary: 'List apps as lines of JSON, or manage one of yours',
   details:
-    'The actions are end <app>, restart <app>, grant <app> <name> and revoke <app> <name>. grant prints a credential for the caller.',
+    'The actions are end <app>, restart <app>, grant <app> <name> and revoke <app> <name>. grant prints a credential for the caller. restart is for keepers that are gone for good: it leaves out the calls that only they have.',
   examples: ['lull apps', 'lull apps grant $APP Ada', 'lull apps end $APP'],
   flags: { Restart: flagHelpOf(restartOptions), Site: siteFlags },
   parse(invocation) {

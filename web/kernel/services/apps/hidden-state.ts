@@ -1,5 +1,6 @@
 // Finds out whether a JavaScript app keeps data that a snapshot would lose. One instance is restored from the new snapshot, another replays the log
 // that it is to replace; then both get the log's calls once more, and must give the same answers and reach the same state.
+// Repeated writes would refill a lost variable before it is read, so the calls are also tried in reverse order.
 import type { ObjectId } from '../../lib/ids.ts';
 import type { CallsTurn, Turn, Variables } from '../../protocol/app.ts';
 import type { Instance, Saved } from './instance.ts';
@@ -67,7 +68,8 @@ export class HiddenStateCheck {
     if (this.#failed !== version && (isSuspect || isCheap)) {
       const throwIfAborted = this.trials.guard();
       // Repeating a call may take the sandbox down, which shows nothing.
-      const differs = await this.#differs(captured, log, throwIfAborted).catch(() => false);
+      const differsAfter = (calls: readonly CallsTurn[]) => this.#differs(captured, log, calls, throwIfAborted).catch(() => false);
+      const differs = (await differsAfter(callsIn(log))) || (isSuspect && (await differsAfter(reversed(callsIn(log)))));
       throwIfAborted();
       if (differs) this.#failed = version;
       else this.#passed = version;
@@ -75,12 +77,17 @@ export class HiddenStateCheck {
     if (this.#failed === version) throw new Error(hiddenState);
   }
 
-  async #differs({ app, saved, variables }: Captured, log: Replaced, throwIfAborted: () => void): Promise<boolean> {
+  async #differs(
+    { app, saved, variables }: Captured,
+    log: Replaced,
+    calls: readonly CallsTurn[],
+    throwIfAborted: () => void,
+  ): Promise<boolean> {
     const observe = (prepare: (trial: Instance) => Promise<void>) => {
       throwIfAborted();
       return this.trials.run(app, async (trial) => {
         await prepare(trial);
-        const seen = await this.#answers(trial, callsIn(log));
+        const seen = await this.#answers(trial, calls);
         // What an app's own `save` gives may depend on how its memory is laid out.
         return variables === 'custom' ? seen : [...seen, await this.hash((await trial.save()).state)];
       });
@@ -104,6 +111,13 @@ export class HiddenStateCheck {
     return hashes;
   }
 }
+
+const reversed = (turns: readonly CallsTurn[]): CallsTurn[] =>
+  turns.toReversed().map(({ calls, failed, ...turn }) => ({
+    ...turn,
+    calls: { ...calls, calls: calls.calls.toReversed() },
+    failed: failed.map(({ call, message }) => ({ call: calls.calls.length - 1 - call, message })),
+  }));
 
 async function replay(trial: Instance, { snapshot, turns }: Replaced): Promise<void> {
   await trial.start(snapshot);

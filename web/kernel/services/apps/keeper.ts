@@ -69,7 +69,9 @@ export class Keeper {
         self: member,
         app: () => this.app,
         persist: async (unstable) => {
-          const written = await store.write(this.label, unstable, () => registry.record(this.app));
+          // If the others have not committed it by the time of a retry, they need this member.
+          const blocksCommit = this.#diskProblem !== undefined && unstable.after >= this.replica.raft.commitIndex;
+          const written = await store.write(this.label, unstable, () => registry.record(this.app), blocksCommit);
           this.#diskProblem = written.ok ? undefined : `The app's log cannot be written. ${written.fault.message}`;
           // Ahead of the acknowledgement, so that the primary sends no more.
           if (store.quota.isFull) this.#report();
@@ -226,10 +228,9 @@ export class Keeper {
 
   /** Whether a majority that includes this member can store more calls. */
   get #hasRoom(): boolean {
-    const { members } = this.replica.raft;
-    return (
-      !this.needs.store.quota.isFull && 2 * members.filter((member) => this.#conditions.get(member) === 'full').length < members.length
-    );
+    const full = this.#followers.filter((member) => this.#conditions.get(member) === 'full');
+    const withRoom = 1 + this.#presentFollowers.filter((member) => !full.includes(member)).length;
+    return !this.needs.store.quota.isFull && (full.length === 0 || 2 * withRoom > this.replica.raft.members.length);
   }
 
   get #followers(): MemberId[] {

@@ -14,6 +14,7 @@ export class LogQuota {
   /** Whether the logs should grow no further. */
   isFull = false;
   #reservedBytes = 0;
+  #overdraftBytes = 0;
   #refreshAt = 0;
 
   constructor(
@@ -28,12 +29,19 @@ export class LogQuota {
     return !this.isFull;
   }
 
-  /** Whether logs of `usedBytes` may grow by `addedBytes`. */
-  async admit(usedBytes: number, addedBytes: number): Promise<boolean> {
+  /**
+   * Whether logs of `usedBytes` may grow by `addedBytes`. A lowered limit takes the headroom away. Entries that `blockCommit` get it back once,
+   * because the app could not be handed on without them.
+   */
+  async admit(usedBytes: number, addedBytes: number, blockCommit: boolean): Promise<boolean> {
     const needed = usedBytes + addedBytes;
     if (this.isFull || needed + headroomBytes > this.#reservedBytes) await this.#reserve(usedBytes, needed + 2 * headroomBytes);
     this.isFull = needed + headroomBytes > this.#reservedBytes;
-    return needed <= this.#reservedBytes;
+    if (!this.isFull) this.#overdraftBytes = 0;
+    if (needed <= this.#reservedBytes) return true;
+    if (!blockCommit || this.#overdraftBytes + addedBytes > headroomBytes) return false;
+    this.#overdraftBytes += addedBytes;
+    return true;
   }
 
   /** Called regularly. `isGrowing`: some log is in use. */

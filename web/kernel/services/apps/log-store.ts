@@ -102,7 +102,7 @@ export class LogStore {
    * `extra` is written atomically with the first header of a history. Only calls are refused for lack of room: the other entries are small, and
    * are needed to make room or to hand the app on.
    */
-  write(label: LogLabel, unstable: Unstable<Turn, ObjectId | null>, extra: () => WriteOp): Promise<Outcome<void>> {
+  write(label: LogLabel, unstable: Unstable<Turn, ObjectId | null>, extra: () => WriteOp, blocksCommit = false): Promise<Outcome<void>> {
     return this.#inOrder(label, async (id) => {
       const { after, entries, snapshot, ...hardState } = unstable;
       const before = this.headers.get(id);
@@ -115,7 +115,7 @@ export class LogStore {
       const records = entries.map((entry) => encodeWire(entry));
       const growth = lengthOf(records) - obsolete.reduce((sum, at) => sum + (sizes.get(at) ?? 0), 0);
       const hasCalls = entries.some(({ body }) => body?.kind === 'calls');
-      if (hasCalls && growth > 0 && !(await this.quota.admit(this.usedBytes, growth))) return failure('storage', noRoom);
+      if (hasCalls && growth > 0 && !(await this.quota.admit(this.usedBytes, growth, blocksCommit))) return failure('storage', noRoom);
       const header = {
         ...label,
         ...hardState,
