@@ -34,6 +34,28 @@ test('a checked job gets as many donors as it needs', async ({ shell }) => {
   expect([code, JSON.parse(stdout)]).toMatchObject([0, { value: 9, by: [expect.any(String), expect.any(String)] }]);
 });
 
+test('a job outlives a crash of the browser that computes it', async ({ shell }) => {
+  await shell.write({
+    'main.mjs': `import { connect } from '${new URL('../dist/terminal/index.js', import.meta.url).href}';
+      import { once } from 'node:events';
+      const net = await connect();
+      const job = await net.submit({ code: ${JSON.stringify(square)}, inputs: [2], open: true });
+      const results = job[Symbol.asyncIterator]();
+      console.log('first', (await results.next()).value.value);
+      await once(process.stdin.resume(), 'end');
+      await job.append([3]);
+      console.log('second', (await results.next()).value.value);
+      await net.close();`,
+  });
+  const program = shell.start(offline([process.execPath, 'main.mjs']));
+  await program.prints('first 4');
+  const isBrowser = (pid: string) => /^(?!.*--type=).*--user-data-dir=/s.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
+  for (const pid of survivors(shell.folder).filter(isBrowser)) process.kill(Number(pid), 'SIGKILL');
+  await program.prints('has crashed');
+  program.child.stdin.end();
+  expect(await program.ended).toMatchObject({ code: 0, stdout: 'first 4\nsecond 9\n' });
+});
+
 test('a compiled program is rewritten once', async ({ shell }) => {
   await shell.write({ 'notes.wasm': await notesProgram(), 'rows.csv': 'a\nb\n' });
   const run = () => shell.run(offline(lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--checkpoints')));

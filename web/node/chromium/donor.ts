@@ -1,5 +1,8 @@
 // A donor in a headless Chromium of its own.
+import { once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
+import { backOffMs } from '../../kernel/lib/back-off.ts';
 import { defaultLimits } from '../../kernel/protocol/default-limits.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Limits } from '../../sdk/types.ts';
@@ -9,31 +12,41 @@ import { followInvite } from './invite.ts';
 import { donate, Profile } from './profile.ts';
 import { argsFor } from './site-args.ts';
 
+/** A browser that keeps crashing must not keep the machine busy. */
+const relaunchDelayMs = { first: 2_000, max: 60_000 };
+
 export class Donor {
+  readonly #followed = new Set<string>();
+  readonly #closed = new AbortController();
+  readonly #supervising: Promise<void>;
+
   private constructor(
     private readonly profile: Profile,
-    private readonly page: Page,
+    private page: Page,
     readonly name: string,
-  ) {}
+    private readonly openTab: () => Promise<Page>,
+  ) {
+    this.#supervising = this.#supervise().catch(() => undefined);
+  }
 
   /** Without a `folder`, its identity and data end with it. With a `secret`, it has that identity. @throws LullError 'unreachable' */
   static async start(address: SiteAddress, limits: Partial<Limits>, folder?: string, secret?: string): Promise<Donor> {
     let profile: Profile | undefined;
     try {
-      profile = await Profile.open({ extraArgs: argsFor(address), leavesSignals: true, folder });
-      if (secret !== undefined) await adoptIdentity(profile, address.origin, secret);
-      const page = address.networkKey === null ? await profile.tab(address.origin) : await followInvite(profile, linkOf(address));
-      await donate(page, { ...(await initialLimits(page)), ...limits });
-      return new Donor(profile, page, await page.evaluate(() => globalThis.lull.self.name));
+      const opened = (profile = await Profile.open({ extraArgs: argsFor(address), leavesSignals: true, folder }));
+      if (secret !== undefined) await adoptIdentity(opened, address.origin, secret);
+      const openTab = () => donatingTab(opened, address, limits);
+      const page = await openTab();
+      return new Donor(opened, page, await page.evaluate(() => globalThis.lull.self.name), openTab);
     } catch (error) {
       await profile?.close();
-      const [why] = (error instanceof Error ? error.message : String(error)).split('\n');
-      throw new LullError('unreachable', `No donor could be started at ${address.origin}: ${why}`);
+      throw new LullError('unreachable', `No donor could be started at ${address.origin}: ${firstLineOf(error)}`);
     }
   }
 
   /** Makes it keep up with a job whose home is another group. */
   async follow(job: string): Promise<void> {
+    this.#followed.add(job);
     await this.page.evaluate(async (id) => void (await globalThis.lull.find(id)), job);
   }
 
@@ -48,9 +61,45 @@ export class Donor {
     await page.waitForFunction(isOver, undefined, { polling: 50, timeout: 0 });
   }
 
-  close(): Promise<void> {
-    return this.profile.close();
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.#supervising;
+    await this.profile.close();
   }
+
+  /** Relaunches the browser after a crash, with the same profile, so that jobs need not wait for it forever. Rejects on `close`. */
+  async #supervise(): Promise<void> {
+    const { signal } = this.#closed;
+    const aborted = once(signal, 'abort');
+    for (;;) {
+      await Promise.race([aborted, new Promise((resolve) => this.page.once('crash', resolve).once('close', resolve))]);
+      signal.throwIfAborted();
+      console.error(`lull: The browser of donor ${this.name} has crashed. Starting it again.`);
+      for (let attempt = 1; !(await this.#relaunch(attempt)); attempt++);
+    }
+  }
+
+  async #relaunch(attempt: number): Promise<boolean> {
+    await delay(backOffMs(attempt, relaunchDelayMs.first, relaunchDelayMs.max), undefined, { signal: this.#closed.signal });
+    try {
+      await this.profile.reopen();
+      this.page = await this.openTab();
+    } catch (error) {
+      console.error(`lull: Donor ${this.name} could not be started, and will be tried again: ${firstLineOf(error)}`);
+      return false;
+    }
+    // A job may have expired since.
+    for (const job of this.#followed) this.follow(job).catch(() => undefined);
+    return true;
+  }
+}
+
+const firstLineOf = (error: unknown) => (error instanceof Error ? error.message : String(error)).split('\n')[0];
+
+async function donatingTab(profile: Profile, address: SiteAddress, limits: Partial<Limits>): Promise<Page> {
+  const page = address.networkKey === null ? await profile.tab(address.origin) : await followInvite(profile, linkOf(address));
+  await donate(page, { ...(await initialLimits(page)), ...limits });
+  return page;
 }
 
 /** A profile remembers limits, but those of an earlier run must not apply to this one. */
