@@ -111,6 +111,7 @@ test('in Node', async () => {
 });
 
 test('the commands', async () => {
+  test.setTimeout(360_000);
   const folder = await mkdtemp(join(tmpdir(), 'lull-examples-'));
   let end: () => void = () => undefined;
   let ended: Promise<unknown> | undefined;
@@ -133,11 +134,11 @@ test('the commands', async () => {
     ended = once(gateway, 'exit');
     end = () => gateway.kill();
     expect(String(await once(gateway.stdout, 'data'))).toContain('The gateway is at');
-    const commands = all.filter(({ language }) => language === 'sh');
-    const outputs = await Promise.all(
-      commands.map(async ({ code }) => (await promisify(execFile)('sh', ['-ec', here(code)], { cwd: folder, env })).stdout),
-    );
-    for (const [at, example] of commands.entries()) expect(outputs[at], example.code).toBe(example.output ?? '');
+    // One at a time, as a reader runs them: two download the same file, and together they starve the donors of a small machine.
+    for (const { code, output = '' } of all.filter(({ language }) => language === 'sh')) {
+      const { stdout } = await promisify(execFile)('sh', ['-ec', here(code)], { cwd: folder, env });
+      expect(stdout, code).toBe(output);
+    }
   } finally {
     end();
     await ended;
