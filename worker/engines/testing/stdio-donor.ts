@@ -12,10 +12,16 @@ interface Job extends Pick<Opened, 'code' | 'shared' | 'semantics'> {
   readonly items: readonly (readonly [index: number, item: unknown])[];
 }
 
-const [assets, engine] = await Promise.all([pythonAssets().then(unpacked), EngineInNode.start('engines/python.ts')]);
+/** A Worker keeps the memory of every Python that it has started. */
+const jobsPerWorker = 20;
+const startEngine = () => EngineInNode.start('engines/python.ts');
+const assets = unpacked(await pythonAssets());
+let engine = await startEngine();
+let jobs = 0;
 const failure = ({ name, message, stack }: Error) => ({ error: { name, message, stack } });
 
 async function compute({ items, ...job }: Job): Promise<object[]> {
+  if (++jobs % jobsPerWorker === 0) engine = await engine.end().then(startEngine);
   await engine.open({ ...job, assets });
   const results: object[] = [];
   for (const [index, item] of items) {
