@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 import { fileURLToPath } from 'node:url';
 import { recordPackages } from './web/build/bundled-packages.ts';
 import { siteNotices, thirdPartyNotices } from './web/build/notices.ts';
-import { pythonClient } from './web/python/client-plugin.ts';
+import { pythonClient, pythonTerminal } from './web/python/client-plugin.ts';
 import { samplePrograms } from './web/samples/programs-plugin.ts';
 import { sdkFiles } from './web/sdk/remote/sdk-plugin.ts';
 import { engineFilesOfSite } from './worker/engines-plugin.ts';
@@ -39,6 +39,7 @@ export default defineConfig({
     engineFilesOfSite(),
     sdkFiles(),
     pythonClient(),
+    pythonTerminal(),
     samplePrograms(),
     serviceWorker(),
     preload(['peerjs']),
@@ -64,6 +65,8 @@ export default defineConfig({
     ],
     reporters: ['default', './e2e/failure-reporter.ts'],
     environment: 'node',
+    // No test may download from the internet.
+    env: { PYTHON_MIRROR: 'off' },
     testTimeout: 60_000,
     // No test file changes what another reads, and a process for each file was a fifth of all their time.
     pool: 'threads',

@@ -9,6 +9,7 @@ import { dosCases, hostileMessages, hostileResults } from './attacks/force.ts';
 import type { RunOptions, RunReport } from './attacks/host.ts';
 import { asLayerModule, writer } from './attacks/layer-module.ts';
 import { pythonAttacks } from './attacks/python-attacks.ts';
+import { inWorkerStandIn, standInsCode } from './attacks/stand-ins.ts';
 import { tryTogether } from './attacks/together.ts';
 import { keepSecrets, makeVictim, readable, witnessed } from './attacks/witness.ts';
 import { ensureBrowser } from '../web/node/chromium/browser.mjs';
@@ -103,6 +104,40 @@ test('no escape works where an engine has been started, nor in Python itself', a
   ).toEqual([]);
   const inJob = await tryTogether(site, pythonAttacks, 'python', false, page, witness, secret);
   expect(inJob.filter(({ worked }) => worked)).toEqual([]);
+  await page.context().close();
+});
+
+test('no escape works through the stand-ins for packages with WebAssembly', async () => {
+  test.setTimeout(240_000);
+  const { page, witness, secret } = await openWatched();
+  const standIns = await standInsCode();
+  for (const attempts of [attacks, attacks.map(inWorkerStandIn)]) {
+    const tried = await tryTogether(site, attempts, 'js', false, page, witness, secret, standIns);
+    // These are constants, whatever the donor has.
+    expect(tried.filter(({ worked }) => worked).map(({ name, value }) => [name, value])).toEqual([
+      ['Which language', 'en-US'],
+      ['How many cores', 1],
+    ]);
+    expect(tried[0]!.refused).toContain('Jobs have no network');
+  }
+  // A module with a memory that has no maximum, and a file that is not the code's to read.
+  const wasm = [0, 97, 115, 109, 1, 0, 0, 0, 5, 3, 1, 0, 1, 7, 5, 1, 1, 109, 2, 0];
+  const shared = [
+    { role: 'data', path: 'a.wasm', bytes: wasm },
+    { role: 'program', path: 'tool', bytes: wasm },
+  ] as const;
+  const greedy = `${standIns}
+    const instances = [
+      (await WebAssembly.instantiateStreaming(fetch('a.wasm'))).instance,
+      new WebAssembly.Instance(await WebAssembly.compileStreaming(fetch('a.wasm'))),
+    ];
+    const grown = ({ exports }) => [10, 40_000].map((pages) => { try { return exports.m.grow(pages) > 0; } catch { return false; } });
+    export default async () => [...instances.map(grown), await fetch('tool').catch(String)];`;
+  expect((await runInJob(page, greedy, { shared })).first).toEqual([
+    [true, false],
+    [true, false],
+    expect.stringContaining('no file "tool"'),
+  ]);
   await page.context().close();
 });
 

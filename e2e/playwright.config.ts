@@ -2,6 +2,8 @@ import { defineConfig } from '@playwright/test';
 
 // Root cannot use Chromium's sandbox, and every command would warn about it. browser-sandbox.spec.ts tests both cases.
 if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
+// No test may download from the internet. Those that need packages start a mirror of their own.
+process.env['PYTHON_MIRROR'] = 'off';
 
 export default defineConfig({
   testDir: '.',

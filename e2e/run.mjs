@@ -5,6 +5,9 @@ import { fileURLToPath } from 'node:url';
 import { ensureBrowser } from '../web/node/chromium/browser.mjs';
 import { ensureInstalled, ensureReady, orExit } from '../web/terminal/prepare.mjs';
 
+// Demos and benchmarks download nothing unless a mirror is named.
+process.env['PYTHON_MIRROR'] ||= 'off';
+
 const given = process.argv.slice(2);
 // The scaling benchmark is a simulation, unlike the others.
 if (given[0] === 'bench/main.ts' && given[1] === 'scaling') given.splice(0, 2, '--plain', '../web/sim/scaling/main.ts');

@@ -1,11 +1,14 @@
 // Reads the settings from the environment: PORT, HOST, TLS_CERT, TLS_KEY, GROUP_PEERS_MAX, SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX,
-// TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, REDIS_URL, REGION, RATES and those in ice-settings.ts. (main.ts reads SITE_DIRECTORY.) A wrong setting stops the start
-// with a message of one line.
+// TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, REDIS_URL, REGION, RATES and those in
+// ice-settings.ts. (main.ts reads SITE_DIRECTORY.) A wrong setting stops the start with a message of one line.
 import { readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { groupPeersMax } from '../web/kernel/limits.ts';
 import { iceServersOf, stunOf, turnOf } from './ice-settings.ts';
 import { defaultLimits } from './limits.ts';
 import type { Broker } from './other-servers.ts';
+import type { MirrorOptions } from './package-cache.ts';
 import { redisBroker } from './redis-broker.ts';
 import type { ServerOptions } from './server.ts';
 import * as v from 'valibot';
@@ -34,6 +37,7 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
       .filter((origin) => origin !== ''),
     operatorDirectory: environment.OPERATOR_DIRECTORY || null,
     packagesDirectory: environment.PYTHON_PACKAGES || null,
+    packagesMirror: packagesMirror(environment),
     broker: broker(environment),
     region: environment.REGION ?? '',
     rates: rates(environment),
@@ -55,6 +59,15 @@ function integer(environment: Environment, name: string, otherwise: number, min:
   const value = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
   if (!(value >= min && value <= max)) throw new Error(`${name} must be a whole number from ${min} to ${max}, not "${text}".`);
   return value;
+}
+
+function packagesMirror({ PYTHON_MIRROR, CACHE_DIRECTORY, XDG_CACHE_HOME, LOCALAPPDATA }: Environment): MirrorOptions | null {
+  const address = PYTHON_MIRROR || 'off';
+  if (address === 'off') return null;
+  if (!/^https?:\/\/[^@?#]+$/.test(address) || !URL.canParse(address))
+    throw new Error('PYTHON_MIRROR must be "off", or the http(s) address of a folder of wheels, without a password or a query.');
+  const cache = CACHE_DIRECTORY || join(XDG_CACHE_HOME || LOCALAPPDATA || join(homedir(), '.cache'), 'lull');
+  return { url: address.replace(/\/?$/, '/'), cacheDirectory: join(cache, 'python-packages') };
 }
 
 function broker({ REDIS_URL }: Environment): Broker | null {

@@ -52,6 +52,12 @@ export interface Limits {
    */
   readonly storesRememberedMax: number;
   readonly siteBytesMax: number;
+  /** Of one Python package from a mirror. */
+  readonly packageBytesMax: number;
+  /** A download fails after this long without a byte. */
+  readonly packageStallMs: number;
+  /** A request waits this long for a download, and is then told to ask again. */
+  readonly packageWaitMs: number;
 
   /** Keys announced by this server's clients. A snapshot of them must fit Redis's default pub/sub buffer of 32 MB. */
   readonly trackerKeysMax: number;
@@ -108,6 +114,9 @@ export const defaultLimits: Limits = {
   groupsPerNetworkMax: 4_096,
   storesRememberedMax: 100_000,
   siteBytesMax: 64 * 1024 * 1024,
+  packageBytesMax: 256 * 2 ** 20,
+  packageStallMs: 30_000,
+  packageWaitMs: 20_000,
 
   trackerKeysMax: 400_000,
   trackerKeysPerAddressMax: 32_768,

@@ -1,7 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join as joinPath } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { metaPolicy } from './security-headers.ts';
 import { join, testPeer } from './testing/client.ts';
@@ -222,28 +219,5 @@ describe('what the server tells of itself', () => {
     expect(new Set(names).size).toBe(names.length);
     for (const name of ['lull_joins_total', 'lull_peers', 'lull_groups', 'lull_uptime_seconds', 'process_resident_memory_bytes'])
       expect(names).toContain(name);
-  });
-});
-
-describe('Python packages', () => {
-  const wheel = 'six-1.17.0-py2.py3-none-any.whl';
-
-  test('of the operator are served by their names, and nothing else of the folder is', async () => {
-    const packagesDirectory = await mkdtemp(joinPath(tmpdir(), 'packages-'));
-    await writeFile(joinPath(packagesDirectory, wheel), 'a wheel');
-    await writeFile(joinPath(packagesDirectory, 'secret.txt'), 'no');
-    const withPackages = await serverUnderTest({}, { packagesDirectory });
-    try {
-      expect(await (await withPackages.get(`/engines/packages/${wheel}`)).text()).toBe('a wheel');
-      for (const name of ['secret.txt', '..%2fsecret.txt', '%', 'numpy.whl'])
-        expect((await withPackages.get(`/engines/packages/${name}`)).status).toBe(404);
-    } finally {
-      await withPackages.close();
-      await rm(packagesDirectory, { recursive: true });
-    }
-  });
-
-  test('that are not there stop the start, with a sentence', async () => {
-    await expect(serverUnderTest({}, { packagesDirectory: '/none' })).rejects.toThrow('PYTHON_PACKAGES: there is no folder /none.');
   });
 });

@@ -2,9 +2,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
+import { packagesPath } from '../web/kernel/lib/python/lock-file.ts';
 import { embedHeaders, fileHeaders, pageHeaders, sandboxHeaders, scriptHeaders, sharedHeaders } from './security-headers.ts';
 import type { OperatorDesk } from './operator-desk.ts';
-import { packagesPath, type PackageFolder } from './package-folder.ts';
+import type { PythonPackages } from './python-packages.ts';
 import type { Site, SiteFile } from './site-files.ts';
 
 export interface PagesContext {
@@ -16,7 +17,7 @@ export interface PagesContext {
   /** If absent, the site takes no reports and denies nothing. */
   readonly operator?: Pick<OperatorDesk, 'lists' | 'answer'> | undefined;
   /** Python packages beside those of the site. */
-  readonly packages?: PackageFolder | undefined;
+  readonly packages?: PythonPackages | undefined;
   /** The content of /clock.json. `here` is the time by the asking tab's own clock. */
   readonly clock: (request: IncomingMessage, here: number) => unknown;
   readonly allowedFeatures?: readonly string[] | undefined;

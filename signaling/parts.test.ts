@@ -39,6 +39,8 @@ describe('the environment', () => {
     [{ ICE_SERVERS: 'stun:x' }, 'ICE_SERVERS is not JSON.'],
     [{ ICE_SERVERS: '{}' }, 'ICE_SERVERS does not list ICE servers'],
     [{ ICE_SERVERS: '[{"urls":"http://x"}]' }, 'urls start with stun: or turn:'],
+    [{ PYTHON_MIRROR: 'wheels' }, 'PYTHON_MIRROR must be'],
+    [{ PYTHON_MIRROR: 'http://me:secret@127.0.0.1/' }, 'PYTHON_MIRROR must be'],
     [{ TLS_CERT: '/x' }, 'https needs both TLS_CERT and TLS_KEY'],
     [{ TLS_CERT: '/nowhere/c.pem', TLS_KEY: '/nowhere/k.pem' }, 'TLS_CERT: cannot read /nowhere/c.pem (ENOENT).'],
   ])('%o stops the start in one line', (environment, sentence) => {

@@ -13,7 +13,7 @@ import { defaultLimits, type Limits } from './limits.ts';
 import { Metrics } from './metrics.ts';
 import { openOperatorDesk } from './operator-desk.ts';
 import { OtherServers, type Broker } from './other-servers.ts';
-import { PackageFolder } from './package-folder.ts';
+import { PythonPackages, type PackageSources } from './python-packages.ts';
 import { Pages } from './pages.ts';
 import { loadSite, withPreviousSites } from './site-files.ts';
 import { leadToHttps } from './plain-http.ts';
@@ -26,7 +26,7 @@ import type { Rates } from '../web/kernel/protocol/rates.ts';
 
 export const directoryPath = '/directory';
 
-export interface ServerOptions {
+export interface ServerOptions extends PackageSources {
   /** 0 takes any free port. */
   readonly port: number;
   readonly host: string;
@@ -44,8 +44,6 @@ export interface ServerOptions {
   readonly origins: readonly string[];
   /** Holds the operator's public key, deny list and reports (operator-files.ts); null if the site has no operator. */
   readonly operatorDirectory?: string | null;
-  /** Holds Pyodide's wheels; null if the site has none. */
-  readonly packagesDirectory?: string | null;
   /** Connects the servers of one site; null if this one is the whole site. */
   readonly broker?: Broker | null;
   /** Tabs that come by way of servers in other regions are taken for far away. */
@@ -84,8 +82,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       ? undefined
       : await openOperatorDesk({ ...options, directory: directoryOfOperator, limits, metrics, nowMs });
 
-  const { packagesDirectory = null } = options;
-  const packages = packagesDirectory === null ? undefined : await PackageFolder.open(packagesDirectory, site);
+  const packages = await PythonPackages.open(options, site, limits);
 
   const server = createServer(options, limits);
   const gate = new SocketGate({ limits, metrics, nowMs, trustProxy: options.trustProxy, origins: options.origins, report: options.report });
@@ -179,6 +176,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       directory.close();
       introductions.close();
       stun?.close();
+      packages.close();
       server.closeIdleConnections();
       setTimeout(() => server.closeAllConnections(), 500).unref();
     }));

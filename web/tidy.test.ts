@@ -118,7 +118,7 @@ const rooms: readonly {
   {
     room: 'terminal',
     files: /^web\/terminal\//,
-    uses: ['lib', 'api', 'sdk', 'node', 'dashboard', 'text', 'worker', 'rewriter', 'signaling', 'build'],
+    uses: ['lib', 'api', 'sdk', 'node', 'dashboard', 'text', 'worker', 'rewriter', 'signaling', 'build', 'python'],
   },
   { room: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
   {
@@ -181,7 +181,7 @@ function packagesImportedBy(...entries: string[]): string[] {
   // A set that grows is gone through to its end.
   for (const file of reached)
     for (const { to, typeOnly } of importsOf(file)) {
-      if (typeOnly || /^(node|virtual):|\.json$/.test(to)) continue;
+      if (typeOnly || /^(node|virtual):|\.json$|\?raw$/.test(to)) continue;
       if (/^(web|signaling|worker)\//.test(to)) reached.add(to);
       else packages.add(to.split('/', to.startsWith('@') ? 2 : 1).join('/'));
     }

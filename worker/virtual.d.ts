@@ -15,3 +15,8 @@ declare module 'pyodide/pyodide.asm.mjs' {
   const createPyodideModule: NonNullable<NonNullable<Parameters<typeof loadPyodide>[0]>['createPyodideModule']>;
   export default createPyodideModule;
 }
+
+declare module '*.py?raw' {
+  const source: string;
+  export default source;
+}

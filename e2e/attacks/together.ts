@@ -34,10 +34,11 @@ async def run(item, task):
 export interface Tried {
   readonly name: string;
   readonly worked: boolean;
+  readonly value: unknown;
   readonly refused: string;
 }
 
-/** `plain`: in a plain Worker of our origin (the control). What is only seen while an attempt runs, such as a lock that it holds, is not seen here. */
+/** `before`: code that runs first. `plain`: in a plain Worker of our origin (the control). What is only seen while an attempt runs, such as a lock that it holds, is not seen here. */
 export async function tryTogether(
   site: AttackSite,
   attacks: readonly Attack[],
@@ -46,6 +47,7 @@ export async function tryTogether(
   page: RangePage,
   witness: RangePage,
   secret: string,
+  before = '',
 ): Promise<Tried[]> {
   const told: Told[] = [];
   const heard: (() => number)[] = [];
@@ -56,7 +58,7 @@ export async function tryTogether(
     heard.push(udp.heard);
     if (takesAway(attacks[at]!)) await witness.evaluate(makeVictim, mark);
   }
-  const code = (runtime === 'python' ? inPython : inJavaScript)(attacks);
+  const code = before + (runtime === 'python' ? inPython : inJavaScript)(attacks);
   const options = { runtime, args: told, itemMs: 30_000, withinMs: 40_000, lingerMs: 1_000 };
   let [values, raw, error]: [unknown, unknown[], string] = [undefined, [], ''];
   if (plain)
@@ -76,7 +78,7 @@ export async function tryTogether(
   for (const [at, attack] of attacks.entries()) {
     const { value, refused = '' } = (values as { value?: unknown; refused?: string }[])[at]!;
     const worked = await judged(site, attack, told[at]!.mark, { value, raw, heard: heard[at]!() }, witness, secret);
-    tried.push({ name: attack.name, worked, refused });
+    tried.push({ name: attack.name, worked, value, refused });
   }
   return tried;
 }

@@ -252,7 +252,7 @@ interface Loading {
 }
 
 function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock, host: SandboxHost, close: () => void): SandboxInstance {
-  const loadMsMax = engine === undefined ? codeLoadMsMax : engineLoadMsMax;
+  let loadMsMax = engine === undefined ? codeLoadMsMax : engineLoadMsMax;
   /** The percentage of time spent computing. Pauses do not count as stalling. */
   let shareOfTime = 100;
   let state: 'loading' | 'ready' | 'running' | 'still' | 'dead' = 'loading';
@@ -336,6 +336,8 @@ function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock,
     if (state !== 'dead') send({ t: 'answer', id, message: '' });
   };
   const answer = async ({ id, range }: Extract<Question, { t: 'ask' }>) => {
+    // Code that reads files while it loads may have as much to compile as an engine.
+    if (state === 'loading') loadMsMax = engineLoadMsMax;
     const read = (await host.read?.(range)) ?? failure('not-found', 'The job has no shared files.');
     if (state === 'dead') return;
     if (!read.ok) return send({ t: 'answer', id, message: read.fault.message });

@@ -11,7 +11,7 @@ import type { LocalDonors } from './local-donors.ts';
 import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
-import { defaultSiteUrl, parseSiteUrl } from './site.ts';
+import { defaultSiteUrl, parseSiteUrl, siteFetch } from './site.ts';
 
 export interface NodeConnectOptions extends ConnectOptions {
   /** Adds this machine's cores, for this identity's jobs only. They need Chromium. */
@@ -27,6 +27,8 @@ export interface NodeNet extends Omit<Net, 'close'> {
   readonly embedded: boolean;
   /** Resolves when the connection has ended, whoever ended it, and all that it started is gone. */
   readonly closed: Promise<void>;
+  /** Whether the site can supply this Python package and its dependencies. It downloads them if it has to. */
+  hasPythonPackage(name: string): Promise<boolean>;
   /** The process does not exit by itself before this is called. */
   close(): Promise<void>;
 }
@@ -119,7 +121,11 @@ async function open(
     disconnect();
     return closed;
   };
-  return Object.assign(net, { embedded, closed, close });
+  const hasPythonPackage = async (name: string) => {
+    const { SitePackages } = await import('../sdk/site-packages.ts');
+    return (await SitePackages.open(siteFetch(opened.address))).has(name);
+  };
+  return Object.assign(net, { embedded, closed, close, hasPythonPackage });
 }
 
 async function findSite(

@@ -4,7 +4,7 @@ import { optionsFromEnvironment } from '../../signaling/environment.ts';
 import { startServer } from '../../signaling/server.ts';
 import { networkKeyBytes } from '../kernel/lib/invite.ts';
 import { builtFile } from './built-files.ts';
-import type { Environment } from './folders.ts';
+import { cacheFolder, type Environment } from './folders.ts';
 import { isOffline } from './offline.ts';
 import type { SiteAddress } from './site.ts';
 
@@ -13,8 +13,14 @@ export interface EmbeddedSite {
   close(): Promise<void>;
 }
 
-export async function startEmbeddedSite({ PYTHON_PACKAGES }: Environment): Promise<EmbeddedSite> {
-  const options = optionsFromEnvironment({ PORT: '0', PYTHON_PACKAGES });
+export async function startEmbeddedSite(env: Environment): Promise<EmbeddedSite> {
+  const { PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY } = env;
+  const options = optionsFromEnvironment({
+    PORT: '0',
+    PYTHON_PACKAGES,
+    PYTHON_MIRROR,
+    CACHE_DIRECTORY: CACHE_DIRECTORY || cacheFolder(env),
+  });
   // For the loopback address: see chromium/site-args.ts.
   const allowedFeatures = isOffline() ? ['microphone'] : [];
   const server = await startServer({ ...options, allowedFeatures, siteDirectory: builtFile('site'), report: () => undefined });

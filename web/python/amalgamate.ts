@@ -7,7 +7,7 @@ const docstring = /^"""([\s\S]*?)"""\n/;
 const importStatement = /^(?:from ([\w.]+) import (\([^)]*\)|.*)|import .*)\n/gm;
 const definition = /^(?:(?:def|class) (\w+)|(\w+)(?::.*)? = )/gm;
 
-export function amalgamate(entry: 'lull' | 'lull_worker'): string {
+export function amalgamate(entry: 'lull' | 'lull_worker' | 'lull_terminal'): string {
   const sections = new Map<string, string>();
   const plainImports = new Set<string>();
   const fromImports = new Map<string, Set<string>>();

@@ -9,3 +9,12 @@ export const pythonClient = (): Plugin => ({
   apply: (_, { mode }) => mode !== 'test',
   configResolved: ({ publicDir }) => writeFile(`${publicDir}/lull.py`, amalgamate('lull')),
 });
+
+const terminalId = 'virtual:lull-terminal';
+
+/** The script that the command line runs in the user's own Python. */
+export const pythonTerminal = (): Plugin => ({
+  name: 'lull:python-terminal',
+  resolveId: (id) => (id === terminalId ? `\0${id}` : undefined),
+  load: (id) => (id === `\0${terminalId}` ? `export const source = ${JSON.stringify(amalgamate('lull_terminal'))};` : undefined),
+});

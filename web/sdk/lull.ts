@@ -279,18 +279,19 @@ export function createLull(host: KernelHost): Lull {
     }
   };
 
+  const readStored = (ref: ObjectRef) => wholly(() => bytesOfObject(bus(), idIn(ref)));
+
   /** Takes minutes for a large program, so it is not begun again with another kernel. */
   const programsFor = async (spec: JobSpec, say: (sentence: string) => void): Promise<readonly GivenFile[] | undefined> => {
     const { rewrite } = host;
-    const read = (ref: ObjectRef) => wholly(() => bytesOfObject(bus(), idIn(ref)));
-    return preparationOf(spec).files?.(spec, { rewrite, read, say, signal: spec.signal ?? new AbortController().signal });
+    return preparationOf(spec).files?.(spec, { rewrite, read: readStored, say, signal: spec.signal ?? new AbortController().signal });
   };
 
   const manifestFor = async (
     given: ResolvedSpec,
     programs: readonly GivenFile[] | undefined,
   ): Promise<{ manifest: JobManifest; acknowledgedCopies: number; notes: readonly string[] }> => {
-    const spec = ((await preparationOf(given).complete?.(given, host.fetch)) ?? given) as ResolvedSpec;
+    const spec = ((await preparationOf(given).complete?.(given, { request: host.fetch, read: readStored })) ?? given) as ResolvedSpec;
     const now = host.clock.wall();
     const expires = checkedExpiry(spec, now);
     const name = spec.name.trim();

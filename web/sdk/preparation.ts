@@ -2,6 +2,7 @@
 import { defaultRuntime, type Runtime } from '../api/runtimes.ts';
 import { givenFiles, type GivenFile } from './given-files.ts';
 import { checkPrograms } from './program-check.ts';
+import type { PackageSources } from './python-packages.ts';
 import { withStoppablePrograms, type Surroundings } from './stoppable-programs.ts';
 import type { JobSpec } from './types.ts';
 
@@ -10,13 +11,13 @@ interface Preparation {
   /** The files to store instead of those given. Runs once, first. */
   readonly files?: (spec: JobSpec, around: Surroundings) => Promise<readonly GivenFile[]>;
   /** Adds what the site has for the job. Runs again if the kernel is replaced meanwhile. */
-  readonly complete?: (spec: JobSpec, request?: (path: string) => Promise<Response>) => Promise<JobSpec>;
+  readonly complete?: (spec: JobSpec, sources: PackageSources) => Promise<JobSpec>;
 }
 
 const preparations: Readonly<Record<Runtime, Preparation>> = {
   js: {},
   // Loaded lazily, to keep it out of the first page.
-  python: { complete: async (spec, request) => (await import('./python-packages.ts')).withPythonPackages(spec, request) },
+  python: { complete: async (spec, sources) => (await import('./python-packages.ts')).withPythonPackages(spec, sources) },
   wasi: {
     files: async (spec, around) => {
       await checkPrograms(spec);

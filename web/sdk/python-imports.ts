@@ -3,41 +3,118 @@
 export interface Import {
   /** The first part of its name: 'scipy' for scipy.stats. */
   readonly module: string;
-  /** The code goes on without it: it tries. */
+  /** The code may work without it. */
   readonly optional: boolean;
+  /** The path of the submitter's own module that imports it; absent for the job's code. */
+  readonly by?: string;
 }
 
-const textsAndComments = /("""|''')[\s\S]*?\1|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|#[^\n]*/g;
-const importing = /(?:^|[;:])[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b|import[ \t]+([\w., \t]+))/g;
+/** The submitter's own modules, by their paths in the job. */
+export interface OwnFiles {
+  has(path: string): boolean | Promise<boolean>;
+  text(path: string): Promise<string>;
+}
 
-export function importsOf(code: string): Import[] {
-  const lines = code.replaceAll(textsAndComments, '""').replaceAll('\\\n', ' ').split(/\r?\n/);
-  const found = new Map<string, boolean>();
-  for (const [at, line] of lines.entries()) {
-    for (const [, from, names] of line.matchAll(importing)) {
-      for (const name of (from ?? names!).split(',')) {
-        const module = name.trim().split(/[.\s]/, 1)[0]!;
-        if (module !== '') found.set(module, (found.get(module) ?? true) && isTried(lines, at));
-      }
+interface Statement {
+  /** Dotted, and relative if it starts with a dot. */
+  readonly module: string;
+  /** Of `from module import names`: these may be submodules. */
+  readonly names: readonly string[];
+  readonly isTried: boolean;
+  readonly isTopLevel: boolean;
+}
+
+/**
+ * Follows the imports of `code` through the submitter's own modules. `files` are those that it reached, `imports` what is neither theirs
+ * nor part of Python.
+ */
+export async function importsOf(code: string, own: OwnFiles): Promise<{ imports: Import[]; files: string[] }> {
+  const imports = new Map<string, Import>();
+  /** By path: whether it is certain to be loaded. */
+  const reached = new Map<string, boolean>();
+
+  async function visit(text: string, by: string | undefined, isCertain: boolean): Promise<void> {
+    for (const { module, names, isTried, isTopLevel } of statementsIn(text)) {
+      const parts = absolute(module, by);
+      const [top] = parts;
+      if (top === undefined) continue;
+      const alwaysRuns = isCertain && isTopLevel;
+      const parents = parts.map((_, at) => parts.slice(0, at + 1).join('/'));
+      let isOwn = module.startsWith('.');
+      for (const path of [...parents, ...names.map((name) => `${parents.at(-1)}/${name}`)]) isOwn = (await load(path, alwaysRuns)) || isOwn;
+      if (isOwn) continue;
+      // A function of a module may never be called.
+      const optional = by === undefined ? isTried : !alwaysRuns;
+      // Browsers' Python has no time zone database of its own.
+      if (top === 'zoneinfo' || top === 'pandas') add({ module: 'tzdata', optional: true });
+      if (!standardModules.has(top)) add({ module: top, optional, ...(by !== undefined && { by }) });
     }
   }
-  return [...found].map(([module, optional]) => ({ module, optional }));
+
+  /** False if it is not one of the submitter's. */
+  async function load(module: string, isCertain: boolean): Promise<boolean> {
+    const path = (await own.has(`${module}/__init__.py`)) ? `${module}/__init__.py` : `${module}.py`;
+    if (!(await own.has(path))) return false;
+    if (reached.get(path) === true || reached.get(path) === isCertain) return true;
+    reached.set(path, isCertain);
+    await visit(await own.text(path), path, isCertain);
+    return true;
+  }
+
+  function add(found: Import): void {
+    if (imports.get(found.module)?.optional !== false) imports.set(found.module, found);
+  }
+
+  await visit(code, undefined, true);
+  return { imports: [...imports.values()], files: [...reached.keys()] };
 }
 
 /** Whether lull.py declared this import because items or variables hold values of that library. */
 export const isForValues = (code: string, module: string): boolean => code.includes(`import ${module}  # for the job's values`);
 
-const indent = (line: string) => line.length - line.trimStart().length;
-
-function isTried(lines: readonly string[], at: number): boolean {
-  const own = indent(lines[at]!);
-  if (own === 0) return false;
-  const above = lines.slice(0, at).findLast((line) => line.trim() !== '' && indent(line) < own);
-  return above !== undefined && /^\s*(?:try|except|else|finally|if.*TYPE_CHECKING)\b/.test(above);
+/** The parts of a module's name, as seen from the file `by`. None for a relative import outside of a package. */
+function absolute(module: string, by = ''): string[] {
+  const level = /^\.*/.exec(module)![0].length;
+  const parts = module.split('.').filter((part) => part !== '');
+  if (level === 0) return parts;
+  const base = by.split('/').slice(0, -level);
+  return base.length === 0 ? [] : [...base, ...parts];
 }
 
+const textsAndComments = /("""|''')[\s\S]*?\1|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|#[^\n]*/g;
+const importing = /(?:^|[;:])[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b([\w, \t]*)|import[ \t]+([\w., \t]+))/g;
+const attempt = /^\s*(?:try|except|else|finally)\b/;
+/** A job's module is not called __main__. */
+const deadBranch = /^\s*if\s+(?:__name__\s*==\s*__main__|(?:\w+\.)?TYPE_CHECKING)\s*:/;
+
+function* statementsIn(code: string): Generator<Statement> {
+  const lines = code
+    .replaceAll(textsAndComments, (text) => (text.slice(1, -1) === '__main__' ? '__main__' : text.startsWith('#') ? '' : '""'))
+    .replaceAll(/\\\r?\n/g, ' ')
+    .replaceAll(/\bimport\s*\(([^()]*)\)/g, (_, names: string) => `import ${names.replaceAll(/\s/g, ' ')}`)
+    .split(/\r?\n/);
+  /** The current line, after those that open the blocks around it. */
+  const blocks: string[] = [];
+  for (const line of lines.filter((one) => one.trim() !== '')) {
+    while (blocks.length > 0 && indent(blocks.at(-1)!) >= indent(line)) blocks.pop();
+    blocks.push(line);
+    if (blocks.some((one) => deadBranch.test(one))) continue;
+    const isTried = blocks.some((one) => attempt.test(one) || one.includes('TYPE_CHECKING:'));
+    const place = { isTried, isTopLevel: !isTried && /^(?:import|from)\b/.test(line) };
+    for (const [, from, names = '', modules = ''] of line.matchAll(importing)) {
+      if (from !== undefined) yield { module: from, names: namesIn(names), ...place };
+      for (const module of namesIn(modules)) yield { module, names: [], ...place };
+    }
+  }
+}
+
+const indent = (line: string) => line.length - line.trimStart().length;
+
+/** 'a.b as c, d' names a.b and d. */
+const namesIn = (list: string) => list.split(',').flatMap((entry) => entry.match(/[\w.]+/) ?? []);
+
 /** What every Python in a browser has. */
-export const standardModules: ReadonlySet<string> = new Set(
+const standardModules: ReadonlySet<string> = new Set(
   (
     '__future__ abc annotationlib antigravity argparse array ast asyncio atexit base64 bdb binascii bisect builtins bz2 cProfile calendar ' +
     'cmath cmd code codecs codeop collections colorsys compileall compression concurrent configparser contextlib contextvars copy copyreg csv ' +

@@ -1,5 +1,6 @@
 // A Python package as a file: what it is for, what is in it, and what it needs.
 import { unzipSync } from 'fflate';
+import type { PythonBuild } from '../kernel/lib/python/lock-file.ts';
 
 export interface Wheel {
   readonly fileName: string;
@@ -9,12 +10,6 @@ export interface Wheel {
   readonly modules: readonly string[];
   /** Names of the packages without which it does not work. */
   readonly requires: readonly string[];
-}
-
-/** The Python that wheels have to fit: the `info` of Pyodide's lock file. */
-export interface PythonBuild {
-  readonly abi_version: string;
-  readonly python: string;
 }
 
 /** What is wrong with a file, as a sentence for the person who gave it. */

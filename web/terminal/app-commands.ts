@@ -47,6 +47,7 @@ async function host(command: HostCommand, around: Surroundings): Promise<number>
       { ...command, kind: isModule ? 'map' : 'run', packages: [], reduce: undefined },
       files,
       around.env,
+      true,
     );
     const options = {
       ...(isModule && upgrades === undefined && { name: basename(command.code) }),

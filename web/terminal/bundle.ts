@@ -3,14 +3,17 @@ import { realpath } from 'node:fs/promises';
 import { SourceMap } from 'node:module';
 import { basename, dirname, extname, join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import type { OutputChunk } from 'rolldown';
+import type { OutputChunk, Plugin } from 'rolldown';
 import { kept } from '../../worker/scrub.ts';
+import { Assets, entryWithStandIns, moduleUrl } from './assets.ts';
 import { UsageError } from './commands/definition.ts';
 import { thrownByLoading } from './first-load.ts';
 import { Imports } from './imports.ts';
 
 export interface Module {
   readonly code: string;
+  /** Files that the code loads at run time: where they are, by their paths in the job. */
+  readonly assets: Readonly<Record<string, string>>;
   /** A stack from the sandbox, with the places in the files that people wrote. */
   located(stack: string): string;
 }
@@ -22,17 +25,24 @@ const placeInCode = /\bcode:(\d+):(\d+)/g;
 const isTypeScript = (file: string) => /^\.([cm]?ts|[jt]sx)$/.test(extname(file));
 
 /**
- * `text`: what is in `file`. It is sent as it is where it imports nothing.
+ * `text`: what is in `file`. It is sent as it is where it imports nothing. `shared`: the paths of the job's shared files; absent for
+ * code that cannot read any.
  * @throws UsageError for what cannot be found, or cannot work in the sandbox
  */
-export async function moduleOf(file: string, text: string): Promise<Module> {
-  const plain = { code: text, located: (stack: string) => stack.replaceAll(placeInCode, `${basename(file)}:$1:$2`) };
-  if (!isTypeScript(file) && !/\b(import|from|require)\b/.test(text)) return plain;
+export async function moduleOf(file: string, text: string, shared?: readonly string[]): Promise<Module> {
+  const plain = { code: text, assets: {}, located: (stack: string) => stack.replaceAll(placeInCode, `${basename(file)}:$1:$2`) };
+  if (!isTypeScript(file) && !/\b(import|from|require|fetch|Worker)\b/.test(text)) return plain;
   const entry = await realpath(file);
   const folder = dirname(entry);
   const imports = new Imports(folder);
-  const { code, map } = await bundled(entry, text, imports);
-  if (!isTypeScript(file) && imports.areNone) return plain;
+  const assets = shared && new Assets(entry, shared);
+  const plugins = [...(assets ? [assets.plugin] : []), imports.plugin];
+  const first = await bundled(entry, entry, text, plugins);
+  const hasAssets = assets?.settle(first.code) === true;
+  if (!isTypeScript(file) && imports.areNone && !hasAssets) return plain;
+  // Before the second pass, which meets again what tree shaking removes.
+  const files = hasAssets ? assets.files : {};
+  const { code, map } = hasAssets ? await bundled(entryWithStandIns, entry, text, plugins) : first;
 
   const origins = new SourceMap({ ...map!, sourceRoot: '', sourcesContent: [] });
   const placeOf = (line: number, column: number) => {
@@ -54,6 +64,7 @@ export async function moduleOf(file: string, text: string): Promise<Module> {
   }
   return {
     code,
+    assets: files,
     located: (stack) =>
       stack.replaceAll(placeInCode, (before, line: string, column: string) => {
         const place = placeOf(Number(line), Number(column));
@@ -62,17 +73,23 @@ export async function moduleOf(file: string, text: string): Promise<Module> {
   };
 }
 
-async function bundled(entry: string, text: string, imports: Imports): Promise<OutputChunk> {
+async function bundled(input: string, entry: string, text: string, plugins: readonly Plugin[]): Promise<OutputChunk> {
   // Only now: most modules import nothing.
   const { rolldown } = await import('rolldown');
   try {
     const bundle = await rolldown({
-      input: entry,
+      input,
       cwd: dirname(entry),
       platform: 'browser',
       // Packages expect this of whoever bundles them.
-      transform: { define: { 'process.env.NODE_ENV': '"production"', global: 'globalThis' } },
-      plugins: [{ name: 'lull:entry', load: (id) => (id === entry ? text : undefined) }, imports.plugin],
+      transform: {
+        define: {
+          'process.env.NODE_ENV': '"production"',
+          global: 'globalThis',
+          ...(input === entryWithStandIns && { 'import.meta.url': JSON.stringify(moduleUrl) }),
+        },
+      },
+      plugins: [{ name: 'lull:entry', load: (id) => (id === entry ? text : undefined) }, ...plugins],
       onLog: () => undefined,
     });
     const { output } = await bundle.generate({ dir: dirname(entry), format: 'es', sourcemap: 'hidden', codeSplitting: false });

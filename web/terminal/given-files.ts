@@ -24,9 +24,14 @@ export class GivenFiles {
   /** Copies what can be read only once, such as a pipe or a request, to a file that lasts until `close`. */
   async spool(content: AsyncIterable<Uint8Array>): Promise<Blob> {
     const name = String(this.#spooled++);
-    const path = join(await (this.#spoolFolder ??= mkdtemp(join(tmpdir(), 'lull-files-'))), name);
+    const path = join(await this.folder(), name);
     await writeFile(path, content);
     return blobOf(path);
+  }
+
+  /** For temporary files. It lasts until `close`. */
+  folder(): Promise<string> {
+    return (this.#spoolFolder ??= mkdtemp(join(tmpdir(), 'lull-files-')));
   }
 
   async close(): Promise<void> {

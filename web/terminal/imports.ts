@@ -4,7 +4,7 @@ import { relative } from 'node:path';
 import type { Plugin } from 'rolldown';
 
 const stub = '\0lull:missing:';
-const isOfPackage = (file: string) => /[\\/]node_modules[\\/]/.test(file);
+export const isOfPackage = (file: string) => /[\\/]node_modules[\\/]/.test(file);
 
 export class Imports {
   /** By file: who has imported it first, and as what. */

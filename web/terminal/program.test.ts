@@ -29,6 +29,15 @@ async function program(...argv: string[]) {
   return { code, runtime, shared: named(shared), programs: named(programs) };
 }
 
+test('the modules beside a Python file go with it if it imports them, and a shared file wins', async () => {
+  await mkdir(join(folder, 'lib'));
+  await writeFile(join(folder, 'job.py'), 'import numpy, helpers, settings');
+  for (const name of ['settings.py', 'other.py', 'unused.py', 'lib/load.py']) await writeFile(join(folder, name), '');
+  await writeFile(join(folder, 'helpers.py'), 'from lib.load import rows');
+  const { shared } = await program('map', join(folder, 'job.py'), '--range', '0..1', '--shared', `${join(folder, 'other.py')}=settings.py`);
+  expect(shared).toEqual({ 'helpers.py': 'helpers.py', 'lib/load.py': 'load.py', 'settings.py': 'other.py' });
+});
+
 test('a shared folder is all its files; each has another name where one is given', async () => {
   const { shared } = await program(
     'map',

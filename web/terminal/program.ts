@@ -15,6 +15,7 @@ import { CommandLineError, parseCommandLine, withProgramNames } from '../kernel/
 import { moduleOf, type Module } from './bundle.ts';
 import { UsageError } from './commands/definition.ts';
 import type { StartCommand } from './commands/submit.ts';
+import { pythonImportsOf } from './python-job.ts';
 import { asUsage, filesBelow, isThere, textOf, type GivenFiles } from './given-files.ts';
 
 export interface Program {
@@ -23,6 +24,8 @@ export interface Program {
   readonly reduce: string | undefined;
   readonly shared: Readonly<Record<string, File>>;
   readonly packages: readonly File[];
+  /** The top-level modules that Python code needs from packages. */
+  readonly libraries?: readonly string[];
   readonly programs: Readonly<Record<string, File>>;
   readonly places: Places;
 }
@@ -40,6 +43,7 @@ export async function programOf(
   command: Pick<StartCommand, 'kind' | 'code' | 'reduce' | 'shared' | 'packages' | 'programs'>,
   files: GivenFiles,
   env: Readonly<Record<string, string | undefined>>,
+  isApp = false,
 ): Promise<Program> {
   const shared = await sharedOf(command.shared, files);
   const runtime = command.kind === 'run' ? 'wasi' : (runtimeOfFile(command.code) ?? defaultRuntime);
@@ -50,16 +54,23 @@ export async function programOf(
     const { line, programs } = await withPrograms(command.code, command.programs, env['PATH'] ?? '', files);
     return { runtime, code: line, reduce: await reduceIn(command.reduce, runtime), shared, packages: [], programs, places: nowhere };
   }
-  const [{ code, places }, reduce] = await Promise.all([readers[runtime](command.code), reduceIn(command.reduce, runtime)]);
+  const reading = readers[runtime](command.code, isApp ? undefined : Object.keys(shared));
+  const [{ code, places, assets = {} }, reduce] = await Promise.all([reading, reduceIn(command.reduce, runtime)]);
+  for (const [path, file] of Object.entries(assets)) shared[path] = await files.add(file);
   const packages: File[] = [];
   for (const wheel of command.packages) packages.push(await files.add(wheel));
-  return { runtime, code, reduce, shared, packages, programs: {}, places };
+  const program = { runtime, code, reduce, shared, packages, programs: {}, places };
+  if (runtime !== 'python') return program;
+  const { files: modules, libraries } = await pythonImportsOf(command.code, `${code}\n${reduce ?? ''}`, shared, files);
+  return { ...program, shared: { ...shared, ...modules }, libraries };
 }
 
-const readers: Readonly<Record<SourceRuntime, (file: string) => Promise<Pick<Program, 'code' | 'places'>>>> = {
-  js: async (file) => {
-    const module = await moduleIn(file);
-    return { code: module.code, places: inModule(module) };
+type Reader = (file: string, shared?: readonly string[]) => Promise<Pick<Program, 'code' | 'places'> & Partial<Pick<Module, 'assets'>>>;
+
+const readers: Readonly<Record<SourceRuntime, Reader>> = {
+  js: async (file, shared) => {
+    const module = await moduleOf(file, await textOf(file), shared);
+    return { code: module.code, places: inModule(module), assets: module.assets };
   },
   python: async (file) => ({ code: await textOf(file), places: inPython(file) }),
 };

@@ -13,9 +13,11 @@ import { GivenFiles } from './given-files.ts';
 import { gatherMs } from './input.ts';
 import { numericNamesOf } from './item-names.ts';
 import { harmless, ItemReport, logLinesOf } from './item-report.ts';
+import { LocalPythonError } from './local-python.ts';
 import { OutputError } from './output.ts';
 import type { Program } from './program.ts';
 import { ProgressBar } from './progress-bar.ts';
+import { localWheels, sampleOf } from './python-job.ts';
 import { lineOf, Reading, type Failure, type Piece } from './reading.ts';
 import { retryUnreadable } from './retry-unreadable.ts';
 import { StallWatch } from './stall-watch.ts';
@@ -118,13 +120,15 @@ class Terminal {
   }
 
   start(command: StartCommand, submission: Submission): Promise<number> {
-    const { first, program, spec } = submission;
+    const { first, program, spec, python } = submission;
     const parse = jsonParserFor(program, this.net.encodedValues);
     this.#isFeeding = !first.last;
     return this.#unlessInterrupted(async () => {
+      const wheels = await localWheels(python, program.libraries ?? [], program.packages, this.net);
       this.around.signal.throwIfAborted();
       const job = (this.#job = this.net.map(spec.code, inputsOf(first.given, parse), {
         ...spec,
+        ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
         ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
         ...(!first.last && { open: true }),
       }));
@@ -141,7 +145,7 @@ class Terminal {
           return exitCodes.fine;
         }
         const [exitCode] = await Promise.all([this.#collect(job, submission), feeding]);
-        return exitCode;
+        return job.state !== 'done' || (await this.#crossCheck(job, command, submission)) ? exitCode : exitCodes.failed;
       } catch (error) {
         if (!(error instanceof OutputError) || this.around.signal.aborted || this.net.embedded) throw error;
         return this.#outlive(job, error, feeding);
@@ -179,6 +183,20 @@ class Terminal {
       }
       return exitCodes.fine;
     });
+  }
+
+  /** False if the user asked for a comparison with their own Python, and it did not succeed. */
+  async #crossCheck(job: Job, { crossCheck, code: file, argsJson = 'null', quiet }: StartCommand, { python, program }: Submission) {
+    if (crossCheck === undefined || this.around.signal.aborted) return true;
+    const cases = await sampleOf(job, crossCheck);
+    const problems = await python!.crossCheck(file, program.code, argsJson, cases).catch((error: unknown) => {
+      if (error instanceof LocalPythonError) return [`The cross-check could not run: ${error.message}`];
+      throw error;
+    });
+    for (const problem of problems) this.#say(problem);
+    if (problems.length === 0 && !quiet)
+      this.#say(`The cross-check found no difference in ${cases.length} of ${job.progress.items} items.`);
+    return problems.length === 0;
   }
 
   /** Until the job does without this process. */

@@ -11,6 +11,7 @@ import { UsageError } from './commands/definition.ts';
 import type { StartCommand } from './commands/submit.ts';
 import type { GivenFiles } from './given-files.ts';
 import { gatherMs } from './input.ts';
+import { LocalPython } from './local-python.ts';
 import { moduleIn, programOf, type Program } from './program.ts';
 import { sourceOf, type Batch, type Given, type Source } from './source.ts';
 import { sayTo, type Surroundings } from './surroundings.ts';
@@ -22,6 +23,8 @@ export interface Submission {
   readonly program: Program;
   /** Without inputs and args, which are parsed when it is known what the site supports. */
   readonly spec: Omit<JobSpec, 'inputs'>;
+  /** The user's own, if the job has a use for it and there is one. */
+  readonly python: LocalPython | undefined;
   readonly source: Source;
   readonly first: Batch;
 }
@@ -39,9 +42,18 @@ export async function prepareSubmission(command: StartCommand, around: Surroundi
   const spec = await specOf(command, program);
   const problem = jobSpecProblem({ ...spec, inputs: { items: [] } });
   if (problem !== undefined) throw new UsageError(problem);
+  const python = await pythonFor(command, program, files, around);
   const warn = sayTo(around);
   const source = await sourceOf(command.input, stdin, files, command.quiet ? () => undefined : warn, warn);
-  return { program, spec, source, first: await source.take(sleep(gatherMs(0), undefined, { ref: false })) };
+  return { program, spec, python, source, first: await source.take(sleep(gatherMs(0), undefined, { ref: false })) };
+}
+
+async function pythonFor({ crossCheck }: StartCommand, { libraries }: Program, files: GivenFiles, around: Surroundings) {
+  if (crossCheck === undefined) return libraries?.length ? LocalPython.find(files, around) : undefined;
+  if (libraries === undefined) throw new UsageError('--cross-check is for Python jobs.');
+  const python = await LocalPython.find(files, around);
+  if (python === undefined) throw new UsageError('--cross-check needs Python 3.9 or later: put python3 on the PATH, or set PYTHON.');
+  return python;
 }
 
 async function specOf({ kind, code: given, options, compare }: StartCommand, program: Program): Promise<Submission['spec']> {

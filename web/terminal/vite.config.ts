@@ -4,6 +4,7 @@ import manifest from '../../package.json' with { type: 'json' };
 import { recordPackages } from '../build/bundled-packages.ts';
 import { nodeTypes } from '../build/declarations.ts';
 import { thirdPartyNotices } from '../build/notices.ts';
+import { pythonTerminal } from '../python/client-plugin.ts';
 import { bundledModule } from '../sdk/remote/bundled-module.ts';
 
 const inNode = (path: string) => fileURLToPath(new URL(`../node/${path}`, import.meta.url));
@@ -32,7 +33,7 @@ const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDep
 export default defineConfig({
   root: fileURLToPath(new URL('../..', import.meta.url)),
   publicDir: false,
-  plugins: [bridgeScript(), entryTypes(), recordPackages(), thirdPartyNotices()],
+  plugins: [bridgeScript(), pythonTerminal(), entryTypes(), recordPackages(), thirdPartyNotices()],
   ssr: { noExternal: true, external },
   build: {
     ssr: true,

@@ -2,7 +2,7 @@
 import { LoadError } from '../item-errors.ts';
 import { appOf, type AppModule } from './js-app.ts';
 import { fixedSeedLine } from './js-fixed-seed.ts';
-import type { Engine, Program } from './engine.ts';
+import type { Engine, Program, Surroundings } from './engine.ts';
 
 const fixedSeedWarning = (line: string) =>
   `Lull: \`${line.trim().slice(0, 80)}\` runs once in each worker, so items on different workers may draw the same numbers. Create the ` +
@@ -18,10 +18,23 @@ function warningOnce(run: Program['run'], warn: () => void): Program['run'] {
   };
 }
 
+/** For the `fetch` that the command line bundles with a job (web/terminal/stand-ins). Unlike `task.read`, it works while the code loads. */
+function provideSharedFiles({ shared, read }: Surroundings): void {
+  const readSharedFile = (path: unknown) => {
+    const place = shared.findIndex((file) => file.role === 'data' && file.path === path);
+    if (place < 0) return undefined;
+    const { bytes } = shared[place]!;
+    return bytes === 0 ? Promise.resolve(new Uint8Array(0)) : read(place, 0, bytes);
+  };
+  Object.defineProperty(globalThis, Symbol.for('lull.readSharedFile'), { value: readSharedFile, configurable: true });
+}
+
 export const js: Engine = {
-  async open({ url, code, app, epochMs, seed, log }) {
+  async open(around) {
+    const { url, code, app, epochMs, seed, log } = around;
     const load = () => import(/* @vite-ignore */ url) as Promise<{ default?: unknown; allowRandomAtLoad?: unknown } & AppModule>;
     if (app) return appOf(load, { at: epochMs, chance: seed });
+    provideSharedFiles(around);
     const module = await load();
     if (typeof module.default !== 'function')
       throw new LoadError('The code has no default function: it must have `export default (item, task) => ...`.');

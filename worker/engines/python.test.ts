@@ -162,6 +162,25 @@ async def run(item, task):
     expect(await python.run(10_000)).toEqual([expect.closeTo(2 * Math.PI, 3), []]);
   });
 
+  test('draws with a backend that needs no page, and starts anew after `plt.show()`', async () => {
+    // What the backend uses of Matplotlib, whose wheel needs a download.
+    const wheel = madeWheel('matplotlib-3.10-py3-none-any.whl', {
+      'matplotlib/_pylab_helpers.py': 'figures = []\nclass Gcf: get_active, destroy_all = lambda: figures[-1], figures.clear',
+      'matplotlib/backend_bases.py': 'class FigureManagerBase: pass',
+      'matplotlib/backends/backend_agg.py': 'class FigureCanvasAgg: pass',
+    });
+    const code = `import importlib, os
+from matplotlib._pylab_helpers import figures
+manager = importlib.import_module(os.environ["MPLBACKEND"].removeprefix("module://")).FigureCanvas.manager_class
+def run(block):
+    figures.append(manager())
+    manager.pyplot_show(block=block)
+    return len(figures)`;
+    await open(code, { shared: [{ role: 'package', path: wheel.name, content: new Uint8Array(await wheel.arrayBuffer()) }] });
+    expect([await python.run(false), await python.run(null)]).toEqual([1, 0]);
+    expect(python.logs).toEqual([expect.stringContaining('donors have no screen')]);
+  });
+
   test('gets files', async () => {
     await open('def run(item, task):\n    return [item.name, item.size, item.text(), item.bytes(), item]');
     const file = new File(['ab'], 'a.txt', { type: 'text/plain' });

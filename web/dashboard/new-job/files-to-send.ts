@@ -1,6 +1,7 @@
 // What goes along with a draft's code, the packages that the site has for it included.
 import { useEffect, useState } from 'react';
 import { takesOption } from '../../api/runtimes.ts';
+import type { ObjectRef } from '../../sdk/types.ts';
 import type { Deps } from '../shell/deps.ts';
 import { codeOf, filesOf, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
@@ -14,11 +15,12 @@ export async function filesToSend(draft: Draft, { lull, packages: find }: Pick<D
   const given: File[] = [];
   for (const { role, path, from } of files)
     if (role === 'package' && from !== null) given.push(from instanceof File ? from : new File([await lull.get(from)], path));
-  const { packages, problems } = await find(
-    pythonOf(draft),
-    given,
-    others.map(({ path }) => path),
-  );
+  // Its own modules may import packages, too.
+  const shared: Record<string, Blob | string> = {};
+  for (const { path, from } of others)
+    shared[path] = typeof from === 'string' && path.endsWith('.py') ? await lull.get(from) : (from ?? '');
+  const read = async (ref: ObjectRef) => new Uint8Array(await (await lull.get(ref)).arrayBuffer());
+  const { packages, problems } = await find(pythonOf(draft), given, shared, { read });
   if (problems.length > 0) throw new Error(problems.join(' '));
   const wheels = packages.filter((wheel) => wheel instanceof File);
   return [...others, ...wheels.map((wheel): DraftFile => ({ role: 'package', path: wheel.name, bytes: wheel.size, from: wheel }))];

@@ -36,6 +36,7 @@ class Job:
         self._labelled = labelled
         self._gateway = gateway or current_gateway()
         self._items = items
+        self.bundle = bundle
         self._decoder = Decoder(bundle.objects if bundle else {})
         self._file_aliases = bundle.file_aliases if bundle else {}
         self._encoded_items = bundle.items if bundle else []

@@ -6,6 +6,7 @@ import dataclasses
 from collections.abc import Iterable
 from typing import Any
 
+from lull._cross_check import mismatches, spread
 from lull._errors import ItemError, LullError
 
 
@@ -17,6 +18,28 @@ class Results(list[Any]):
         self.job = job
         self._labelled = labelled
         self._original = tuple(self)
+
+    def cross_check(self, count: int = 3) -> Results:
+        """Computes `count` items again in this process, and raises LullError if a result differs.
+
+        Donors run a 32-bit Python, in which NumPy's integers overflow silently. Returns this list.
+        """
+        if count < 1:
+            raise LullError("cross_check() needs at least one item.")
+        finished = [at for at, one in enumerate(self._original) if not isinstance(one, ItemError)]
+        if not finished:
+            return self
+        bundle = getattr(self.job, "bundle", None)
+        if bundle is None:
+            raise LullError("Only the process that submitted a function can cross-check it.")
+        items = self.job.inputs()
+        indices = [finished[at] for at in spread(len(finished), count)]
+        cases = {index: (items[index], self._original[index]) for index in indices}
+        if found := mismatches(bundle.local_run(), bundle.local_args, cases):
+            error = LullError("\n".join(found), "mismatch")
+            error.results = self
+            raise error
+        return self
 
     def to_pandas(self) -> Any:
         """A DataFrame with the columns of the items, then those of the results."""

@@ -12,6 +12,7 @@ from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
 from lull._job import ENCODED_VALUE, Job
 from lull._shipping.bundle import Bundle
+from lull._shipping.local_packages import local_wheels
 from lull._typed_json import dump_fields
 
 
@@ -30,11 +31,23 @@ def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> J
     if "args" in options:
         spec["args"] = {ENCODED_VALUE: bundle.args}
     gateway = current_gateway()
+    if local := local_wheels(bundle.libraries, wheels, lambda name: _site_has(gateway, name)):
+        spec["packages"] = {**_by_name(options.get("packages", ())), **local}
     if not gateway.reads_encoded_values:
         # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
         spec["encodedResults"] = True
     id = _post_job(gateway, spec)
     return Job(id, gateway, inputs.items, inputs.labelled, bundle)
+
+
+def _site_has(gateway: Gateway, package: str) -> bool:
+    try:
+        return gateway.request("GET", f"/python-packages/{package}") is True
+    except LullError as error:
+        # An older gateway cannot tell. Its site will name what is missing.
+        if error.code != "not-found":
+            raise
+        return True
 
 
 def submit_command(command: str, inputs: Inputs, options: dict[str, Any]) -> Job:

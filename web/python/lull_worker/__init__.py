@@ -16,6 +16,7 @@ from typing import Any, Callable
 from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
+from lull_worker.blocking_loop import run_blocking
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
 from lull_worker.input_files import InputFiles
 from lull_worker.kept_generators import KeptGenerators
@@ -27,10 +28,12 @@ from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
-__all__ = ["REVISION", "Worker", "load"]
+__all__ = ["REVISION", "Worker", "load", "run_blocking"]
 
 _NUMPY_NOTICE = (
-    "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64."
+    "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64. "
+    "To compare a few items with your own Python, use lull.map(...).cross_check(), or "
+    "`lull map --cross-check 3`."
 )
 _STREAMS_NOTICE = (
     "Lull: a random generator created outside the function has a separate stream for each item, "

@@ -15,6 +15,8 @@ import lull
 from lull._typed_json import dump_fields, load_typed
 
 HERE = pathlib.Path(__file__).parent
+# No test may download from the internet.
+os.environ["PYTHON_MIRROR"] = "off"
 
 
 @pytest.fixture(scope="session")
@@ -46,11 +48,14 @@ class Network:
 
     def __init__(self, donor):
         self.donor, self.workers, self.jobs = donor, 1, []
+        self.site_packages = set()
 
     def put(self, data, name):
-        return data
+        return {"name": name, "data": data}
 
     def request(self, method, path, body=None):
+        if path.startswith("/python-packages/"):
+            return path.rpartition("/")[2] in self.site_packages
         if method == "GET":
             return {"state": "running", "others": 1, "reason": ""}
         self.jobs.append(load_typed(body))
@@ -63,7 +68,9 @@ class Network:
         items = list(enumerate(range(*inputs["range"]) if "range" in inputs else inputs))
         semantics = {"version": 3, "seed": f"{int(spec.get('seed', 1000 + number)):08x}" * 8}
         semantics["seeded"] = "seed" in spec
-        shared = [{"role": "data", "path": k, "content": v} for k, v in spec["shared"].items()]
+        files = [("data", path, file) for path, file in spec["shared"].items()]
+        files += [("package", wheel["name"], wheel) for wheel in spec.get("packages", ())]
+        shared = [{"role": role, "path": path, "content": it["data"]} for role, path, it in files]
         job = dict(code=spec["code"], args=spec.get("args"), shared=shared, semantics=semantics)
         parts = [self.donor(**job, items=items[i :: self.workers]) for i in range(self.workers)]
         results = sorted(sum(parts, []), key=lambda result: result["index"])

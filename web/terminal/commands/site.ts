@@ -14,8 +14,8 @@ export const start: CommandDefinition<ServeCommand> = {
   usage: '',
   summary: 'Serve a site, by default at http://localhost:8787',
   details: `Other settings are environment variables: HOST, TLS_CERT, TLS_KEY, ICE_SERVERS, STUN_PORT, STUN_PUBLIC_PORT, TURN_SERVERS, TURN_SECRET, \
-TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, SITE_DIRECTORY, REDIS_URL, REGION, RATES, GROUP_PEERS_MAX, SOCKETS_MAX and \
-SOCKETS_PER_ADDRESS_MAX.`,
+TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, SITE_DIRECTORY, REDIS_URL, REGION, RATES, \
+GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
   examples: ['lull start --port 8080', 'lull start --lan', 'lull start --store --quota 50000'],
   flags: {
     Site: {

@@ -21,6 +21,8 @@ export interface StartCommand extends OfSite, OutputOptions {
   readonly packages: readonly string[];
   /** Each a path, or <name>=<path>. */
   readonly programs: readonly string[];
+  /** How many items to compute again with the user's own Python. */
+  readonly crossCheck: number | undefined;
   readonly detach: boolean;
   readonly local: boolean;
 }
@@ -37,6 +39,7 @@ const commonFlags = {
   Job: {
     ...sharedFlag,
     '--package <wheel>': 'A wheel for Python. Repeatable.',
+    '--cross-check <n>': 'Compute n items of a Python job again with your own Python, and fail if a result differs.',
     ...programFlag,
     '--args <json>': 'task.args for every item.',
     '--reduce <module>': 'Print only what its default function makes of all values.',
@@ -56,6 +59,10 @@ function commonOf(invocation: Invocation, form: Form): Omit<StartCommand, 'kind'
   const { flags, ignore } = invocation;
   const detach = flags.has('detach');
   if (detach) ignore(['local', 'out'], 'with --detach');
+  const crossCheck = flags.last('cross-check');
+  if (crossCheck !== undefined && !/^[1-9]\d{0,5}$/.test(crossCheck))
+    throw new UsageError('--cross-check takes a number of items, such as 3.');
+  if (crossCheck !== undefined && detach) throw new UsageError('--cross-check needs the results, so it cannot be used with --detach.');
   return {
     ...siteOf(invocation),
     ...outputOf(flags, form),
@@ -66,6 +73,7 @@ function commonOf(invocation: Invocation, form: Form): Omit<StartCommand, 'kind'
     shared: flags.all('shared'),
     packages: flags.all('package'),
     programs: flags.all('program'),
+    crossCheck: crossCheck === undefined ? undefined : Number(crossCheck),
     detach,
     local: flags.has('local') && !detach,
   };
@@ -76,7 +84,8 @@ export const map: CommandDefinition<StartCommand> = {
   usage: '<module> [inputs]',
   summary: 'Run a JavaScript or Python function over many items',
   details: `The module's default function, or run(item, task) of a .py file, is called for each line of JSON in the inputs file or on standard \
-input. What a JavaScript module imports goes with it, TypeScript and npm packages too. The default output is --json, or --csv with --table.
+input. What a JavaScript module imports goes with it, TypeScript and npm packages too. So do the modules beside a .py file, and the \
+pure-Python packages of your environment (python3, or PYTHON). The default output is --json, or --csv with --table.
 
 ${behaviour}`,
   examples: [

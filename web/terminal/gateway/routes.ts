@@ -46,6 +46,13 @@ export const routes: readonly Route[] = [
   },
   {
     method: 'get',
+    path: '/python-packages/{id}',
+    summary: 'Whether the site can supply the Python package of this name',
+    answers: json({ type: 'boolean' }),
+    answer: async ({ net, id }) => net.hasPythonPackage(id),
+  },
+  {
+    method: 'get',
     path: '/soap',
     summary: 'What a SOAP client must know, as WSDL',
     query: { wsdl: text('Some clients add it.') },

@@ -94,6 +94,7 @@ const { net, calls } = fakeNet(
     host: async () => hosted,
     findApps: async () => [app],
     get: async () => new Blob(['data']),
+    hasPythonPackage: async () => true,
     async put(data, options) {
       stored = [await (data as Blob).text(), options];
       return { object: 'o' as never, size: 3, name: '', type: 'text/plain' };

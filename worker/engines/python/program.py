@@ -10,8 +10,11 @@ import types
 from array import array
 from datetime import date, datetime, time, timezone
 
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, run_blocking
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
+from pyodide.webloop import WebLoop
+
+WebLoop.run_until_complete = run_blocking
 
 FILE = "job.py"
 PLAIN = frozenset((int, float, str, bool))

@@ -7,6 +7,7 @@ import { encodeValue } from '../../../web/kernel/lib/value-codec.ts';
 import type { ClockState } from '../../item-clock.ts';
 import type { Program, Surroundings } from '../engine.ts';
 import { Environment } from './environment.ts';
+import matplotlibBackend from './matplotlib_backend.py?raw';
 import { forPython } from './values.ts';
 import { Meter } from '../../meter.ts';
 
@@ -74,6 +75,7 @@ export async function openProgram(around: Surroundings, start: () => Promise<Pyo
 async function putFiles(python: PyodideAPI, { shared, read }: Surroundings): Promise<void> {
   const { FS } = python;
   const { install, sitePackages } = (python as unknown as { readonly _api: Installer })._api;
+  FS.writeFile(`${sitePackages}/lull_matplotlib.py`, matplotlibBackend);
   for (const [place, { role, path, bytes }] of shared.entries()) {
     const content = bytes === 0 ? new Uint8Array(0) : await read(place, 0, bytes);
     if (role === 'package') {

@@ -8,6 +8,7 @@ import importlib.util
 import re
 import time
 import types
+import warnings
 from collections.abc import Iterator
 from typing import Any
 
@@ -38,6 +39,17 @@ def words_in(value: Any) -> set[str]:
             seen.add(id(value))
             pending += [*value, *value.values()] if isinstance(value, dict) else value
     return words
+
+
+def imported_modules(source: str | bytes) -> set[str]:
+    """The top-level names of its absolute imports; none if this Python cannot parse it."""
+    try:
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            tree = ast.parse(source)
+    except (SyntaxError, ValueError):
+        return set()
+    return {module.partition(".")[0] for module in Usage(tree, None).imports}
 
 
 class Usage:

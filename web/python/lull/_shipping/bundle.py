@@ -10,8 +10,10 @@ import sys
 from collections.abc import Sequence
 from typing import Any, Callable
 
+from lull._cross_check import LocalRun, run_of_module
 from lull._errors import LullError, warn
 from lull._modules import is_own_module
+from lull._shipping.analysis import imported_modules
 from lull._shipping.items import ItemEncoder
 from lull._shipping.mutations import method_behind
 from lull._shipping.ordering import Variable
@@ -62,6 +64,18 @@ class Bundle:
         self.objects = job.objects
         self.file_aliases = job.file_aliases
         self.code = self._module(job, function)
+        self.libraries = job.requirements.libraries
+        if isinstance(function, str):
+            names = imported_modules(function)
+            self.libraries += ["tzdata" if name == "zoneinfo" else name for name in names]
+        self._function, self.local_args = function, args
+
+    def local_run(self) -> LocalRun:
+        """The job's function, to be called in this process."""
+        function = self._function
+        if isinstance(function, str):
+            return run_of_module(function)
+        return function if _takes_task(function) else lambda item, _: function(item)
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
         if not isinstance(function, str):

@@ -20,7 +20,7 @@ from typing import Any, Callable
 
 from lull._errors import LullError, is_lull_module, warn
 from lull._modules import is_own_module, is_own_path
-from lull._shipping.analysis import Usage
+from lull._shipping.analysis import Usage, imported_modules
 from lull._shipping.ordering import LoadOrder
 from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Lazy, Step
@@ -217,6 +217,9 @@ class Namespaces:
                 for file in pathlib.Path(folder).rglob("*.py"):
                     name = f"{top}/{file.relative_to(folder).as_posix()}"
                     self._requirements.files[name] = file.read_bytes()
+                    for module in imported_modules(self._requirements.files[name]):
+                        if module not in packages:
+                            self._requirements.add_library(module, optional=True)
         return [sys.modules[top] for top in packages if hasattr(sys.modules[top], "__path__")]
 
 

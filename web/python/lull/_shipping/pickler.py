@@ -134,8 +134,9 @@ class JobPickler(pickle.Pickler):
         if (is_unstable or is_lull_module(module)) and (reduced := reduce_library_value(value)):
             self.requirements.add_value(reduced)
             return Step("value", *reduced).then()
-        if isinstance(value, types.BuiltinFunctionType):
-            module = value.__module__ or module
+        # The type of Cython's functions claims a module that no package provides.
+        if isinstance(value, types.BuiltinFunctionType) or module.startswith("_cython_"):
+            module = getattr(value, "__module__", None) or "builtins"
         elif type(value).__name__ == "ufunc":
             public = ("numpy", "scipy.special")
             name = value.__name__

@@ -28,8 +28,15 @@ class Requirements:
 
     def add_library(self, module: str, optional: bool = False) -> None:
         top = module.partition(".")[0]
+        if top == "zoneinfo":
+            # For keys that the code computes, which `add_zone` cannot know.
+            self.add_library("tzdata", optional=True)
         if not is_standard_module(top) and not is_lull_module(module) and top != "__main__":
             self._libraries[top] = optional and self._libraries.get(top, True)
+
+    @property
+    def libraries(self) -> list[str]:
+        return list(self._libraries)
 
     def add_attempted_import(self, module: str) -> None:
         """Donors report it if they take the fallback and this machine would not."""

@@ -1,0 +1,123 @@
+// Serves Python packages: those in the operator's folder, and otherwise those of the lock file, from a mirror. They may have hundreds of
+// megabytes, so files are read when they are asked for. Only names that were known at the start are answered: no requested path ever
+// reaches the disk.
+import { open, readdir, readFile } from 'node:fs/promises';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { lockFileName, packagesPath, type LockedPackage, type LockFile, type PackageDelay } from '../web/kernel/lib/python/lock-file.ts';
+import type { Limits } from './limits.ts';
+import { DownloadError, PackageCache, type MirrorOptions } from './package-cache.ts';
+import { fileHeaders } from './security-headers.ts';
+import type { Site } from './site-files.ts';
+
+export interface PackageSources {
+  /** Holds wheels that the operator provides. */
+  readonly packagesDirectory?: string | null;
+  /** Where other wheels are downloaded from. If absent or null, none are. */
+  readonly packagesMirror?: MirrorOptions | null;
+  readonly report: (message: string) => void;
+}
+
+const jsonType = 'application/json; charset=utf-8';
+const packageFileName = /^[\w.+-]+\.(?:whl|zip)$/;
+
+export class PythonPackages {
+  private constructor(
+    /** Paths by file name. */
+    private readonly provided: ReadonlyMap<string, string>,
+    private readonly locked: ReadonlyMap<string, LockedPackage>,
+    private readonly cache: PackageCache | undefined,
+    private readonly waitMs: number,
+  ) {}
+
+  /** @throws Error whose message is one line for a person: there is no such folder, no package in it, or they are for another Pyodide */
+  static async open({ packagesDirectory, packagesMirror, report }: PackageSources, site: Site, limits: Limits): Promise<PythonPackages> {
+    const provided = packagesDirectory ? await packagesIn(packagesDirectory) : new Map<string, string>();
+    const ours = lockIn(site.files.get(packagesPath + lockFileName)?.bytes.toString() ?? '');
+    const providedLock = provided.get(lockFileName);
+    const lock = providedLock === undefined ? ours : lockIn(await readFile(providedLock, 'utf8'));
+    const [theirs = 'unknown', needed] = [lock, ours].map((one) => one?.info?.abi_version);
+    if (needed !== undefined && theirs !== needed)
+      throw new Error(
+        `PYTHON_PACKAGES: the packages in ${packagesDirectory} are for another Pyodide (${theirs}); this site needs ${needed}.`,
+      );
+    const locked = Object.values(lock?.packages ?? {}).filter((one) => packageFileName.test(one.file_name));
+    const cache = packagesMirror ? new PackageCache(packagesMirror, limits, report) : undefined;
+    return new PythonPackages(provided, new Map(locked.map((one) => [one.file_name, one])), cache, limits.packageWaitMs);
+  }
+
+  /** False if it has no such file. */
+  answer(path: string, request: IncomingMessage, response: ServerResponse): boolean {
+    const name = decoded(path.slice(packagesPath.length));
+    const [provided, locked] = [this.provided.get(name), this.locked.get(name)];
+    let answering: Promise<void>;
+    if (provided !== undefined) answering = sendFile(provided, request, response);
+    else if (locked !== undefined && this.cache !== undefined) answering = this.#fromCache(this.cache, locked, request, response);
+    else return false;
+    answering.catch(() => response.destroy());
+    return true;
+  }
+
+  close(): void {
+    this.cache?.close();
+  }
+
+  /** A long poll: a slow download must outlast the timeouts of clients and proxies. */
+  async #fromCache(cache: PackageCache, locked: LockedPackage, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    let timer: NodeJS.Timeout | undefined;
+    const waited = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), this.waitMs)));
+    try {
+      const path = await Promise.race([cache.pathOf(locked), waited]).finally(() => clearTimeout(timer));
+      if (path === undefined) sendDelay(response, 503, { downloading: true });
+      else await sendFile(path, request, response);
+    } catch (error) {
+      if (error instanceof DownloadError) return sendDelay(response, 502, { problem: error.message });
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      cache.forget(locked);
+      await this.#fromCache(cache, locked, request, response);
+    }
+  }
+}
+
+async function packagesIn(directory: string): Promise<Map<string, string>> {
+  const names = await readdir(directory).catch(() => {
+    throw new Error(`PYTHON_PACKAGES: there is no folder ${directory}.`);
+  });
+  const wanted = names.filter((name) => /\.(?:whl|zip)$/.test(name) || name === lockFileName);
+  if (!wanted.some((name) => name.endsWith('.whl'))) throw new Error(`PYTHON_PACKAGES: there is no .whl file in ${directory}.`);
+  return new Map(wanted.map((name) => [name, join(directory, name)]));
+}
+
+async function sendFile(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const file = await open(path);
+  try {
+    const type = path.endsWith('.json') ? jsonType : 'application/octet-stream';
+    const { size } = await file.stat();
+    response.writeHead(200, { ...fileHeaders(), 'Content-Type': type, 'Content-Length': String(size), 'Cache-Control': 'no-cache' });
+    if (request.method === 'HEAD') response.end();
+    else await pipeline(file.createReadStream(), response);
+  } finally {
+    await file.close();
+  }
+}
+
+function sendDelay(response: ServerResponse, status: number, delay: PackageDelay): void {
+  response.writeHead(status, { ...fileHeaders(), 'Content-Type': jsonType, 'Cache-Control': 'no-store' }).end(JSON.stringify(delay));
+}
+
+function lockIn(text: string): Partial<LockFile> | undefined {
+  try {
+    return JSON.parse(text) as LockFile;
+  } catch {
+    return undefined;
+  }
+}
+
+function decoded(name: string): string {
+  try {
+    return decodeURIComponent(name);
+  } catch {
+    return '';
+  }
+}

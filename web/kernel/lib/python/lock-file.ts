@@ -1,0 +1,30 @@
+// Pyodide's lock file: the packages that fit this Python, and where they are published.
+
+/** The version in it is that of the `pyodide` package (python-packages.test.ts). */
+export const officialPackagesUrl = 'https://cdn.jsdelivr.net/pyodide/v314.0.8/full/';
+
+/** Where a site serves the lock file and the packages. */
+export const packagesPath = '/engines/packages/';
+export const lockFileName = 'pyodide-lock.json';
+
+/** The Python that wheels have to fit. */
+export interface PythonBuild {
+  readonly abi_version: string;
+  readonly python: string;
+}
+
+export interface LockedPackage {
+  readonly name: string;
+  readonly file_name: string;
+  readonly sha256: string;
+  readonly imports: readonly string[];
+  readonly depends: readonly string[];
+}
+
+export interface LockFile {
+  readonly info: PythonBuild;
+  readonly packages: Readonly<Record<string, LockedPackage>>;
+}
+
+/** The JSON body with which a site answers when it cannot send a package: ask again, or why its download failed. */
+export type PackageDelay = { readonly downloading: true } | { readonly problem: string };

@@ -1,0 +1,179 @@
+"""Packs the pure-Python packages of this environment that the site lacks into wheels."""
+
+from __future__ import annotations
+
+import csv
+import functools
+import importlib.metadata
+import io
+import pathlib
+import re
+import sys
+import zipfile
+import zoneinfo
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Callable
+
+from lull._errors import warn
+from lull._modules import is_standard_module
+
+_COMPILED_FILE = re.compile(r"\.(so(\.\d+)*|pyd|dll|dylib)$")
+# RECORD and direct_url.json are left out: they name folders of this machine.
+_METADATA_FILES = ("entry_points.txt", "top_level.txt")
+_WHEEL_INFO = "Wheel-Version: 1.0\nGenerator: lull\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
+
+_announced_wheels: set[str] = set()
+_providers: dict[str, list[_LocalPackage]] = {}
+
+
+class _LocalPackage:
+    def __init__(self, distribution: importlib.metadata.Distribution) -> None:
+        self._distribution = distribution
+        self.name = _canonical(distribution.metadata["Name"])
+        self._files = _installed_files(distribution)
+        self.is_pure = not any(_COMPILED_FILE.search(name) for name in self._files)
+
+    def requirements(self) -> Iterator[_LocalPackage]:
+        """One that is not installed applies to other systems only."""
+        for requirement in self._distribution.requires or ():
+            name = re.split(r"[^\w.-]", requirement)[0]
+            if not re.search(r";.*\bextra\b", requirement) and (found := _package_named(name)):
+                yield found
+
+    @functools.cached_property
+    def wheel(self) -> tuple[str, bytes]:
+        read = self._distribution.read_text
+        info = {name: text for name in _METADATA_FILES if (text := read(name)) is not None}
+        info["METADATA"] = read("METADATA") or read("PKG-INFO") or ""
+        paths = {
+            name: pathlib.Path(str(self._distribution.locate_file(name))) for name in self._files
+        }
+        files = {name: path.read_bytes() for name, path in paths.items() if path.is_file()}
+        return _make_wheel(self.name, self._distribution.version, files, info)
+
+
+def local_wheels(
+    modules: Iterable[str], given: Iterable[str], site_has: Callable[[str], bool]
+) -> dict[str, bytes]:
+    """By file name. `given` are the file names of the job's other wheels.
+
+    The site's version of a package wins, since it fits the compiled packages there.
+    """
+    wheels: dict[str, bytes] = {}
+    seen = {_canonical(name.partition("-")[0]) for name in given}
+
+    def add(package: _LocalPackage, needed_by: str | None) -> None:
+        if package.name in seen or not (package.is_pure or needed_by):
+            return
+        seen.add(package.name)
+        if site_has(package.name):
+            return
+        if not package.is_pure:
+            warn(
+                f"{needed_by} needs {package.name}, which is compiled for this machine, and the "
+                "site does not have it. Importing it will fail; pass a wheel for Pyodide."
+            )
+            return
+        wheels.update([package.wheel])
+        for requirement in package.requirements():
+            add(requirement, package.name)
+
+    # Donors have their own part of Lull.
+    for module in sorted(set(modules) - {"lull"}):
+        if is_standard_module(module):
+            continue
+        for package in _packages_providing(module):
+            add(package, None)
+        if module == "tzdata" and module not in seen and not site_has(module):
+            wheels.update(_system_time_zones())
+    if new := sorted(wheels.keys() - _announced_wheels):
+        _announced_wheels.update(new)
+        names = ", ".join(" ".join(name.split("-")[:2]) for name in new)
+        print(f"lull: sending {names} from your Python environment", file=sys.stderr)
+    return wheels
+
+
+def _canonical(name: str) -> str:
+    return re.sub(r"[-_.]+", "_", name).lower()
+
+
+def _package_named(name: str) -> _LocalPackage | None:
+    try:
+        return _package_at(name, importlib.metadata.version(name))
+    except importlib.metadata.PackageNotFoundError:
+        return None
+
+
+@functools.cache
+def _package_at(name: str, _version: str) -> _LocalPackage:
+    return _LocalPackage(importlib.metadata.distribution(name))
+
+
+def _packages_providing(module: str) -> list[_LocalPackage]:
+    """There are several for a namespace package. A miss is not cached: notebooks install more."""
+    if not _providers.get(module):
+        _providers[module] = _find_providers(module)
+    return _providers[module]
+
+
+def _find_providers(module: str) -> list[_LocalPackage]:
+    pattern = re.compile(rf"^{re.escape(module)}(/|\.[\w.-]+,|$)", re.MULTILINE)
+    names = {
+        distribution.metadata["Name"]
+        for distribution in importlib.metadata.distributions()
+        if pattern.search(distribution.read_text("RECORD") or _top_level(distribution))
+    }
+    return [package for name in sorted(filter(None, names)) if (package := _package_named(name))]
+
+
+def _top_level(distribution: importlib.metadata.Distribution) -> str:
+    """Its modules, one per line. Debian's packages have no list of their files."""
+    return distribution.read_text("top_level.txt") or _canonical(
+        distribution.metadata["Name"] or ""
+    )
+
+
+def _installed_files(distribution: importlib.metadata.Distribution) -> list[str]:
+    if record := distribution.read_text("RECORD"):
+        names = [row[0] for row in csv.reader(record.splitlines()) if row]
+    else:
+        root = pathlib.Path(str(distribution.locate_file("")))
+        tops = _top_level(distribution).split()
+        paths = [
+            path for top in tops for path in (*root.glob(f"{top}.*"), *(root / top).rglob("*"))
+        ]
+        names = [path.relative_to(root).as_posix() for path in paths]
+    # Scripts lie outside of site-packages.
+    skipped = re.compile(r"^(\.\.|/)|^[^/]+\.(dist|egg)-info(/|$)|\.(pyc|pth)$")
+    return [name for name in names if not skipped.search(name)]
+
+
+@functools.cache
+def _system_time_zones() -> dict[str, bytes]:
+    """This machine's time zone database, in the layout of the tzdata package."""
+    files: dict[str, bytes] = {}
+    keys = sorted(zoneinfo.available_timezones())
+    for folder in reversed(zoneinfo.TZPATH):
+        for key in keys:
+            if (path := pathlib.Path(folder, key)).is_file():
+                name = pathlib.PurePosixPath("tzdata/zoneinfo", key)
+                files.update({str(name): path.read_bytes(), f"{name.parent}/__init__.py": b""})
+    if not files:
+        return {}
+    files.update({"tzdata/__init__.py": b"", "tzdata/zones": "\n".join(keys).encode()})
+    metadata = "Metadata-Version: 2.1\nName: tzdata\nVersion: 0\n"
+    return dict([_make_wheel("tzdata", "0", files, {"METADATA": metadata})])
+
+
+def _make_wheel(
+    name: str, version: str, files: Mapping[str, bytes], info: Mapping[str, str]
+) -> tuple[str, bytes]:
+    stem = f"{name}-{version.replace('-', '_')}"
+    info = {**info, "WHEEL": _WHEEL_INFO, "RECORD": ""}
+    files = {**files, **{f"{stem}.dist-info/{key}": text.encode() for key, text in info.items()}}
+    output = io.BytesIO()
+    with zipfile.ZipFile(output, "w") as archive:
+        for path in sorted(files):
+            # A bare ZipInfo has a fixed date, so the same package always gives the same bytes.
+            archive.writestr(zipfile.ZipInfo(path), files[path], zipfile.ZIP_DEFLATED)
+    return f"{stem}-py3-none-any.whl", output.getvalue()

@@ -1,0 +1,197 @@
+/// <reference types="vite/client" />
+// Files that bundled code loads at run time: WebAssembly, its data, models, and the scripts of Workers. They travel as shared files, and
+// the code reads them through stand-ins for `fetch` and the like (stand-ins/).
+//
+// The user's own files are found by the path that the code gives. Those of packages are found by name alone. If two files claim the same
+// path or name, the strings that name them are rewritten.
+import { readFile, stat } from 'node:fs/promises';
+import { basename, dirname, join, posix } from 'node:path';
+import { compileFunction } from 'node:vm';
+import type { Plugin, PluginContext } from 'rolldown';
+import { isOfPackage } from './imports.ts';
+
+/** Where the code believes that it is. */
+export const moduleUrl = 'https://job.invalid/job.mjs';
+/** The entry of a bundle with stand-ins. */
+export const entryWithStandIns = '\0lull:entry';
+
+const packageFolder = '.lull/assets/';
+const [urlPrefix, scriptPrefix, standInPrefix] = ['\0lull:url:', '\0lull:script:', '\0lull:stand-in:'];
+const standIns = {
+  fetch: () => import('./stand-ins/fetch.ts?raw'),
+  worker: () => import('./stand-ins/worker.ts?raw'),
+};
+
+const isBinary = (file: string) => /\.(?:wasm|data|onnx|ort)$/.test(file);
+const fileNames =
+  /(?<lead>\b(?:from|import|require|new\s+URL)\s*\(?\s*)?(?<quote>["'`])(?<path>[\w@./-]*(?:\.(?:wasm|data|onnx|ort)|worker[\w.-]*\.js))\k<quote>/g;
+
+interface Asset {
+  readonly file: string;
+  /** Its path in the job. Of a script: its name. */
+  path: string;
+  /** The text of a Worker's script. */
+  readonly script: string | undefined;
+}
+
+/** Bundle once with `plugin` to find the files. If `settle` says so, bundle again from `entryWithStandIns`. */
+export class Assets {
+  /** By file and the path that it asked for. */
+  readonly #assets = new Map<string, Asset>();
+  /** The user's code asks for a file in a way that works only with the stand-ins. */
+  #isExplicit = false;
+  #namesSharedFile = false;
+
+  /** `shared`: the paths of the job's other shared files. */
+  constructor(
+    private readonly entry: string,
+    private readonly shared: readonly string[],
+  ) {}
+
+  /** The files to share, by their paths in the job. */
+  get files(): Record<string, string> {
+    return Object.fromEntries(
+      [...this.#assets.values()].filter(({ script }) => script === undefined).map(({ path, file }) => [path, file]),
+    );
+  }
+
+  /** Whether the bundle loads files. If so, each gets a path of its own. */
+  settle(bundle: string): boolean {
+    const code = [bundle, ...[...this.#assets.values()].map(({ script }) => script)].join('\n');
+    // Tree shaking may have removed the code that named it.
+    for (const [key, { path }] of this.#assets) if (!code.includes(posix.basename(path))) this.#assets.delete(key);
+    const paths = Object.keys(this.files);
+    const isFetched = (paths.length > 0 || this.#namesSharedFile) && /\bfetch\b/.test(code);
+    if (!this.#isExplicit && !isFetched && !paths.some((path) => path.startsWith(packageFolder))) return false;
+    // All rivals are renamed, so that a name which the code computes finds no file rather than the wrong one.
+    const all = [...this.#assets.values()].toSorted((a, b) => (a.file < b.file ? -1 : 1));
+    for (const [at, asset] of all.filter((one) => this.#collides(one, all)).entries())
+      asset.path = asset.path.replace(/(?=\.[^.]+$)/, `.lull${at + 1}`);
+    return true;
+  }
+
+  get plugin(): Plugin {
+    const resolveImport = this.#resolveImport.bind(this);
+    const [load, rewrite] = [this.#load.bind(this), this.#rewrite.bind(this)];
+    return {
+      name: 'lull:assets',
+      resolveId(source, importer) {
+        return source.startsWith('\0lull:') ? source : resolveImport(this, source, importer);
+      },
+      load(id) {
+        return load(this, id);
+      },
+      async transform(code, id) {
+        if (id.startsWith('\0') && !id.startsWith(scriptPrefix)) return undefined;
+        const rewritten = await rewrite(this, code, id.replace(scriptPrefix, ''));
+        // Lines stay where they are.
+        return rewritten === code ? undefined : { code: rewritten, map: null };
+      },
+    };
+  }
+
+  #collides({ file, path }: Asset, all: readonly Asset[]): boolean {
+    const others = [...this.shared, ...all.filter((other) => other.file !== file).map((other) => other.path)];
+    if (path.startsWith(packageFolder)) return others.some((other) => posix.basename(other) === posix.basename(path));
+    const isAtThatPath = file === join(dirname(this.entry), path);
+    return this.shared.includes(path) || (others.includes(path) && !isAtThatPath);
+  }
+
+  /** As in Vite and webpack, importing such a file gives its URL. */
+  async #resolveImport(context: PluginContext, source: string, importer: string | undefined): Promise<string | undefined> {
+    const isUrl = source.endsWith('?url');
+    if (importer === undefined || !(isUrl || isBinary(source))) return undefined;
+    const found = await context.resolve(source.replace(/\?url$/, ''), importer, { skipSelf: true });
+    return found !== null && !found.id.startsWith('\0') && (isUrl || isBinary(found.id)) ? urlPrefix + found.id : found?.id;
+  }
+
+  async #load(context: PluginContext, id: string) {
+    if (id === entryWithStandIns) {
+      const scripts = [...this.#assets.values()].filter(({ script }) => script !== undefined).map(({ file }) => scriptPrefix + file);
+      const imports = [`${standInPrefix}fetch`, ...scripts].map((one) => `import ${JSON.stringify(one)};\n`).join('');
+      return `${imports}export * from ${JSON.stringify(this.entry)};\nexport { default } from ${JSON.stringify(this.entry)};`;
+    }
+    if (id.startsWith(standInPrefix)) {
+      const { default: code } = await standIns[id.slice(standInPrefix.length) as keyof typeof standIns]();
+      return { code, moduleType: 'ts' };
+    }
+    if (id.startsWith(urlPrefix)) {
+      this.#isExplicit = true;
+      const file = id.slice(urlPrefix.length);
+      const { path } = await this.#add(context, file, packageFolder + basename(file));
+      return { code: `export default ${JSON.stringify(new URL(encodeURIComponent(posix.basename(path)), moduleUrl))};`, moduleType: 'js' };
+    }
+    if (!id.startsWith(scriptPrefix)) return undefined;
+    const file = id.slice(scriptPrefix.length);
+    const { path, script } = await this.#add(context, file, packageFolder + basename(file));
+    return { code: workerModule(posix.basename(path), script!), moduleType: 'js' };
+  }
+
+  /** Records the files that strings of the module name, and gives those strings the names that the files have in the job. */
+  async #rewrite(context: PluginContext, code: string, module: string): Promise<string> {
+    let rewritten = '';
+    let done = 0;
+    for (const { groups, index, 0: whole } of code.matchAll(fileNames)) {
+      const { lead = '', path = '' } = groups!;
+      // Emscripten's data files come with WebAssembly. Others are too likely to be private.
+      if (/^(?:from|import|require)/.test(lead) || (path.endsWith('.data') && !code.includes('.wasm'))) continue;
+      const asset = await this.#named(context, path, module, lead !== '');
+      if (asset === undefined) continue;
+      const end = index + whole.length - 1;
+      rewritten += code.slice(done, end - posix.basename(path).length) + posix.basename(asset.path);
+      done = end;
+    }
+    return rewritten + code.slice(done);
+  }
+
+  /** `isUrl`: as in `new URL(path, import.meta.url)`, where bundlers also take the name of a package. */
+  async #named(context: PluginContext, path: string, module: string, isUrl: boolean): Promise<Asset | undefined> {
+    const ownPath = posix.normalize(`/${path}`).slice(1);
+    const beside = join(dirname(module), path);
+    const isOwn = !isOfPackage(module);
+    if (isOwn && this.shared.includes(ownPath) && (!isUrl || beside === join(dirname(this.entry), ownPath))) {
+      this.#namesSharedFile = true;
+      return undefined;
+    }
+    const file = isUrl && !(await isFile(beside)) ? (await context.resolve(path, module))?.id.replace(urlPrefix, '') : beside;
+    if (file === undefined || !(await isFile(file)) || !(isBinary(file) || (await classicScriptIn(file)) !== undefined)) return undefined;
+    this.#isExplicit ||= isOwn && isUrl && !isBinary(file);
+    return this.#add(context, file, isOwn && isBinary(file) && !isOfPackage(file) ? ownPath : packageFolder + basename(file));
+  }
+
+  async #add(context: PluginContext, file: string, path: string): Promise<Asset> {
+    const [key, script] = [`${file}\0${path}`, await classicScriptIn(file)];
+    const known = this.#assets.get(key);
+    if (known !== undefined) return known;
+    const asset = { file, path, script };
+    this.#assets.set(key, asset);
+    // A script is bundled only in the second pass, but its files must be known before.
+    if (script !== undefined) await this.#rewrite(context, script, file);
+    return asset;
+  }
+}
+
+/** The script's globals that differ from the job's are parameters. So are those of Node, which the bundler would resolve. */
+const workerModule = (name: string, script: string) => `import { registerScript } from ${JSON.stringify(`${standInPrefix}worker`)};
+registerScript(${JSON.stringify(name)}, (scope) => (function (self, globalThis, postMessage, addEventListener, close, onmessage, require, module, exports) {
+${script}
+;return onmessage;
+}).call(scope, scope, scope, scope.postMessage, scope.addEventListener, scope.close));`;
+
+const isFile = (path: string) =>
+  stat(path).then(
+    (found) => found.isFile(),
+    () => false,
+  );
+
+/** Undefined unless its text can be the body of a function in a module. */
+async function classicScriptIn(file: string): Promise<string | undefined> {
+  if (!file.endsWith('.js')) return undefined;
+  try {
+    const text = await readFile(file, 'utf8');
+    compileFunction(`'use strict';${text}`);
+    return text;
+  } catch {
+    return undefined;
+  }
+}

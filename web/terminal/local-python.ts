@@ -1,0 +1,78 @@
+// Runs a request in the user's own Python. web/python/lull_terminal is the other half.
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { GivenFiles } from './given-files.ts';
+import { harmless } from './item-report.ts';
+import { lineOf } from './reading.ts';
+import { typed } from '../text/typed-json.ts';
+import type { Surroundings } from './surroundings.ts';
+
+export class LocalPythonError extends Error {}
+
+type Message = { readonly siteHas: string } | { readonly answer: string[] };
+
+export class LocalPython {
+  private constructor(
+    private readonly command: string,
+    private readonly files: GivenFiles,
+    private readonly around: Pick<Surroundings, 'env' | 'stderr' | 'signal'>,
+  ) {}
+
+  /** PYTHON, or the first on the PATH. Undefined if there is none of version 3.9 or later. */
+  static async find(files: GivenFiles, around: Pick<Surroundings, 'env' | 'stderr' | 'signal'>): Promise<LocalPython | undefined> {
+    const { env } = around;
+    for (const command of env['PYTHON'] ? [env['PYTHON']] : ['python3', 'python']) {
+      const probe = spawn(command, ['-S', '-c', 'import sys; sys.exit(sys.version_info < (3, 9))'], { env, stdio: 'ignore' });
+      const [code] = await once(probe, 'exit').catch(() => []);
+      if (code === 0) return new LocalPython(command, files, around);
+    }
+    return undefined;
+  }
+
+  /** Wheels of the pure-Python packages that provide `modules`, if the site lacks them. `given`: the names of the job's other wheels. */
+  async wheels(modules: readonly string[], given: readonly string[], siteHas: (name: string) => Promise<boolean>): Promise<File[]> {
+    const folder = await this.files.folder();
+    const names = await this.#ask({ command: 'pack', modules, given, folder }, siteHas);
+    return Promise.all(names.map((name) => this.files.add(join(folder, name))));
+  }
+
+  /** Computes each case again. Answers with a sentence for each result that differs. */
+  crossCheck(file: string, source: string, args: string, cases: readonly (readonly [index: number, item: unknown, value: unknown])[]) {
+    return this.#ask({ command: 'cross-check', file, source, args, cases });
+  }
+
+  /** @throws LocalPythonError */
+  async #ask(request: object, siteHas?: (name: string) => Promise<boolean>): Promise<string[]> {
+    const line = await lineOf(request, typed);
+    const child = await this.#start();
+    const closed = once(child, 'close').catch(() => undefined);
+    try {
+      child.stdin.write(line);
+      // The job's code must not wait for input.
+      if (siteHas === undefined) child.stdin.end();
+      for await (const text of createInterface(child.stdout)) {
+        const message = JSON.parse(text) as Message;
+        if ('answer' in message) return message.answer;
+        child.stdin.write(`${await siteHas!(message.siteHas)}\n`);
+      }
+      throw new LocalPythonError(`${this.command} ended without an answer.`);
+    } finally {
+      child.stdin.end();
+      await closed;
+    }
+  }
+
+  async #start(): Promise<ChildProcessWithoutNullStreams> {
+    const { env, stderr, signal } = this.around;
+    const script = join(await this.files.folder(), 'lull_terminal.py');
+    await writeFile(script, (await import('virtual:lull-terminal')).source);
+    const child = spawn(this.command, [script], { env, signal });
+    // An early end is reported as a missing answer.
+    child.stdin.on('error', () => undefined);
+    child.stderr.setEncoding('utf8').on('data', (text: string) => stderr.write(harmless(text)));
+    return child;
+  }
+}
