@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import { dirname, join } from 'node:path';
 
 /** The site shows the examples of docs/sdk.md. */
-const singleFiles = ['package.json', 'package-lock.json', 'tsconfig.json', 'vite.config.ts', 'docs/sdk.md'];
+const singleFiles = ['package.json', 'package-lock.json', 'tsconfig.json', 'vite.config.ts', 'docs/sdk.md', 'web/python/pyproject.toml'];
 const sourceFolders = ['web', 'worker', 'signaling'];
 const copiedFolders = ['public', 'web/build/licenses'];
 const sourceName = /(?<!\.test)\.(?:tsx?|mjs|css|html|py|svg)$|^tsconfig\.json$/;

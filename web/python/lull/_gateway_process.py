@@ -34,21 +34,21 @@ def start_gateway(site: str, is_named: bool) -> str:
 
     Unless the user has named the site, the gateway computes on this machine if none is running.
     """
-    installed, npx = shutil.which("lull"), shutil.which("npx")
-    if not installed and not npx:
-        raise _start_failure("the lull command was not found", site)
+    command, settings = _lull_command()
+    if not command:
+        raise _start_failure(_missing_software(), site)
     print("lull: starting the gateway", file=sys.stderr)
     # A settings folder of its own keeps its address from other programs, which may outlive it.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="lull-"))
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     identity = os.environ.get("LULL_IDENTITY") or str(_config_folder() / "identity")
-    command = [installed] if installed else [str(npx), "--no", "lull"]
     with open(folder / "log", "wb") as log:
         child = subprocess.Popen(
             [*command, "gateway", "--attached", "--identity", identity],
             # An invite link is a secret, and other users can read command lines.
             env={
                 **os.environ,
+                **settings,
                 "XDG_CONFIG_HOME": str(folder),
                 "LULL_URL": site if is_named else "",
             },
@@ -69,8 +69,42 @@ def start_gateway(site: str, is_named: bool) -> str:
         time.sleep(0.05)
     output = (folder / "log").read_text(errors="replace").splitlines()
     messages = [line.removeprefix("lull: ") for line in output if line.startswith("lull: ")]
-    raise _start_failure(
-        messages[-1].rstrip(".") if messages else "Lull is not installed here", site
+    if not messages and (settings or not shutil.which("node")):
+        raise _start_failure(_missing_software(), site)
+    raise _start_failure((messages or output or ["it exited"])[-1].rstrip("."), site)
+
+
+def _lull_command() -> tuple[list[str], dict[str, str]]:
+    """With the environment variables that it needs. Empty if there is none to try."""
+    if installed := shutil.which("lull"):
+        return [installed], {}
+    # npx finds these too, but takes longer to start than the gateway itself.
+    if (node := shutil.which("node")) and (script := _installed_script()):
+        return [node, str(script)], {}
+    if npx := shutil.which("npx"):
+        # It must not look for this name in the registry.
+        return [npx, "--no", "lull"], {"npm_config_offline": "true"}
+    return [], {}
+
+
+def _installed_script() -> pathlib.Path | None:
+    """In the npm project around the working folder, or around this file and its environment."""
+    for start in (pathlib.Path.cwd(), pathlib.Path(__file__).absolute().parent):
+        for folder in (start, *start.parents):
+            for package in (folder / "node_modules/lull", folder):
+                if os.path.isfile(script := package / "web/terminal/lull.mjs"):
+                    return script
+            if os.path.exists(folder / "package.json"):
+                break
+    return None
+
+
+def _missing_software() -> str:
+    install = 'run "npm install git+URL" in this folder, with the URL of Lull\'s repository'
+    if shutil.which("node"):
+        return f"Lull's npm package is not installed. To install it, {install}"
+    return (
+        f"Node is not installed. Get version 22.12 or later from https://nodejs.org, and {install}"
     )
 
 
@@ -81,7 +115,7 @@ def _release(child: subprocess.Popen[bytes]) -> None:
 
 def _start_failure(cause: str, site: str) -> LullError:
     return LullError(
-        f"Could not start a gateway: {cause}\n"
-        f'Run this where Lull is installed, and leave it open: npx lull gateway --url "{site}"',
+        f"Could not start a gateway: {cause}.\n"
+        f'Or run this where Lull is installed, and leave it open: npx lull gateway --url "{site}"',
         "unreachable",
     )
