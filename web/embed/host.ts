@@ -128,7 +128,7 @@ export class EmbedHost {
       }),
     ];
     this.#unwatch = () => watches.forEach((cancel) => cancel());
-    const methods = [...Object.keys(jobMethods), ...netMethods];
+    const methods = [...Object.keys(jobMethods), ...netMethods, 'encoded-completed'];
     this.#send({ t: 'up', kept: this.options.kept, methods, state: this.#mirror.changes(this.#jobs.all()) ?? {} });
   }
 
@@ -310,7 +310,8 @@ export class EmbedHost {
     if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
       throw tooMany(`${this.#limits.streamsAtOnceMax} readings at once`);
     const job = this.#jobs.of(key);
-    const results = order === 'input' ? job : order === 'encoded' ? job.encodedResults() : job.asCompleted();
+    const results =
+      order === 'input' ? job : order === 'completed' ? job.asCompleted() : job.encodedResults(order === 'encoded' ? 'input' : 'completed');
     this.#streams.set(id, new ResultStream(results[Symbol.asyncIterator](), this.#clock));
   }
 

@@ -23,7 +23,7 @@ const frameSchema = v.variant('t', [
     args: listOf(v.unknown(), 3),
   }),
   v.strictObject({ t: v.literal('abort'), id }),
-  v.strictObject({ t: v.literal('open'), id, job: jobKey, order: v.picklist(['input', 'completed', 'encoded']) }),
+  v.strictObject({ t: v.literal('open'), id, job: jobKey, order: v.picklist(['input', 'completed', 'encoded', 'encoded-completed']) }),
   v.strictObject({ t: v.literal('pull'), id, max: v.pipe(positive, v.maxValue(resultsPerPullMax)) }),
   v.strictObject({ t: v.literal('shut'), id }),
   v.strictObject({ t: v.literal('watch'), job: jobKey, on: v.boolean() }),

@@ -214,8 +214,8 @@ export class JobHandle implements Job {
     return orItsReason(this, this.#readings.asTheyEnd());
   }
 
-  encodedResults(): AsyncGenerator<Result, void> {
-    return orItsReason(this, this.#readings.inOrder(decodeForPython));
+  encodedResults(order?: 'input' | 'completed'): AsyncGenerator<Result, void> {
+    return orItsReason(this, order === 'completed' ? this.#readings.asTheyEnd(decodeForPython) : this.#readings.inOrder(decodeForPython));
   }
 
   results(): Promise<Result[]> {

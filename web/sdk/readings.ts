@@ -65,7 +65,7 @@ export class Readings {
     }
   }
 
-  async *asTheyEnd(): AsyncGenerator<Result, void> {
+  async *asTheyEnd(decode?: (bytes: Uint8Array) => unknown): AsyncGenerator<Result, void> {
     const { job } = this;
     // By item, because spans are cut and joined again when they are accepted or later results come in.
     const given = new RangeSet();
@@ -74,7 +74,7 @@ export class Readings {
       for (const range of ranges) {
         for (const [first, end] of [...given.gaps(...range)]) {
           for (let at = first; at < end;) {
-            const batch = await job.reader().readBatch(at, Math.min(end, at + resultsPerRead));
+            const batch = await job.reader().readBatch(at, Math.min(end, at + resultsPerRead), decode);
             for (const result of batch.results) {
               given.add(result.index, result.index + 1);
               yield result;

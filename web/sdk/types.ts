@@ -137,8 +137,8 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
   /** All values in input order. If items have failed, rejects with an AggregateError that lists them. */
   values(): Promise<Value[]>;
   asCompleted(): AsyncIterable<Result<Value>>;
-  /** For clients in Python: results in input order, with Python values left encoded as `{ 'lull:python': bytes }`. */
-  encodedResults(): AsyncIterable<Result>;
+  /** For clients in Python: results with Python values left encoded as `{ 'lull:python': bytes }`. Default order: 'input'. */
+  encodedResults(order?: 'input' | 'completed'): AsyncIterable<Result>;
   /**
    * Folds the values in input order as they come, so that they need not all be in memory: `step(before, value, index)`, starting with
    * `initial`. Rejects with an ItemError at the first failed item, and with code 'job-ended' if the job ended early.

@@ -138,7 +138,8 @@ export class Reading {
     const results: Result[] = [];
     const { asCompleted = false, withFiles = false, stopWaiting } = this.options;
     let next = 0;
-    const source = this.form === 'encoded' ? job.encodedResults() : asCompleted ? job.asCompleted() : inInputOrder(job, stopWaiting);
+    const order = asCompleted ? 'completed' : 'input';
+    const source = this.form === 'encoded' ? job.encodedResults(order) : asCompleted ? job.asCompleted() : inInputOrder(job, stopWaiting);
     for await (const result of source) {
       // Only its position ties a bare value to its item, so items without a result keep their lines.
       if (this.form === 'json' && !asCompleted) this.#push('null\n'.repeat(result.index - next));

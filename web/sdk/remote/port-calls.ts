@@ -74,7 +74,7 @@ export class PortCalls {
   }
 
   /** An installed package may be newer than the site. */
-  supports(method: JobMethod | NetMethod): boolean {
+  supports(method: JobMethod | NetMethod | 'encoded-completed'): boolean {
     return this.#methods?.includes(method) ?? !laterMethods.includes(method);
   }
 

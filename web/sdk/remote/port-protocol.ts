@@ -58,10 +58,10 @@ export const netMethods = [
 export type NetMethod = (typeof netMethods)[number];
 
 /** A frame that does not list its methods may lack these, and ends the connection when it is asked for one. */
-export const laterMethods: readonly string[] = ['encodedInputs', 'cells', 'findApps', 'findJobs'];
+export const laterMethods: readonly string[] = ['encodedInputs', 'cells', 'findApps', 'findJobs', 'encoded-completed'];
 
-/** 'encoded' is input order, as `Job.encodedResults` gives it. */
-export type ResultOrder = 'input' | 'completed' | 'encoded';
+/** The last two are those of `Job.encodedResults`. A frame that has 'encoded-completed' lists it among its methods. */
+export type ResultOrder = 'input' | 'completed' | 'encoded' | 'encoded-completed';
 
 export type ToHost =
   /** `job` is null for the methods of the network. */

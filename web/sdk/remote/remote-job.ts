@@ -126,8 +126,9 @@ export class RemoteJob implements Job {
     return this.#results('completed');
   }
 
-  encodedResults(): AsyncGenerator<Result, void> {
-    return this.#results('encoded');
+  /** An older site has only input order. */
+  encodedResults(order?: 'input' | 'completed'): AsyncGenerator<Result, void> {
+    return this.#results(order === 'completed' && this.host.calls.supports('encoded-completed') ? 'encoded-completed' : 'encoded');
   }
 
   async *#results(order: ResultOrder): AsyncGenerator<Result, void> {

@@ -27,7 +27,7 @@ const ofResults = {
     enum: Object.keys(forms),
     default: 'full',
     description:
-      'full: a result a line. json: a value a line, null where the item failed or did not finish. typed: as full, and what JSON has no word for is like {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, always in input order, with Python values left encoded for lull.py. csv: a table, when all is done. stdout: what programs print.',
+      'full: a result a line. json: a value a line, null where the item failed or did not finish. typed: as full, and what JSON has no word for is like {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, with Python values left encoded for lull.py. csv: a table, when all is done. stdout: what programs print.',
   },
   formulaGuard: {
     enum: ['on', 'off'],
@@ -38,7 +38,7 @@ const ofResults = {
     enum: ['input', 'completed'],
     default: 'input',
     description:
-      'completed: as the items finish; use the form full or typed to learn which item each result is of. csv is always in input order.',
+      'completed: as the items finish; use the form full, typed or encoded to learn which item each result is of. csv is always in input order.',
   },
 };
 const results = { 'application/x-ndjson': schemaOf('Result'), 'text/csv': text(), 'application/octet-stream': text() };
