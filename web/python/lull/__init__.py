@@ -7,6 +7,9 @@
 
     results = lull.map(simulate, table="sweep.csv")
 
+`lull.Executor` replaces a ProcessPoolExecutor, and importing this module makes "lull" a backend of
+joblib and a scheduler of Dask.
+
 Needs Python 3.9 or later and no packages. `lull.site` is the address of the site; a gateway to it
 (`lull gateway`) is found or started.
 """
@@ -19,6 +22,10 @@ from collections.abc import Iterable
 from typing import Any, Callable
 
 from lull._app import App, app_request
+from lull._calls.dask_scheduler import register_with_dask
+from lull._calls.executor import Executor
+from lull._calls.import_hooks import when_imported
+from lull._calls.joblib_backend import register_with_joblib
 from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
 from lull._gateway import DefaultSite, current_gateway
@@ -28,9 +35,12 @@ from lull._results import Results
 from lull._submit import submit_command, submit_function
 
 __all__ = ["map", "submit", "run", "job", "put", "get", "host", "app", "apps"]
-__all__ += ["App", "Job", "Results", "File", "ItemError", "LullError", "LullWarning"]
+__all__ += ["App", "Executor", "Job", "Results", "File", "ItemError", "LullError", "LullWarning"]
 
 site: str = os.environ.get("LULL_URL") or DefaultSite("http://localhost:8787")
+
+when_imported("joblib", register_with_joblib)
+when_imported("dask.base", register_with_dask)
 
 
 def map(

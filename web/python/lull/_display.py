@@ -8,6 +8,7 @@ import threading
 from typing import Any, Callable
 
 from lull._errors import LullError
+from lull._progress_bars import progress_bar
 
 _LOG_LINES_MAX = 20
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
@@ -20,12 +21,11 @@ def printable(text: str) -> str:
 
 class Display:
     def __init__(self, job_id: str, status: Callable[[], Any], progress: bool) -> None:
-        self._job_id = job_id
+        self.job_id = job_id
         self._status = status
-        self._has_bar = progress and ("ipykernel" in sys.modules or sys.stderr.isatty())
+        self._bar = progress_bar() if progress else None
         self._closed = threading.Event()
         self._lock = threading.RLock()
-        self._bar_width = 0
         self._shown: set[str] = set()
         threading.Thread(target=self._watch, daemon=True).start()
 
@@ -38,23 +38,26 @@ class Display:
             if len(self._shown) <= _LOG_LINES_MAX:
                 self._print(f"item {index}: {line}")
             else:
-                self._print(f'for the rest of the output, call lull.job("{self._job_id}").logs()')
+                self._print(f'for the rest of the output, call lull.job("{self.job_id}").logs()')
 
     def close(self) -> None:
         with self._lock:
-            self._draw("")
+            if self._bar:
+                self._bar.clear()
             self._closed.set()
 
     def _watch(self) -> None:
         reason = ""
-        while not self._closed.wait(0.5 if self._has_bar else 5):
+        while not self._closed.wait(0.5 if self._bar else 5):
             try:
                 status = self._status()
             except LullError:
                 # The thread that reads the results reports this.
                 return
-            if self._has_bar:
-                self._draw(printable(_progress_line(status)))
+            if self._bar:
+                with self._lock:
+                    if not self._closed.is_set():
+                        self._bar.draw(_fraction_done(status), printable(_progress_line(status)))
             elif _waiting_reason(status) not in ("", reason):
                 reason = _waiting_reason(status)
                 self._print(reason)
@@ -62,15 +65,9 @@ class Display:
     def _print(self, message: str) -> None:
         with self._lock:
             if not self._closed.is_set():
-                self._draw("")
+                if self._bar:
+                    self._bar.clear()
                 print(f"lull: {printable(message)}", file=sys.stderr)
-
-    def _draw(self, text: str) -> None:
-        with self._lock:
-            if (text or self._bar_width) and not self._closed.is_set():
-                line = f"\r{text.ljust(self._bar_width)}"
-                print(line, end="" if text else "\r", file=sys.stderr, flush=True)
-                self._bar_width = len(text)
 
 
 def _waiting_reason(status: Any) -> str:
@@ -79,10 +76,15 @@ def _waiting_reason(status: Any) -> str:
     return str(status["reason"])
 
 
+def _fraction_done(status: Any) -> float:
+    progress = status["progress"]
+    return float((progress["committed"] + progress["failed"]) / (progress["items"] or 1))
+
+
 def _progress_line(status: Any) -> str:
     progress = status["progress"]
     items, done, failed = progress["items"], progress["committed"], progress["failed"]
-    parts = [f"{'#' * int(24 * (done + failed) / (items or 1)):.<24} {done:,} of {items:,}"]
+    parts = [f"{done:,} of {items:,}"]
     if failed:
         parts.append(f"{failed:,} failed")
     if progress["ratePerSecond"]:

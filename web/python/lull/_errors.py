@@ -25,10 +25,10 @@ class ItemError(Exception):
         self.index = index
         self.input = error.get("input")
         self.results: list[Any] | None = None
-        self.__cause__ = _RemoteTraceback(error["stack"])
+        self.__cause__ = RemoteTraceback(error["stack"])
 
 
-class _RemoteTraceback(Exception):
+class RemoteTraceback(Exception):
     def __str__(self) -> str:
         return f'\n"""\n{self.args[0]}\n"""'
 

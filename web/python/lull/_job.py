@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import http.client
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from lull._display import Display, printable
@@ -18,7 +18,7 @@ from lull._values.decoder import Decoder
 
 ENCODED_VALUE = "lull:python"
 _TABLE_ROW = "lull:row"
-_RECONNECTS_MAX = 3
+RECONNECTS_MAX = 3
 
 
 class Job:
@@ -135,24 +135,13 @@ class Job:
                 form = "typed"
             except LullError as error:
                 # The job goes on without its gateway.
-                if error.code != "unreachable" or reconnects == _RECONNECTS_MAX:
+                if error.code != "unreachable" or reconnects == RECONNECTS_MAX:
                     raise
                 time.sleep(0.25 * 2**reconnects)
                 reconnects += 1
 
     def _lines(self, resource: str) -> Iterator[Any]:
-        with self._gateway.open("GET", f"/jobs/{self.id}/{resource}") as response:
-            pieces: list[bytes] = []
-            try:
-                # Iterating over the response would take a cut connection for its end.
-                while chunk := response.read1(2**20):
-                    *complete, rest = chunk.split(b"\n")
-                    for end in complete:
-                        yield load_typed(b"".join([*pieces, end]))
-                        pieces = []
-                    pieces.append(rest)
-            except (OSError, http.client.HTTPException):
-                raise LullError("Lost the connection to the gateway.", "unreachable") from None
+        return read_lines(self._gateway, f"/jobs/{self.id}/{resource}")
 
     def _outcome(self, line: dict[str, Any]) -> Any:
         if "error" in line:
@@ -179,9 +168,29 @@ class Job:
     def _error(
         self, index: int, name: str, message: str, stack: str = "", input: Any = None, **_: Any
     ) -> ItemError:
-        for path, alias in self._file_aliases.items():
-            stack = stack.replace(f'File "{alias}"', f'File "{path}"')
+        stack = with_local_paths(stack, self._file_aliases)
         if self._items is not None and index < len(self._items):
             input = self._item(index)
         texts = {"name": printable(name), "message": printable(message), "stack": printable(stack)}
         return ItemError(index, {**texts, "input": input})
+
+
+def read_lines(gateway: Gateway, path: str) -> Iterator[Any]:
+    with gateway.open("GET", path) as response:
+        pieces: list[bytes] = []
+        try:
+            # Iterating over the response would take a cut connection for its end.
+            while chunk := response.read1(2**20):
+                *complete, rest = chunk.split(b"\n")
+                for end in complete:
+                    yield load_typed(b"".join([*pieces, end]))
+                    pieces = []
+                pieces.append(rest)
+        except (OSError, http.client.HTTPException):
+            raise LullError("Lost the connection to the gateway.", "unreachable") from None
+
+
+def with_local_paths(traceback: str, file_aliases: Mapping[str, str]) -> str:
+    for path, alias in list(file_aliases.items()):
+        traceback = traceback.replace(f'File "{alias}"', f'File "{path}"')
+    return traceback

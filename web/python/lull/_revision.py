@@ -1,9 +1,15 @@
 """Lets a job say that it needs more of `lull_worker` than older donors have."""
 
-REVISION = 2
+REVISION = 3
 """Raise it with each new step or tag. Revision 1 does not have this name."""
 
-REVISION_CHECK = f"""\
-if getattr(__import__("lull_worker"), "REVISION", 1) < {REVISION}:
+
+def revision_check(revision: int) -> str:
+    return f"""\
+if getattr(__import__("lull_worker"), "REVISION", 1) < {revision}:
     raise RuntimeError("This donor's Lull is too old for this job. Update the site or reload it.")
 """
+
+
+REVISION_CHECK = revision_check(2)
+"""For the steps and tags that `Requirements` tracks."""

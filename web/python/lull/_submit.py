@@ -17,27 +17,28 @@ from lull._typed_json import dump_fields
 
 
 def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> Job:
-    wheels = [os.path.basename(name) for name in _by_name(options.get("packages", ()))]
+    wheels = wheel_names(options)
     items = [] if inputs.description else inputs.items
     bundle = Bundle(function, items, options.get("args"), wheels, options.get("seed") is not None)
-    spec = {
-        "name": getattr(function, "__name__", "map").strip("<>"),
-        "runtime": "python",
-        **options,
-        "code": bundle.code,
-        "shared": {**bundle.files, **_by_name(options.get("shared", ()))},
-        "inputs": inputs.description or [{ENCODED_VALUE: item} for item in bundle.items],
-    }
+    spec = function_spec(getattr(function, "__name__", "map").strip("<>"), bundle, options)
+    spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
     if "args" in options:
         spec["args"] = {ENCODED_VALUE: bundle.args}
     gateway = current_gateway()
-    if local := local_wheels(bundle.libraries, wheels, lambda name: _site_has(gateway, name)):
-        spec["packages"] = {**_by_name(options.get("packages", ())), **local}
+    spec = with_local_packages(gateway, spec, bundle.libraries)
     if not gateway.reads_encoded_values:
         # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
         spec["encodedResults"] = True
-    id = _post_job(gateway, spec)
+    id = post_job(gateway, spec)
     return Job(id, gateway, inputs.items, inputs.labelled, bundle)
+
+
+def with_local_packages(
+    gateway: Gateway, spec: dict[str, Any], libraries: list[str]
+) -> dict[str, Any]:
+    local = local_wheels(libraries, wheel_names(spec), lambda name: _site_has(gateway, name))
+    given = files_by_name(spec.get("packages", ()))
+    return {**spec, "packages": {**given, **local}} if local else spec
 
 
 def _site_has(gateway: Gateway, package: str) -> bool:
@@ -50,10 +51,20 @@ def _site_has(gateway: Gateway, package: str) -> bool:
         return True
 
 
+def wheel_names(options: dict[str, Any]) -> list[str]:
+    return [os.path.basename(name) for name in files_by_name(options.get("packages", ()))]
+
+
+def function_spec(name: str, bundle: Bundle, options: dict[str, Any]) -> dict[str, Any]:
+    """All of the job but its input."""
+    shared = {**bundle.files, **files_by_name(options.get("shared", ()))}
+    return {"name": name, "runtime": "python", **options, "code": bundle.code, "shared": shared}
+
+
 def submit_command(command: str, inputs: Inputs, options: dict[str, Any]) -> Job:
     given = inputs.description or [_as_arguments(item, command) for item in inputs.items]
     gateway = current_gateway()
-    id = _post_job(gateway, {**options, "runtime": "wasi", "code": command, "inputs": given})
+    id = post_job(gateway, {**options, "runtime": "wasi", "code": command, "inputs": given})
     return Job(id, gateway, inputs.items, inputs.labelled)
 
 
@@ -64,7 +75,7 @@ def _as_arguments(item: Any, command: str = "") -> Any:
     return str(item) if isinstance(item, (float, datetime.date)) else item
 
 
-def _post_job(gateway: Gateway, spec: dict[str, Any]) -> str:
+def post_job(gateway: Gateway, spec: dict[str, Any]) -> str:
     # As text, a seed may have any size.
     if (seed := spec.pop("seed", None)) is not None:
         spec["seed"] = str(seed)
@@ -96,11 +107,11 @@ def with_uploads(gateway: Gateway, spec: dict[str, Any]) -> dict[str, Any]:
 
     spec = dict(spec)
     if "shared" in spec:
-        spec["shared"] = upload(_by_name(spec["shared"]))
+        spec["shared"] = upload(files_by_name(spec["shared"]))
     if "programs" in spec:
-        spec["programs"] = upload(_by_name(spec["programs"], lambda path: path.stem))
+        spec["programs"] = upload(files_by_name(spec["programs"], lambda path: path.stem))
     if "packages" in spec:
-        spec["packages"] = list(upload(_by_name(spec["packages"])).values())
+        spec["packages"] = list(upload(files_by_name(spec["packages"])).values())
     return spec
 
 
@@ -108,7 +119,9 @@ def _shared_name(path: pathlib.Path) -> str:
     return path.name if path.is_absolute() else path.as_posix()
 
 
-def _by_name(files: Any, name_of: Callable[[pathlib.Path], str] = _shared_name) -> dict[str, Any]:
+def files_by_name(
+    files: Any, name_of: Callable[[pathlib.Path], str] = _shared_name
+) -> dict[str, Any]:
     if isinstance(files, dict):
         return files
     named: dict[str, pathlib.Path] = {}

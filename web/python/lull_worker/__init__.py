@@ -17,6 +17,7 @@ from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
 from lull_worker.blocking_loop import run_blocking
+from lull_worker.calls import CallRunner
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
 from lull_worker.input_files import InputFiles
 from lull_worker.kept_generators import KeptGenerators
@@ -28,7 +29,7 @@ from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
-__all__ = ["REVISION", "Worker", "load", "run_blocking"]
+__all__ = ["REVISION", "Worker", "call_runner", "load", "run_blocking"]
 
 _NUMPY_NOTICE = (
     "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64. "
@@ -48,6 +49,12 @@ def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
     _loader.sources = [source[1:-1] for source in sources]
     _loader.unpickle(base64.b64decode(data) if file is None else pathlib.Path(file).read_bytes())
     return _loader.entry_point
+
+
+def call_runner(initializer: int | None) -> Any:
+    """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
+    runner = CallRunner(_loader, None if initializer is None else _loader.objects[initializer])
+    return lambda call, _task: runner.run(call)
 
 
 class Worker:

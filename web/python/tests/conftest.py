@@ -7,9 +7,11 @@ import pathlib
 import subprocess
 import sys
 import textwrap
+import threading
 import types
 
 import pytest
+from open_gateway import OpenGateway
 
 import lull
 from lull._typed_json import dump_fields, load_typed
@@ -110,3 +112,15 @@ def script(tmp_path, monkeypatch):
     for name in set(sys.modules) - before:
         if list(tmp_path.glob(f"{name.partition('.')[0]}*")):
             del sys.modules[name]
+
+
+@pytest.fixture
+def open_gateway(pyodide, monkeypatch):
+    with OpenGateway(pyodide) as gateway:
+        monkeypatch.setenv("LULL_GATEWAY", gateway.url)
+        monkeypatch.setenv("PYTHONPATH", str(HERE.parent))
+        monkeypatch.delenv("LULL_URL", raising=False)
+        monkeypatch.setattr(lull._gateway, "_gateways", {})
+        threading.Thread(target=gateway.serve_forever, args=(0.01,)).start()
+        yield gateway
+        gateway.shutdown()

@@ -5,6 +5,7 @@ import http.server
 import importlib.util
 import json
 import pathlib
+import shutil
 import subprocess
 import sys
 import threading
@@ -13,6 +14,7 @@ import pytest
 
 SITE, OTHER, KEY = "https://lab.example", "https://public.example", "ab" * 32
 NETWORK = hashlib.sha256(f"gateway {KEY}".encode()).hexdigest()
+NODE_PROGRAMS = {name: shutil.which(name) for name in ("node", "npx")}
 
 
 @pytest.fixture(scope="module")
@@ -31,6 +33,7 @@ def lull(single_file, tmp_path, monkeypatch):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.chdir(tmp_path)
     spec = importlib.util.spec_from_file_location("client", single_file)
     module = importlib.util.module_from_spec(spec)
     monkeypatch.setitem(sys.modules, "client", module)
@@ -108,6 +111,30 @@ def test_a_stopped_private_gateway_is_not_replaced_by_a_public_one(lull, gateway
     gateway.shutdown()
     gateway.server_close()
     with pytest.raises(lull.LullError, match="has stopped"):
+        lull.submit(abs, [1])
+
+
+@pytest.mark.parametrize(
+    "programs, message",
+    [
+        ((), "Node is not installed. Get version 22.12 or later from https://nodejs.org"),
+        (("node",), 'npm package is not installed. To install it, run "npm install git\\+URL"'),
+        (("node", "npx"), "npm package is not installed"),
+    ],
+)
+def test_says_what_is_missing(lull, tmp_path, programs, message):
+    for name in programs:
+        (tmp_path / name).symlink_to(NODE_PROGRAMS[name])
+    with pytest.raises(lull.LullError, match=message):
+        lull.Executor().submit(abs, 1)
+
+
+def test_passes_on_why_the_installed_command_cannot_start(lull, tmp_path):
+    (tmp_path / "node").symlink_to(NODE_PROGRAMS["node"])
+    script = tmp_path / "node_modules/lull/web/terminal/lull.mjs"
+    script.parent.mkdir(parents=True)
+    script.write_text("console.error('Lull needs Node 99 or later.'); process.exit(1);")
+    with pytest.raises(lull.LullError, match="gateway: Lull needs Node 99 or later.\n"):
         lull.submit(abs, [1])
 
 

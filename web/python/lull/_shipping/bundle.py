@@ -59,7 +59,7 @@ class Bundle:
                 "it. They will not see changes made to it since the import."
             )
         if not isinstance(function, str):
-            job.dump([_interpreter_settings(), _random_settings(job, seeded)])
+            job.dump([interpreter_settings(), _random_settings(job, seeded)])
         self.files = job.requirements.files
         self.objects = job.objects
         self.file_aliases = job.file_aliases
@@ -79,12 +79,8 @@ class Bundle:
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
         if not isinstance(function, str):
-            name = getattr(function, "__name__", type(function).__name__)
-            module = getattr(function, "__module__", None)
-            is_global = getattr(sys.modules.get(module or ""), name, None) is function
-            entry = job.namespaces.variable(name, function, module if is_global else None)
             job.entry_method = method_behind(function)
-            job.dump(Step("entry", entry, _takes_task(function)))
+            job.dump(Step("entry", job.entry_variable(function), _takes_task(function)))
         encoder = ItemEncoder(job)
         self.args = _encode(encoder, args, "args")
         job.generators += encoder.generators.values()
@@ -161,7 +157,7 @@ def _required_parameters(function: Callable[..., Any], follow_wrapped: bool) -> 
     return [p.name for p in parameters if p.default is p.empty and p.kind < p.VAR_POSITIONAL]
 
 
-def _interpreter_settings() -> Step:
+def interpreter_settings() -> Step:
     digits = getattr(sys, "get_int_max_str_digits", int)()
     return Step("interpreter", decimal.getcontext().copy(), sys.getrecursionlimit(), digits)
 

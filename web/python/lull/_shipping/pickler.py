@@ -85,6 +85,13 @@ class JobPickler(pickle.Pickler):
             self._undefined.append(value)
         return self.numbers[id(value)]
 
+    def entry_variable(self, function: Any) -> Any:
+        """Pickles as `function`, which is then checked as code that is certain to run."""
+        name = getattr(function, "__name__", type(function).__name__)
+        module = getattr(function, "__module__", None)
+        is_global = getattr(sys.modules.get(module or ""), name, None) is function
+        return self.namespaces.variable(name, function, module if is_global else None)
+
     def finish(self, items: list[Any]) -> None:
         """Adds what the items refer to, and what the code finds only by introspection."""
         while True:

@@ -1,0 +1,1 @@
+"""Calls of any function, behind the interfaces of concurrent.futures, joblib and Dask."""

@@ -1,0 +1,279 @@
+"""Collects calls into batches, and sends each batch to a job that has its code."""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import pathlib
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from typing import Any, Callable
+
+from lull._calls.call import Call, CallFuture, CallThread
+from lull._calls.encoding import CALL_BYTES_MAX, CallBundle, Invocation, PathOrigins
+from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
+from lull._display import Display
+from lull._errors import LullError
+from lull._gateway import current_gateway
+from lull._submit import files_by_name, function_spec, wheel_names
+
+CALL_OPTIONS = (
+    *("compare", "expiresAt", "limits", "name", "packages"),
+    *("priority", "progress", "purpose", "redundancy", "shared"),
+)
+# A batch leaves when no call has come for this long, or when it has waited for the maximum.
+_LINGER_SECONDS = 0.002
+_LINGER_SECONDS_MAX = 0.5
+_INTERRUPT_POLL_SECONDS = 0.5
+# What an open job says between two batches.
+_AWAITS_INPUT = "Waits for more input."
+
+
+class Dispatcher:
+    """If it `shares_jobs`, a later dispatcher with the same code reuses the donors' interpreters.
+
+    Its thread lives only while calls are unsettled, and keeps the program from exiting until then.
+    """
+
+    def __init__(
+        self, options: dict[str, Any], initializer: Invocation | None, shares_jobs: bool
+    ) -> None:
+        self._options = _checked_options(options)
+        self._has_bar = bool(self._options.pop("progress", False))
+        self._initializer = initializer
+        self._owner = None if shares_jobs else object()
+        self._gateway = current_gateway()
+        self._paths = PathOrigins()
+        # Guards the bundles.
+        self._encoding = threading.RLock()
+        self._bundle: CallBundle | None = None
+        # Guards the rest.
+        self._changed = threading.Condition()
+        self._queue: collections.deque[Call] = collections.deque()
+        self._unsettled: set[CallFuture] = set()
+        self._holds = 0
+        self._last_call_at = 0.0
+        self._has_cancelled = self._is_closed = False
+        # Not Thread.join, after whose interruption Python before 3.13 exits without the thread.
+        self._finished: threading.Event | None = None
+        self._activity: _Activity | None = None
+
+    def submit(self, invocation: Invocation) -> CallFuture:
+        if not self._gateway.reads_encoded_values:
+            raise LullError("The gateway or the site is too old for this. Update it.", "not-built")
+        future = CallFuture()
+        with self.batching():
+            try:
+                bundle, item = self._encode(invocation)
+            except LullError as error:
+                future.set_exception(error)
+                return future
+            future.add_done_callback(self._on_done)
+            with self._changed:
+                if self._is_closed:
+                    raise RuntimeError("cannot schedule new futures after shutdown")
+                activity = self._activity or self._start()
+                activity.submitted += 1
+                self._unsettled.add(future)
+                self._queue.append(Call(future, bundle, item, self._on_settled, activity.log))
+        return future
+
+    def declare(self, function: Callable[..., Any]) -> None:
+        """Includes a function that will be called later, so that it needs no job of its own."""
+        with contextlib.suppress(LullError):
+            self._encode(Invocation(function, (), {}))
+
+    def renew(self) -> None:
+        """Later calls get the current values of globals."""
+        with self._encoding:
+            self._bundle = None
+
+    @contextlib.contextmanager
+    def batching(self) -> Iterator[None]:
+        """The calls made inside travel together, unless that takes long."""
+        with self._changed:
+            self._holds += 1
+        try:
+            yield
+        finally:
+            with self._changed:
+                self._holds -= 1
+                self._last_call_at = time.monotonic()
+                if not self._holds:
+                    self._changed.notify_all()
+
+    def cancel_all(self) -> None:
+        with self._changed:
+            futures = list(self._unsettled)
+        for future in futures:
+            future.cancel()
+
+    def wait(self) -> None:
+        finished = self._finished
+        if finished is not None and not isinstance(threading.current_thread(), CallThread):
+            finished.wait()
+
+    def close(self) -> None:
+        with self._changed:
+            self._is_closed = True
+        self._close_idle_jobs()
+
+    def _close_idle_jobs(self) -> None:
+        if self._is_closed and self._owner is not None:
+            job_registry.close_idle(self._owner)
+
+    def _encode(self, invocation: Invocation) -> tuple[CallBundle, bytes]:
+        with self._encoding:
+            if self._bundle is not None and (item := self._bundle.add(invocation)) is not None:
+                return self._bundle, item
+            wheels = wheel_names(self._options)
+            self._bundle = CallBundle(invocation, self._initializer, wheels, self._paths)
+            return self._bundle, self._bundle.items.pop()
+
+    def _on_done(self, future: Any) -> None:
+        if future.cancelled():
+            future.claim()
+            self._on_settled(future)
+
+    def _on_settled(self, future: CallFuture) -> None:
+        with self._changed:
+            self._unsettled.discard(future)
+            self._has_cancelled |= future.cancelled()
+            if self._has_cancelled or not self._unsettled:
+                self._changed.notify_all()
+
+    def _start(self) -> _Activity:
+        activity = _Activity(self._unsettled, self._has_bar)
+        arguments = activity, self._finished
+        CallThread(target=self._run, args=arguments, name="lull-calls", daemon=False).start()
+        self._activity, self._finished = activity, activity.finished
+        return activity
+
+    def _run(self, activity: _Activity, previous: threading.Event | None) -> None:
+        if previous is not None:
+            # The last thread may still be parking the job that this one is about to need.
+            previous.wait()
+        try:
+            with contextlib.closing(activity.display):
+                while work := self._next_work(activity):
+                    work()
+            if activity.current is not None:
+                job_registry.park(activity.current)
+            self._close_idle_jobs()
+        finally:
+            activity.finished.set()
+
+    def _next_work(self, activity: _Activity) -> Callable[[], None] | None:
+        with self._changed:
+            while True:
+                activity.jobs = [job for job in activity.jobs if job.has_pending]
+                if self._has_cancelled:
+                    for job in activity.jobs:
+                        if job.is_abandoned:
+                            return job.cancel
+                if self._queue:
+                    self._linger()
+                    batch = self._take_batch()
+                    return lambda: self._send(activity, batch)  # noqa: B023
+                if not self._unsettled:
+                    self._activity, self._has_cancelled = None, False
+                    return None
+                if _is_exiting_after_interrupt():
+                    return self.cancel_all
+                self._changed.wait(_INTERRUPT_POLL_SECONDS)
+
+    def _linger(self) -> None:
+        deadline = time.monotonic() + _LINGER_SECONDS_MAX
+        while True:
+            until = deadline if self._holds else min(deadline, self._last_call_at + _LINGER_SECONDS)
+            if (seconds := until - time.monotonic()) <= 0:
+                return
+            self._changed.wait(seconds)
+
+    def _take_batch(self) -> list[Call]:
+        batch: list[Call] = []
+        bundle, size = self._queue[0].bundle, 0
+        while self._queue and self._queue[0].bundle is bundle:
+            if size >= CALL_BYTES_MAX or len(batch) == CALLS_PER_JOB_MAX:
+                break
+            call = self._queue.popleft()
+            if not call.future.cancelled():
+                batch.append(call)
+                size += len(call.item)
+        return batch
+
+    def _send(self, activity: _Activity, batch: list[Call]) -> None:
+        if not batch:
+            return
+        try:
+            key = self._key(batch[0].bundle)
+            job, activity.current = activity.current or job_registry.take(key), None
+            if job is None or job.key != key or not job.append(batch):
+                if job is not None:
+                    job.close()
+                job = OpenJob(key, batch)
+            activity.current = job
+            activity.jobs = [*(other for other in activity.jobs if other is not job), job]
+        except Exception as error:
+            for call in batch:
+                call.settle(error=error)
+
+    def _key(self, bundle: CallBundle) -> JobKey:
+        with self._encoding:
+            bundle.update_code()
+            spec = function_spec(bundle.name, bundle, self._options)
+            return JobKey(self._gateway, self._owner, spec, bundle.libraries)
+
+
+class _Activity:
+    """The time from a call until none is unsettled."""
+
+    def __init__(self, unsettled: set[CallFuture], has_bar: bool) -> None:
+        self.submitted = 0
+        self.finished = threading.Event()
+        self.current: OpenJob | None = None
+        self.jobs: list[OpenJob] = []
+        """Those with pending calls."""
+        self._unsettled = unsettled
+        self._began_at = time.monotonic()
+        self.display = Display("", self._status, has_bar)
+
+    def log(self, index: int, lines: list[str]) -> None:
+        if lines and self.current is not None:
+            self.display.job_id = self.current.id
+        self.display.log(index, lines)
+
+    def _status(self) -> Any:
+        """That of the oldest job, with the progress of all calls."""
+        jobs = self.jobs
+        status = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
+        if status["reason"] == _AWAITS_INPUT:
+            status["reason"] = ""
+        left = len(self._unsettled)
+        done = self.submitted - left
+        rate = done / (time.monotonic() - self._began_at)
+        progress = {"items": self.submitted, "committed": done, "failed": 0, "ratePerSecond": rate}
+        return {**status, "progress": {**progress, "etaSeconds": left / rate if rate else None}}
+
+
+def _is_exiting_after_interrupt() -> bool:
+    is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+    return is_interrupted and not threading.main_thread().is_alive()
+
+
+def _checked_options(options: dict[str, Any]) -> dict[str, Any]:
+    """With the contents of files, which decide whether an earlier job can be reused."""
+    for name in options.keys() - CALL_OPTIONS:
+        raise LullError(f"There is no option {name}= here. There are: {', '.join(CALL_OPTIONS)}.")
+    if not isinstance(options.get("redundancy", 1), int):
+        # The other checks hold results back until the job ends.
+        raise LullError("Here, redundancy= must be a number. lull.map has the other kinds.")
+    checked = dict(options)
+    for option in options.keys() & {"shared", "packages"}:
+        checked[option] = {
+            name: file if isinstance(file, bytes) else pathlib.Path(file).read_bytes()
+            for name, file in files_by_name(options[option]).items()
+        }
+    return checked

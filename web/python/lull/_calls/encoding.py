@@ -1,0 +1,169 @@
+"""Encodes each call when it is made, and builds the code of the job that runs them."""
+
+from __future__ import annotations
+
+import functools
+import pathlib
+import types
+from collections.abc import Sequence
+from typing import Any, Callable, NamedTuple
+
+from lull._calls.outcomes import OutcomeDecoder
+from lull._errors import LullError, warn
+from lull._revision import revision_check
+from lull._shipping.analysis import global_names
+from lull._shipping.bundle import Bundle, interpreter_settings
+from lull._shipping.items import ItemEncoder
+from lull._shipping.ordering import DEFINITION_TYPES
+from lull._shipping.pickler import JobPickler
+from lull._shipping.steps import Step
+from lull._values.registry import Reduced, UnsupportedValue
+from lull._values.standard import reduce_standard
+
+CALL_BYTES_MAX = 16 * 2**20 - 1024
+_CALLS_REVISION = 3
+_CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
+
+
+class Invocation(NamedTuple):
+    function: Callable[..., Any]
+    args: tuple[Any, ...]
+    kwargs: dict[str, Any]
+
+
+class PathOrigins:
+    """A path travels with its file, so a donor must not be able to choose one."""
+
+    def __init__(self) -> None:
+        self.received: dict[int, pathlib.PurePath] = {}
+        self._given: set[pathlib.PurePath] = set()
+
+    def may_send_file(self, path: pathlib.PurePath) -> bool:
+        if id(path) not in self.received:
+            self._given.add(path)
+        return path in self._given
+
+
+class _CallEncoder(ItemEncoder):
+    """Each call gets copies of its arguments, as in a process pool."""
+
+    def __init__(self, job: JobPickler, paths: PathOrigins) -> None:
+        super().__init__(job)
+        self._paths = paths
+
+    def reduce(self, value: Any) -> Reduced | None:
+        if isinstance(value, pathlib.Path) and not self._paths.may_send_file(value):
+            return reduce_standard(value)
+        return super().reduce(value)
+
+    def has_identity(self, value: Any) -> bool:
+        return isinstance(value, DEFINITION_TYPES) or type(value) is object
+
+    def check_generator(self, value: Any) -> None:
+        pass
+
+
+class CallBundle(Bundle):
+    """A bundle that grows. Each function and global is pickled once, when a call first needs it."""
+
+    def __init__(
+        self,
+        first: Invocation,
+        initializer: Invocation | None,
+        wheels: Sequence[str],
+        paths: PathOrigins,
+    ) -> None:
+        self.name = str(getattr(first.function, "__name__", "")).strip("<>") or "call"
+        self.is_damaged = False
+        self._first, self._initializer, self._paths = first, initializer, paths
+        super().__init__(revision_check(_CALLS_REVISION), [], wheels=wheels)
+        self.decoder = OutcomeDecoder(self.objects, self.file_aliases, paths.received)
+        self._built_for = self._contents()
+        del self._first
+
+    def add(self, call: Invocation) -> bytes | None:
+        """None if it needs a new bundle, which also finds out what is wrong with it."""
+        if self.is_damaged:
+            return None
+        item = self._encode(call)
+        size, sources = self._job.output.tell(), len(self._job.sources)
+        try:
+            self._define(call)
+        except Exception:
+            # Earlier calls may not have been sent yet, and need the stream as it was.
+            self._job.output.seek(size)
+            self._job.output.truncate()
+            del self._job.sources[sources:]
+            self.is_damaged = True
+            return None
+        self._warn_of_reassignments()
+        return item
+
+    def update_code(self) -> None:
+        if self._built_for != self._contents():
+            self.code, self._built_for = self._module(self._job, self._prelude), self._contents()
+            self.libraries = self._job.requirements.libraries
+
+    def _contents(self) -> tuple[int, str]:
+        return self._job.output.tell(), self._job.requirements.declaration()
+
+    def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
+        self._job, self._prelude = job, function
+        self._encoder = _CallEncoder(job, self._paths)
+        self._functions: set[int] = set()
+        self._scanned = 0
+        self._globals: dict[tuple[int, str], tuple[dict[str, Any], Any]] = {}
+        # Streams follow from the job's own seed. Drawing one here would advance the user's numbers.
+        job.dump([interpreter_settings(), Step("randomness", {}, None)])
+        self._initializer_number = None
+        if (start := self._initializer) is not None:
+            self._initializer_number = job.number(functools.partial(start.function, *start.args))
+            self._define(start)
+        self.items = [self._encode(self._first)]
+        self._define(self._first)
+
+    def _module(self, job: JobPickler, function: Any) -> str:
+        runner = f'__import__("lull_worker").call_runner({self._initializer_number})'
+        return f"{super()._module(job, function)}run = {runner}\n"
+
+    def _encode(self, call: Invocation) -> bytes:
+        try:
+            item = self._encoder.encode(tuple(call))
+        except UnsupportedValue as error:
+            part = _CALL_PARTS.get(error.path.pop(), "") if error.path else "it"
+            raise LullError(f"The call cannot be sent: {error.describe(part)}.") from None
+        if len(item) > CALL_BYTES_MAX:
+            raise LullError(
+                f"The call cannot be sent: its arguments take {len(item) / 2**20:.1f} MiB, and the "
+                "limit is 16. Put large data into a global variable, initargs or shared=.",
+                "too-large",
+            )
+        return item
+
+    def _define(self, call: Invocation) -> None:
+        job, function = self._job, call.function
+        if isinstance(function, types.FunctionType) and id(function) not in self._functions:
+            self._functions.add(id(function))
+            job.number(function)
+            job.dump(job.entry_variable(function))
+        job.finish([call])
+        for number in range(self._scanned, len(job.objects)):
+            if isinstance(defined := job.objects[number], types.FunctionType):
+                self._watch_globals(defined)
+        self._scanned = len(job.objects)
+
+    def _watch_globals(self, function: types.FunctionType) -> None:
+        variables = function.__globals__
+        for name in global_names(function.__code__):
+            if name in variables and self._job.namespaces.is_bound(variables, name):
+                self._globals.setdefault((id(variables), name), (variables, variables[name]))
+
+    def _warn_of_reassignments(self) -> None:
+        for key, (variables, sent) in self._globals.items():
+            now = variables.get(key[1], sent)
+            if now is not sent:
+                self._globals[key] = variables, now
+                warn(
+                    f"{key[1]} was reassigned, but donors keep the value that it had at the first "
+                    "call, as a process pool does. Pass it as an argument, or use a new executor."
+                )

@@ -1,0 +1,101 @@
+"""`joblib.parallel_config(backend="lull")`."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import functools
+import threading
+from typing import Any, Callable
+
+from lull._calls.dispatcher import CALL_OPTIONS, Dispatcher
+from lull._calls.encoding import Invocation
+
+_DEFAULT_PRE_DISPATCH = "2 * n_jobs"
+_CALLS_IN_FLIGHT = 10_000
+
+
+class _JoblibBackend:
+    """Mixed into joblib's base class, which can be imported only if joblib is installed."""
+
+    default_n_jobs = -1
+    supports_retrieve_callback = True
+
+    def __init__(
+        self,
+        initializer: Callable[..., Any] | None = None,
+        initargs: tuple[Any, ...] = (),
+        **options: Any,
+    ) -> None:
+        super().__init__(nesting_level=options.pop("nesting_level", None))  # type: ignore[call-arg]
+        self._defaults = {**options, "initializer": initializer, "initargs": initargs}
+        self._settings = self._defaults
+        self._lock = threading.Lock()
+        self._active_calls = 0
+
+    def configure(self, n_jobs: int | None = 1, parallel: Any = None, **given: Any) -> int:
+        known = given.keys() & {"initializer", "initargs", *CALL_OPTIONS}
+        self._settings = {**self._defaults, **{name: given[name] for name in known}}
+        # By default joblib would keep only a few donors busy.
+        if getattr(parallel, "pre_dispatch", None) == _DEFAULT_PRE_DISPATCH:
+            parallel.pre_dispatch = _CALLS_IN_FLIGHT
+        return self.effective_n_jobs(n_jobs)
+
+    def effective_n_jobs(self, n_jobs: int | None) -> int:
+        """As for local processes, because scripts split their data by it. 1 means no backend."""
+        import joblib
+
+        if n_jobs == 0:
+            raise ValueError("n_jobs == 0 in Parallel has no meaning")
+        n_jobs = self.default_n_jobs if n_jobs is None else n_jobs
+        return n_jobs if n_jobs > 0 else max(int(joblib.cpu_count()) + 1 + n_jobs, 2)
+
+    def start_call(self) -> None:
+        """Calls overlap if they return generators, and joblib does not say whose a batch is."""
+        with self._lock:
+            if self._active_calls:
+                self._dispatcher.renew()
+            else:
+                options = dict(self._settings)
+                initializer, initargs = options.pop("initializer"), options.pop("initargs")
+                start = initializer and Invocation(initializer, tuple(initargs), {})
+                self._dispatcher: Dispatcher = Dispatcher(options, start, shares_jobs=True)
+            self._active_calls += 1
+
+    def stop_call(self) -> None:
+        """Also follows an error or an abandoned generator."""
+        with self._lock:
+            self._active_calls -= 1
+            dispatcher = None if self._active_calls else self._dispatcher
+        if dispatcher is not None:
+            dispatcher.cancel_all()
+            dispatcher.wait()
+
+    def submit(self, batch: Any, callback: Callable[[Any], None]) -> Any:
+        """Sends the batch's calls one by one, so that donors need no joblib."""
+        futures = [self._dispatcher.submit(Invocation(*call)) for call in batch.items]
+        countdown = iter(range(len(futures) - 1, -1, -1))
+
+        def on_done(future: concurrent.futures.Future[Any]) -> None:
+            if not future.cancelled() and next(countdown) == 0:
+                callback(futures)
+
+        for future in futures:
+            future.add_done_callback(on_done)
+        return futures
+
+    # Its name before joblib 1.5.
+    apply_async = submit
+
+    def retrieve_result_callback(self, futures: list[concurrent.futures.Future[Any]]) -> list[Any]:
+        return [future.result() for future in futures]
+
+
+@functools.cache
+def _joblib_backend_class(base: type) -> type:
+    return type("LullBackend", (_JoblibBackend, base), {})
+
+
+def register_with_joblib(joblib: Any) -> None:
+    joblib.register_parallel_backend(
+        "lull", _joblib_backend_class(joblib.parallel.ParallelBackendBase)
+    )

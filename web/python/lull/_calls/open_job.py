@@ -1,0 +1,201 @@
+"""A job that calls are appended to. Donors keep its interpreter running between them."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import os
+import threading
+import time
+from typing import Any, NamedTuple
+
+from lull._calls.call import Call, CallThread
+from lull._display import printable
+from lull._errors import LullError
+from lull._gateway import Gateway
+from lull._job import ENCODED_VALUE, RECONNECTS_MAX, read_lines
+from lull._submit import post_job, with_local_packages
+from lull._typed_json import dump_fields
+
+CALLS_PER_JOB_MAX = 100_000
+# A job accepts 2 000, but each append searches the earlier ones.
+_APPENDS_MAX = 500
+# Well before the job expires.
+_OPEN_SECONDS_MAX = 24 * 3600
+_IDLE_JOBS_MAX = 4
+
+
+class JobKey(NamedTuple):
+    """Calls can share a job if their keys are equal."""
+
+    gateway: Gateway
+    owner: object
+    spec: dict[str, Any]
+    libraries: list[str]
+
+
+def _as_items(calls: list[Call]) -> list[Any]:
+    return [{ENCODED_VALUE: call.item} for call in calls]
+
+
+class OpenJob:
+    def __init__(self, key: JobKey, calls: list[Call]) -> None:
+        self.key = key
+        self._gateway = key.gateway
+        spec = with_local_packages(key.gateway, key.spec, key.libraries)
+        self.id = post_job(key.gateway, {**spec, "open": True, "inputs": _as_items(calls)})
+        self._closes_at = time.time() + _OPEN_SECONDS_MAX
+        self._is_open = True
+        self._appends = self._size = 0
+        self._pending: dict[int, Call] = {}
+        self._appending = threading.Lock()
+        self._expect(0, calls)
+        job_registry.add(self)
+        CallThread(target=self._read, name="lull-results", daemon=True).start()
+
+    @property
+    def has_pending(self) -> bool:
+        return bool(self._pending)
+
+    @property
+    def is_abandoned(self) -> bool:
+        """Whether donors compute nothing but cancelled calls."""
+        calls = list(self._pending.values())
+        return bool(calls) and all(call.future.cancelled() for call in calls)
+
+    def append(self, calls: list[Call]) -> bool:
+        """False if the calls need another job. It is safe to run them twice."""
+        with self._appending:
+            is_full = self._appends >= _APPENDS_MAX or self._size + len(calls) > CALLS_PER_JOB_MAX
+            if not self._is_open or is_full or time.time() > self._closes_at:
+                return False
+            body = dump_fields({"items": _as_items(calls)})
+            try:
+                first = self._gateway.request("POST", f"/jobs/{self.id}/inputs", body)
+            except LullError:
+                return False
+            self._appends += 1
+            self._expect(first, calls)
+            return True
+
+    def status(self) -> Any:
+        return self._gateway.request("GET", f"/jobs/{self.id}")
+
+    def close(self) -> None:
+        """Pending calls still get their results."""
+        if self._is_open:
+            self._end("close")
+
+    def cancel(self) -> None:
+        self._pending.clear()
+        self._end("cancel")
+
+    def _end(self, action: str) -> None:
+        self._is_open = False
+        # A job that cannot be reached expires by itself.
+        with contextlib.suppress(LullError):
+            self._gateway.request("POST", f"/jobs/{self.id}/{action}")
+
+    def _expect(self, first: int, calls: list[Call]) -> None:
+        for index, call in enumerate(calls, first):
+            self._pending[index], call.item = call, b""
+            call.future.mark_sent()
+        self._size = first + len(calls)
+
+    def _read(self) -> None:
+        failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
+        try:
+            self._follow()
+        except BaseException as error:
+            failure = error
+        with self._appending:
+            self._is_open = False
+            unfinished, self._pending = self._pending, {}
+        job_registry.discard(self)
+        for call in unfinished.values():
+            call.settle(error=failure)
+
+    def _follow(self) -> None:
+        """After a reconnection, results that have been delivered come again."""
+        path = f"/jobs/{self.id}/results?form=encoded&order=completed"
+        reconnects = 0
+        while True:
+            try:
+                for line in read_lines(self._gateway, path):
+                    if "index" not in line:
+                        raise LullError(printable(line["message"]), line["code"])
+                    if self._deliver(line):
+                        reconnects = 0
+                return
+            except LullError as error:
+                if error.code != "unreachable" or reconnects == RECONNECTS_MAX or not self._pending:
+                    raise
+                time.sleep(0.25 * 2**reconnects)
+                reconnects += 1
+
+    def _deliver(self, line: dict[str, Any]) -> bool:
+        if line["index"] >= self._size:
+            # A result can overtake the response that tells the indexes of its append.
+            with self._appending:
+                pass
+        call = self._pending.pop(line["index"], None)
+        if call is not None:
+            call.on_logs(line["index"], line.get("logs", []))
+            call.settle(*call.bundle.decoder.outcome(line))
+        return call is not None
+
+
+class _JobRegistry:
+    """The unfinished jobs of this process. Idle ones wait here for further calls."""
+
+    def __init__(self) -> None:
+        self.clear()
+
+    def clear(self) -> None:
+        self._lock = threading.Lock()
+        self._all: set[OpenJob] = set()
+        self._idle: list[OpenJob] = []
+
+    def add(self, job: OpenJob) -> None:
+        with self._lock:
+            self._all.add(job)
+            # Exit handlers run in reverse order, and this one needs the job's gateway.
+            atexit.unregister(self._end_all)
+            atexit.register(self._end_all)
+
+    def discard(self, job: OpenJob) -> None:
+        with self._lock:
+            self._all.discard(job)
+
+    def park(self, job: OpenJob) -> None:
+        with self._lock:
+            self._idle.append(job)
+            evicted = self._idle.pop(0) if len(self._idle) > _IDLE_JOBS_MAX else None
+        if evicted is not None:
+            evicted.close()
+
+    def take(self, key: JobKey) -> OpenJob | None:
+        with self._lock:
+            job = next((job for job in self._idle if job.key == key), None)
+            self._idle = [other for other in self._idle if other is not job]
+            return job
+
+    def close_idle(self, owner: object) -> None:
+        with self._lock:
+            own = [job for job in self._idle if job.key.owner is owner]
+            self._idle = [job for job in self._idle if job not in own]
+        for job in own:
+            job.close()
+
+    def _end_all(self) -> None:
+        for job in list(self._all):
+            if job.has_pending:
+                job.cancel()
+            else:
+                job.close()
+
+
+job_registry = _JobRegistry()
+if hasattr(os, "register_at_fork"):
+    # A child has none of the threads that read these jobs.
+    os.register_at_fork(after_in_child=job_registry.clear)

@@ -1,0 +1,101 @@
+"""Turns what a donor sends into a call's value or exception. Nothing in it is trusted."""
+
+from __future__ import annotations
+
+import errno
+import pathlib
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from lull._calls.report import RAISED, Report
+from lull._display import printable
+from lull._errors import ItemError, LullError, RemoteTraceback
+from lull._job import ENCODED_VALUE, with_local_paths
+from lull._values.decoder import Decoder
+from lull._values.instances import class_kind, find_class, new_instance, set_attribute
+from lull._values.registry import require_type
+
+# Donors run a newer Python.
+_RENAMED_EXCEPTIONS = {("re", "PatternError"): re.error}
+
+
+class OutcomeDecoder(Decoder):
+    """Refuses a value that it could only approximate. Adds the paths that it builds to `paths`."""
+
+    def __init__(
+        self,
+        objects: Mapping[int, Any],
+        file_aliases: Mapping[str, str],
+        paths: dict[int, pathlib.PurePath],
+    ) -> None:
+        super().__init__(objects)
+        self._file_aliases, self._paths = file_aliases, paths
+
+    def outcome(self, line: dict[str, Any]) -> tuple[Any, Exception | None]:
+        try:
+            if "error" in line:
+                return None, self._item_error(line["index"], line["error"])
+            value = line.get("value")
+            if isinstance(value, dict) and ENCODED_VALUE in value:
+                value = self.decode(value[ENCODED_VALUE])
+            if type(value) is dict and len(value) == 1 and RAISED in value:
+                return None, self._exception(Report(*value[RAISED]))
+            return value, None
+        except Exception as error:
+            message = f"The result of the call cannot be received. {error}"
+            return None, LullError(printable(message), "unreadable")
+
+    def permits(self, cls: type) -> bool:
+        return super().permits(cls) or class_kind(cls) == "exception"
+
+    def build(self, tag: str, parts: list[Any]) -> Any:
+        value = super().build(tag, parts)
+        if tag == "class" and not isinstance(value, type) and parts[3] != "namedtuple":
+            raise TypeError(
+                f"{parts[1]}.{parts[2]} is not one of the classes that results may have. "
+                "Define it outside the function, or return plain values"
+            )
+        if tag == "path":
+            self._paths[id(value)] = value
+        return value
+
+    def _item_error(self, index: int, error: dict[str, Any]) -> ItemError:
+        texts = {key: printable(error.get(key, "")) for key in ("name", "message", "stack")}
+        return ItemError(index, {**texts, "stack": self._traceback(texts["stack"])})
+
+    def _traceback(self, text: str) -> str:
+        return printable(with_local_paths(text, self._file_aliases))
+
+    def _exception(self, report: Report) -> Exception:
+        arguments = report.arguments
+        if report.errno_name in errno.errorcode.values():
+            arguments = (getattr(errno, str(report.errno_name)), *arguments[1:])
+        error: Exception = new_instance(self._exception_class(report.classes), arguments)
+        for name, value in report.attributes.items():
+            set_attribute(error, name, value)
+        error.__cause__ = RemoteTraceback(self._traceback(require_type(report.traceback, str)))
+        if not report.in_initializer:
+            return error
+        # Imported late, because it loads multiprocessing.
+        from concurrent.futures.process import BrokenProcessPool
+
+        broken = BrokenProcessPool("The initializer failed on a donor.")
+        broken.__cause__ = error
+        return broken
+
+    def _exception_class(self, names: list[tuple[int | None, str, str]]) -> Any:
+        """Never one like SystemExit, with which a donor could end the program unnoticed."""
+        found = [self._find(*name) for name in names]
+        bases = [cls for cls in found if isinstance(cls, type) and issubclass(cls, Exception)]
+        if bases and bases[0] is found[0]:
+            return bases[0]
+        # No handler can name a class that is not loaded here, but one can name its bases.
+        _, module, qualname = names[0]
+        name, namespace = printable(qualname.rpartition(".")[2]), {"__module__": printable(module)}
+        return type(name, (*bases,) or (Exception,), namespace)
+
+    def _find(self, number: int | None, module: str, qualname: str) -> Any:
+        if number is not None:
+            return self._objects.get(number)
+        return find_class(module, qualname) or _RENAMED_EXCEPTIONS.get((module, qualname))

@@ -1,0 +1,84 @@
+"""Runs items that are calls: a function with its arguments."""
+
+from __future__ import annotations
+
+import errno
+import random
+import sys
+import traceback
+from typing import Any, Callable
+
+from lull._calls.report import RAISED, Report
+from lull._generators import generator_state
+from lull._values.instances import attributes_of, content_of
+from lull._values.registry import UnsupportedValue
+from lull_worker.codecs import ResultEncoder
+from lull_worker.loader import Loader
+from lull_worker.streams import same_state
+
+_TRACEBACK_FRAMES_MAX = 50
+_TRACEBACK_CHARS_MAX = 20_000
+_INITIALIZER_SEED_NOTICE = (
+    "Lull: the initializer's seed has no effect, because each call has its own random stream. "
+    "Seed inside the function for repeatable numbers."
+)
+
+
+class CallRunner:
+    """Created once all of the job has loaded, since the initializer may replace its globals."""
+
+    def __init__(self, loader: Loader, initializer: Callable[[], Any] | None) -> None:
+        self._loader = loader
+        self._failure: dict[str, Any] | None = None
+        self._notice = ""
+        if initializer is not None:
+            self._initialize(initializer)
+
+    def run(self, call: tuple[Callable[..., Any], tuple[Any, ...], dict[str, Any]]) -> Any:
+        if self._notice:
+            print(self._notice, file=sys.stderr)
+            self._notice = ""
+        if self._failure is not None:
+            return self._failure
+        function, args, kwargs = call
+        try:
+            return function(*args, **kwargs)
+        except Exception as error:
+            return self._report(error, in_initializer=False)
+
+    def _initialize(self, initializer: Callable[[], Any]) -> None:
+        defaults = [vars(random)["_inst"]]
+        if "numpy.random" in sys.modules:
+            defaults.append(sys.modules["numpy.random"].mtrand._rand)
+        before = [generator_state(generator) for generator in defaults]
+        try:
+            initializer()
+        except Exception as error:
+            self._failure = self._report(error, in_initializer=True)
+        if not all(same_state(generator_state(g), state) for g, state in zip(defaults, before)):
+            self._notice = _INITIALIZER_SEED_NOTICE
+
+    def _report(self, error: Exception, in_initializer: bool) -> dict[str, Any]:
+        assert error.__traceback__ is not None
+        frames = error.__traceback__.tb_next
+        lines = traceback.format_exception(type(error), error, frames, -_TRACEBACK_FRAMES_MAX)
+        report = Report(
+            [
+                (self._loader.numbers.get(id(cls)), cls.__module__, cls.__qualname__)
+                for cls in type(error).__mro__
+            ],
+            tuple(self._sendable(value) for value in content_of(error)),
+            {name: self._sendable(value) for name, value in attributes_of(error).items()},
+            errno.errorcode.get(error.errno or 0) if isinstance(error, OSError) else None,
+            "".join(lines).rstrip()[-_TRACEBACK_CHARS_MAX:],
+            in_initializer,
+        )
+        return {RAISED: tuple(report)}
+
+    def _sendable(self, value: Any) -> Any:
+        """An exception that holds a file or the like still arrives, with its repr instead."""
+        try:
+            ResultEncoder(self._loader, lambda _: None).encode(value)
+        except UnsupportedValue:
+            return repr(value)
+        return value

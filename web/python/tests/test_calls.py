@@ -1,0 +1,268 @@
+"""What lull.Executor, joblib and Dask do where a network differs from local processes."""
+
+import concurrent.futures
+import pathlib
+import signal
+import subprocess
+import sys
+import threading
+
+import dask
+import dask.array
+import joblib
+import pytest
+
+import lull
+from lull._calls import dispatcher, open_job
+from lull._calls.report import RAISED
+from lull._typed_json import to_typed
+from lull._values.encoder import Encoder
+
+
+@pytest.fixture
+def manual(open_gateway):
+    open_gateway.donor = None
+    return open_gateway
+
+
+@pytest.fixture
+def patient(monkeypatch):
+    """A busy machine must not split a batch."""
+    monkeypatch.setattr(dispatcher, "_LINGER_SECONDS_MAX", 60)
+
+
+def sent(gateway, count, job=0):
+    gateway.until(lambda: gateway.jobs[job:] and gateway.jobs[job].size >= count)
+    return gateway.jobs[job]
+
+
+def encoded(index, value):
+    return {"index": index, "value": to_typed({"lull:python": Encoder({}).encode(value)}, "")}
+
+
+def test_calls_made_together_travel_together_and_later_ones_join_the_job(open_gateway, patient):
+    with lull.Executor() as pool:
+        assert list(pool.map(abs, range(-300, 0))) == list(range(300, 0, -1))
+        assert pool.submit(abs, -2.5).result() == 2.5
+    [job] = open_gateway.jobs
+    assert ([len(batch) for batch in job.batches], job.ended_by) == ([300, 1], "close")
+
+
+def test_joblib_sends_all_calls_before_any_result_and_reuses_its_job(manual):
+    for start in (0, 100):
+        with joblib.parallel_config(backend="lull"):
+            parallel = joblib.Parallel(n_jobs=2, return_as="generator")
+            results = parallel(joblib.delayed(abs)(n) for n in range(100))
+        job = sent(manual, start + 100)
+        manual.deliver(job, *({"index": start + n, "value": n} for n in range(100)))
+        assert list(results) == list(range(100))
+    assert len(manual.jobs) == 1
+
+
+def test_joblib_generators_may_overlap_and_an_abandoned_one_is_cancelled(manual):
+    with joblib.parallel_config(backend="lull"):
+        first, second = (
+            joblib.Parallel(return_as="generator")([joblib.delayed(abs)(0)]) for _ in range(2)
+        )
+    job = sent(manual, 2)
+    manual.deliver(job, {"index": 0, "value": 0})
+    assert (list(first), job.ended_by) == ([0], None)
+    with pytest.warns(UserWarning, match="cancelled"):
+        second.close()
+    assert job.ended_by == "cancel"
+
+
+def test_a_job_is_not_reused_after_a_shared_file_has_changed(open_gateway, tmp_path):
+    file = tmp_path / "dose.txt"
+    read = dask.delayed(lambda: pathlib.Path("dose.txt").read_text())
+    for text in ("1", "1", "2"):
+        file.write_text(text)
+        assert read().compute(scheduler="lull", shared=[file]) == text
+    assert len(open_gateway.jobs) == 2
+
+
+def test_a_later_function_brings_its_own_packages(open_gateway, script):
+    main = script("import six\ndef as_bytes(text): return six.b(text)")
+    with lull.Executor() as pool:
+        assert pool.submit(abs, -1).result() == 1
+        assert pool.submit(main.as_bytes, "a").result() == b"a"
+
+
+def test_arguments_are_copied_when_the_call_is_made(open_gateway):
+    settings = {}
+    with lull.Executor() as pool:
+        futures = [settings.update(n=n) or pool.submit(dict, settings) for n in range(3)]
+    assert [future.result() for future in futures] == [{"n": 0}, {"n": 1}, {"n": 2}]
+
+
+def test_a_reassigned_global_keeps_its_value_with_a_warning(open_gateway, script):
+    main = script("SCALE = 1\ndef scaled(n): return n * SCALE")
+    with lull.Executor() as pool:
+        first = pool.submit(main.scaled, 5)
+        main.SCALE = 2
+        with pytest.warns(lull.LullWarning, match="SCALE was reassigned"):
+            second = pool.submit(main.scaled, 5)
+    assert (first.result(), second.result()) == (5, 5)
+
+
+def test_a_full_job_is_followed_by_one_with_other_random_numbers(open_gateway, script, monkeypatch):
+    monkeypatch.setattr(open_job, "_APPENDS_MAX", 1)
+    main = script("import random\nrng = random.Random(1)\ndef draw(): return rng.random()")
+    with lull.Executor() as pool:
+        assert len({pool.submit(main.draw).result() for _ in range(3)}) == 3
+    assert [job.ended_by for job in open_gateway.jobs] == ["close", "close"]
+
+
+def test_says_that_the_seed_of_an_initializer_has_no_effect(open_gateway, script, capsys):
+    main = script("import random\ndef seed(): random.seed(1)")
+    with lull.Executor(initializer=main.seed) as pool:
+        pool.submit(abs, 1)
+    assert "the initializer's seed has no effect" in capsys.readouterr().err
+
+
+def test_a_call_that_cannot_travel_fails_alone(open_gateway, script):
+    main = script("""
+        import threading
+        lock = threading.Lock()
+        def locked():
+            with lock: pass
+        def double(n): return 2 * n
+        def local_class():
+            class Local: pass
+            return Local()
+        def holds_a_generator(): raise KeyError(n for n in ())
+        def library_error():
+            import wave
+            raise type("Odd", (wave.Error, OverflowError), {})("odd")
+    """)
+    with lull.Executor() as pool, pool._dispatcher.batching():
+        before = pool.submit(main.double, 1)
+        refused = {
+            r"args\[1\] is a lock": pool.submit(max, 1, threading.Lock()),
+            "17.0 MiB, and the limit is 16": pool.submit(len, bytes(17 * 2**20)),
+            "locked -> lock cannot be serialized": pool.submit(main.locked),
+            "Local is not one of the classes": pool.submit(main.local_class),
+            "result is a .*iterator": pool.submit(iter, []),
+            r"called sys.exit\(0\)": pool.submit(sys.exit, 0),
+        }
+        after = pool.submit(main.double, 2)
+        odd = [pool.submit(main.holds_a_generator), pool.submit(main.library_error)]
+    assert (before.result(), after.result()) == (2, 4)
+    for message, future in refused.items():
+        with pytest.raises((lull.LullError, lull.ItemError), match=message):
+            future.result()
+    with pytest.raises(KeyError, match="generator object"):
+        odd[0].result()
+    with pytest.raises(OverflowError, match="odd"):
+        odd[1].result()
+
+
+def test_results_arrive_as_they_finish_and_survive_a_cut_connection(manual):
+    with lull.Executor() as pool:
+        futures = [pool.submit(abs, n) for n in range(3)]
+        job = sent(manual, 3)
+        manual.deliver(job, {"index": 2, "value": 2})
+        assert next(concurrent.futures.as_completed(futures)) is futures[2]
+        assert futures[0].running()
+        with pytest.raises(concurrent.futures.TimeoutError):
+            futures[0].result(timeout=0)
+        manual.deliver(job, None, {"index": 0, "value": 0}, {"index": 1, "value": 1})
+    assert [future.result() for future in futures] == [0, 1, 2]
+
+
+def test_donors_stop_once_only_cancelled_calls_are_left(manual):
+    with lull.Executor() as pool:
+        futures = [pool.submit(abs, n) for n in range(3)]
+        job = sent(manual, 3)
+        assert futures[0].cancel() and futures[1].cancel()
+        assert concurrent.futures.wait(futures, timeout=0).done == set(futures[:2])
+        manual.deliver(job, {"index": 0, "value": 0}, {"index": 2, "value": 2})
+        assert (futures[2].result(), futures[2].cancel()) == (2, False)
+        manual.until(lambda: job.ended_by == "cancel")
+        later = pool.submit(abs, 3)
+        sent(manual, 1, job=1)
+        pool.shutdown(cancel_futures=True)
+    assert later.cancelled() and manual.jobs[1].ended_by == "cancel"
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "with lull.Executor() as pool: pool.submit(abs, 1).result()",
+        "with lull.Executor() as pool: pool.submit(abs, 1)",
+        "lull.Executor().submit(abs, 1).result()",
+        "import joblib; joblib.Parallel(2, backend='lull')([joblib.delayed(abs)(1)])",
+        "import dask; dask.delayed(abs)(1).compute(scheduler='lull')",
+    ],
+)
+def test_ctrl_c_cancels_the_job(manual, code):
+    # Python ignores the signal if its parent does, and overlooks one that comes just before it
+    # blocks on a lock until the next signal.
+    setup = """if True:
+        import lull, signal
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        signal.signal(signal.SIGALRM, lambda *_: None)
+        signal.setitimer(signal.ITIMER_REAL, 0.2, 0.2)"""
+    command = [sys.executable, "-B", "-c", f"{setup}\n{code}"]
+    with subprocess.Popen(command, stderr=subprocess.PIPE) as process:
+        job = sent(manual, 1)
+        process.send_signal(signal.SIGINT)
+        assert b"KeyboardInterrupt" in process.communicate(timeout=120)[1]
+    assert job.ended_by == "cancel"
+
+
+def test_a_refused_or_ended_job_fails_its_calls_and_not_later_ones(manual):
+    with lull.Executor() as pool:
+        manual.refusal = "The site lacks numpy."
+        assert "lacks numpy" in str(pool.submit(abs, 0).exception())
+        manual.refusal = None
+        ended = pool.submit(abs, 1)
+        manual.deliver(sent(manual, 1), {"code": "job-ended", "message": "Out of time."})
+        assert "Out of time" in str(ended.exception())
+        later = pool.submit(abs, 2)
+        manual.deliver(sent(manual, 1, job=1), {"index": 0, "value": 2})
+    assert later.result() == 2
+
+
+def raised(module, name):
+    return {RAISED: ([(None, module, name)], (0,), {}, None, "\x1b[2J", False)}
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        encoded(0, raised("builtins", "SystemExit")),
+        encoded(0, raised("subprocess", "Popen")),
+        encoded(0, {RAISED: 1}),
+        {"index": 0, "value": to_typed({"lull:python": b"\x93\xa6pickle\xc0\xc0"}, "")},
+    ],
+)
+def test_a_forged_outcome_is_an_ordinary_error(manual, line):
+    with lull.Executor() as pool:
+        future = pool.submit(abs, 0)
+        manual.deliver(sent(manual, 1), line)
+    assert isinstance(future.exception(), Exception)
+    assert "\x1b" not in str(future.exception().__cause__)
+
+
+def test_a_path_from_a_donor_does_not_send_its_file(manual, tmp_path):
+    secret, given = tmp_path / "secret", tmp_path / "given"
+    secret.write_text("my password")
+    given.write_text("my samples")
+    graph = dask.delayed(print)(dask.delayed(list.copy)([given])[0:2])
+    with concurrent.futures.ThreadPoolExecutor() as background:
+        done = background.submit(graph.compute, scheduler="lull")
+        job = sent(manual, 1)
+        manual.deliver(job, encoded(0, [secret, given]))
+        manual.deliver(sent(manual, 2), {"index": 1})
+        done.result()
+    item = job.batches[1][0]["lull:python"]
+    assert b"my samples" in item and b"my password" not in item
+
+
+def test_refuses_what_it_cannot_honour(manual):
+    for options in ({"seed": 1}, {"redundancy": "adaptive"}, {"max_tasks_per_child": 1}):
+        with pytest.raises(lull.LullError, match=next(iter(options))):
+            lull.Executor(**options)
+    with pytest.raises(lull.LullError, match="only dask.delayed graphs"):
+        dask.array.ones(4, chunks=2).sum().compute(scheduler="lull")

@@ -1,0 +1,67 @@
+"""Scripts for other libraries print the same with one line changed."""
+
+import pathlib
+import subprocess
+import sys
+
+import pytest
+from conftest import desktop
+
+SCRIPTS = pathlib.Path(__file__).parent / "scripts"
+POOL = "from concurrent.futures import ProcessPoolExecutor as Executor", "from lull import Executor"
+JOBLIB = 'with parallel_config(backend="loky")', 'import lull\nwith parallel_config(backend="lull")'
+DASK = 'dask.config.set(scheduler="threads")', 'import lull; dask.config.set(scheduler="lull")'
+
+
+def run_python(*arguments):
+    done = subprocess.run([sys.executable, "-B", *arguments], capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    return done
+
+
+@pytest.fixture
+def compare(open_gateway, tmp_path):
+    def run(name, before, after):
+        source, path = (SCRIPTS / name).read_text(), tmp_path / name
+        assert source.count(before) == 1
+        path.write_text(source)
+        expected = run_python(path).stdout
+        path.write_text(source.replace(before, after))
+        changed = run_python(path)
+        assert (changed.stdout, changed.stderr) == (expected, "")
+        assert all(job.ended_by for job in open_gateway.jobs)
+
+    return run
+
+
+def test_process_pool(compare):
+    compare("process_pool.py", *POOL)
+
+
+def test_numpy_arrays(compare, open_gateway):
+    open_gateway.donor = desktop
+    compare("numpy_arrays.py", *POOL)
+
+
+def test_joblib(compare, open_gateway):
+    compare("joblib_loops.py", *JOBLIB)
+    assert not any("import joblib" in job.spec["code"] for job in open_gateway.jobs)
+
+
+def test_dask(compare, open_gateway):
+    compare("dask_graphs.py", *DASK)
+    # One for each graph, and one when the classes in echo's arguments first appear.
+    assert len(open_gateway.jobs) == 3
+    assert not any("import dask" in job.spec["code"] for job in open_gateway.jobs)
+
+
+def test_lull_may_be_imported_first_and_loads_neither_library(open_gateway):
+    check = """if True:
+        import sys, lull
+        assert not {"joblib", "dask", "numpy"} & sys.modules.keys()
+        import joblib, dask, importlib.resources
+        joblib.parallel_config(backend="lull")
+        dask.base.get_scheduler(scheduler="lull")
+        assert importlib.resources.files("joblib").joinpath("parallel.py").is_file()
+    """
+    run_python("-c", check)

@@ -1,0 +1,54 @@
+"""The progress bar, in a real terminal and a real Jupyter kernel."""
+
+import os
+import pty
+import subprocess
+import sys
+
+from jupyter_client.manager import run_kernel
+
+WAITS = """
+import lull
+with lull.Executor(progress=True) as pool:
+    list(pool.map(abs, range(4)))
+"""
+
+
+def deliver(gateway, *indexes):
+    gateway.until(lambda: gateway.jobs and gateway.jobs[0].size == 4)
+    gateway.deliver(gateway.jobs[0], *({"index": index, "value": index} for index in indexes))
+
+
+def test_in_a_terminal_it_fits_one_line_and_is_erased(open_gateway):
+    open_gateway.donor = None
+    screen, terminal = pty.openpty()
+    command, env = [sys.executable, "-B", "-c", WAITS], {**os.environ, "COLUMNS": "36"}
+    with subprocess.Popen(command, stderr=terminal, env=env):
+        deliver(open_gateway, 0)
+        shown = b""
+        while b"######.................. 1 of 4" not in shown:
+            shown += os.read(screen, 4096)
+        deliver(open_gateway, 1, 2, 3)
+    while not shown.endswith(b" \r"):
+        shown += os.read(screen, 4096)
+    assert max(map(len, shown.split(b"\r"))) == 35 and b"\n" not in shown
+
+
+def test_in_a_notebook_it_is_one_output_that_is_updated(open_gateway):
+    open_gateway.donor, open_gateway.reason = None, "No <idle> donor."
+    outputs = []
+    with run_kernel(startup_timeout=120) as kernel:
+
+        def watch(message):
+            if message["msg_type"] in ("display_data", "update_display_data", "stream", "error"):
+                outputs.append((message["msg_type"], message["content"]["data"]["text/html"]))
+                if len(outputs) == 1:
+                    deliver(open_gateway, 0)
+                if "1 of 4" in outputs[-1][1] and len(open_gateway.jobs[0].lines) == 1:
+                    deliver(open_gateway, 1, 2, 3)
+
+        kernel.execute_interactive(WAITS, output_hook=watch, timeout=120)
+    assert [kind for kind, _ in outputs].count("display_data") == 1
+    quarter = next(markup for _, markup in outputs if "1 of 4" in markup)
+    assert quarter.startswith('<progress value="0.2500"') and "No &lt;idle&gt; donor" in quarter
+    assert outputs[-1] == ("update_display_data", "")
