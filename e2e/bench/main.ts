@@ -8,6 +8,7 @@ import { startServer } from '../harness/server.ts';
 import { apps } from './apps.ts';
 import { calls } from './calls.ts';
 import { coding } from './coding.ts';
+import { dask } from './dask.ts';
 import { foreign } from './foreign.ts';
 import { frames } from './frames.ts';
 import { idle } from './idle.ts';
@@ -40,6 +41,7 @@ const figures = [
   'blackout',
   'apps',
   'terminal',
+  'dask',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
@@ -86,6 +88,10 @@ try {
   await measure('terminal', async () => {
     await donate((await open()).page);
     await terminal(server.url);
+  });
+  await measure('dask', async () => {
+    await donate((await open()).page);
+    await dask(server.url);
   });
 } finally {
   await server.stop();
