@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { officialPackagesUrl } from '../web/kernel/lib/python/lock-file.ts';
 import { groupPeersMax } from '../web/kernel/limits.ts';
 import { iceServersOf, stunOf, turnOf } from './ice-settings.ts';
 import { defaultLimits } from './limits.ts';
@@ -62,7 +63,7 @@ function integer(environment: Environment, name: string, otherwise: number, min:
 }
 
 function packagesMirror({ PYTHON_MIRROR, CACHE_DIRECTORY, XDG_CACHE_HOME, LOCALAPPDATA }: Environment): MirrorOptions | null {
-  const address = PYTHON_MIRROR || 'off';
+  const address = PYTHON_MIRROR || officialPackagesUrl;
   if (address === 'off') return null;
   if (!/^https?:\/\/[^@?#]+$/.test(address) || !URL.canParse(address))
     throw new Error('PYTHON_MIRROR must be "off", or the http(s) address of a folder of wheels, without a password or a query.');

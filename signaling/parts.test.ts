@@ -28,6 +28,7 @@ describe('the environment', () => {
       host: '127.0.0.1',
       tls: null,
       iceServers: [],
+      packagesMirror: { url: expect.stringContaining('/pyodide/') },
       limits: { groupPeersMax: 24 },
     });
   });
