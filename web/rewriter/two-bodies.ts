@@ -3,6 +3,7 @@
 import { Reader, unsignedLeb, Writer } from './bytes.ts';
 import { Instructions, op } from './instructions.ts';
 import { readModule, section, type Module } from './module.ts';
+import { writePeeled } from './peeling.ts';
 
 /** What asyncify's variable says: 0 while the program runs as usual. */
 const unwinding = 1;
@@ -39,7 +40,7 @@ export function withTwoBodies(program: Uint8Array): Uint8Array {
             if (second === undefined) write.copy(program.subarray(one.from, one.to));
             else fastBody(write, module, { place, reads: readsAt.get(place)!, second, state });
           });
-        for (const { place } of doubled) write.sized(() => write.copy(program.subarray(bodies[place]!.from, bodies[place]!.to)));
+        for (const one of doubled) write.sized(() => slowBody(write, module, one));
       } else write.copy(program.subarray(from, to));
     });
   }
@@ -87,6 +88,14 @@ interface Doubled {
   readonly reads: readonly Read[];
   readonly second: number;
   readonly state: number;
+}
+
+function slowBody(write: Writer, { bytes, bodies }: Module, { place, reads }: Pick<Doubled, 'place' | 'reads'>): void {
+  const { from } = bodies[place]!;
+  const read = new Reader(bytes, from);
+  skipLocals(read);
+  write.copy(bytes.subarray(from, read.at));
+  writePeeled(write, bytes, read.at, new Set(reads.map((one) => one.from)));
 }
 
 function fastBody(write: Writer, module: Module, { place, reads, second, state }: Doubled): void {
