@@ -9,7 +9,7 @@ export class NotStoppable extends Error {
 /** Those that the rewriter does something with. Beyond a byte: the prefix, then the number behind it. */
 export const op = {
   ...{ block: 0x02, loop: 0x03, if: 0x04, end: 0x0b, call: 0x10, callIndirect: 0x11, returnCall: 0x12, drop: 0x1a, select: 0x1b },
-  ...{ br: 0x0c, brIf: 0x0d, brTable: 0x0e, return: 0x0f },
+  ...{ br: 0x0c, brIf: 0x0d, brTable: 0x0e },
   ...{ localGet: 0x20, localSet: 0x21, localTee: 0x22, globalGet: 0x23, globalSet: 0x24 },
   ...{ memorySize: 0x3f, memoryGrow: 0x40, i32Const: 0x41, f32Const: 0x43, f64Const: 0x44 },
   ...{ i32Eq: 0x46, i32LessSigned: 0x48, f32Equal: 0x5b, f64Equal: 0x61, i32Add: 0x6a, i32Sub: 0x6b, refNull: 0xd0, refFunc: 0xd2 },
@@ -78,7 +78,7 @@ export class Instructions extends Reader {
       case 0x01:
       case 0x05:
       case 0x0b:
-      case op.return:
+      case 0x0f:
       case op.drop:
       case op.select:
         return;

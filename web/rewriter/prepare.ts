@@ -186,7 +186,6 @@ const added = new Set<number>([section.import, section.global]);
 interface Site {
   /** It may be called again before it has ended. */
   readonly recurs: boolean;
-  readonly hasLoop: boolean;
   readonly nans: ReadonlyMap<number, Floats>;
 }
 
@@ -201,7 +200,7 @@ function findSites({ bytes, bodies, functions, signatures, importedFunctions, in
     return place;
   };
   for (const index of new Set(inTables)) if (index >= importedFunctions) calls[group(functions[index]!)]!.push(index - importedFunctions);
-  const found = bodies.map(({ from, to }, place) => {
+  const nans = bodies.map(({ from, to }, place) => {
     const read = new Instructions(bytes, from);
     for (let left = read.leb(); left > 0; left--) {
       read.skipLeb();
@@ -209,19 +208,17 @@ function findSites({ bytes, bodies, functions, signatures, importedFunctions, in
     }
     const called = new Set<number>();
     const finder = new NanFinder();
-    let hasLoop = false;
     while (read.at < to) {
       read.next();
       finder.see(read.code, read.at);
-      hasLoop ||= read.code === op.loop;
       if (read.code === op.call && read.index >= importedFunctions) called.add(read.index - importedFunctions);
       if (read.code === op.callIndirect) called.add(group(read.index));
     }
     calls[place]!.push(...called);
-    return { hasLoop, nans: finder.found };
+    return finder.found;
   });
   const circles = onCircles(calls);
-  return found.map((site, place) => ({ ...site, recurs: circles.has(place) }));
+  return nans.map((found, place) => ({ recurs: circles.has(place), nans: found }));
 }
 
 interface Numbers {
@@ -242,10 +239,14 @@ function body({ bytes, bodies, functions, signatures, importedFunctions }: Modul
     write.copy(bytes.subarray(copied, at));
     copied = at;
   };
+  const poll = () => {
+    write.put(op.globalGet, ...unsignedLeb(counter), op.i32Const, 1, op.i32Sub, op.globalSet, ...unsignedLeb(counter));
+    write.put(op.globalGet, ...unsignedLeb(counter), op.i32Const, 0, op.i32LessSigned, op.if, none, op.call, ...unsignedLeb(first), op.end);
+  };
 
   const groups = read.leb();
   const floats = [...new Set(site.nans.values())];
-  write.leb(groups + floats.length + Number(site.hasLoop));
+  write.leb(groups + floats.length);
   copied = read.at;
   let locals = signatures[functions[importedFunctions + place]!]!.params;
   for (let left = groups; left > 0; left--) {
@@ -254,42 +255,12 @@ function body({ bytes, bodies, functions, signatures, importedFunctions }: Modul
   }
   copyTo(read.at);
   for (const type of floats) write.put(1, { f32: 0x7d, f64: 0x7c, f32x4: 0x7b, f64x2: 0x7b }[type]);
-  // A function with a loop counts in a local, which is a register. The global is current wherever other code may run.
-  const [global, local] = [unsignedLeb(counter), unsignedLeb(locals + floats.length)];
-  const [get, set] = site.hasLoop
-    ? [
-        [op.localGet, ...local],
-        [op.localSet, ...local],
-      ]
-    : [
-        [op.globalGet, ...global],
-        [op.globalSet, ...global],
-      ];
-  const [load, store] = site.hasLoop
-    ? [
-        [op.globalGet, ...global, ...set],
-        [...get, op.globalSet, ...global],
-      ]
-    : [[], []];
-  const poll = () => {
-    write.put(...get, op.i32Const, 1, op.i32Sub, ...set, ...get, op.i32Const, 0, op.i32LessSigned);
-    write.put(op.if, none, ...store, op.call, ...unsignedLeb(first), ...load, op.end);
-  };
-  if (site.hasLoop) write.put(1, i32, ...load);
   if (site.recurs) poll();
 
-  let depth = 0;
   while (read.at < to) {
     read.next();
     const { code } = read;
     const instead = helperOf.get(code);
-    const isCall = code === op.call || code === op.callIndirect || instead !== undefined;
-    if (isCall || mayReturn(read, depth)) {
-      copyTo(read.from);
-      write.put(...store);
-    }
-    if (code === op.block || code === op.loop || code === op.if) depth++;
-    else if (code === op.end) depth--;
     if (code === op.call) {
       copyTo(read.from + 1);
       write.leb(moved(read.index));
@@ -306,10 +277,6 @@ function body({ bytes, bodies, functions, signatures, importedFunctions }: Modul
       copyTo(read.at);
       poll();
     }
-    if (isCall) {
-      copyTo(read.at);
-      write.put(...load);
-    }
     const nan = site.nans.get(read.at);
     if (nan !== undefined) {
       copyTo(read.at);
@@ -317,12 +284,4 @@ function body({ bytes, bodies, functions, signatures, importedFunctions }: Modul
     }
   }
   copyTo(to);
-}
-
-/** Whether the instruction that was just read can leave its function. `depth`: how many blocks are open around it. */
-function mayReturn({ code, index, bytes, from }: Instructions, depth: number): boolean {
-  if (code === op.br || code === op.brIf) return index === depth;
-  if (code !== op.brTable) return code === op.return || (code === op.end && depth === 0);
-  const labels = new Reader(bytes, from + 1);
-  return Array.from({ length: labels.leb() + 1 }, () => labels.leb()).includes(depth);
 }
