@@ -4,11 +4,17 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { plainPyodideSeconds, rawChannelSeconds } from './dask-baselines.ts';
 import { intervalText } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 
 const rounds = Number(process.env['ROUNDS'] ?? 5);
 const systems = ['Dask', 'lull.map', 'lull.Executor'] as const;
+/** What Lull's platform could do at best, by the name of the work. */
+const baselines = new Map([
+  ['pure Python arithmetic', { name: 'plain Pyodide', measure: plainPyodideSeconds, seconds: [] as number[] }],
+  ['32 results of 1 MiB', { name: 'raw channel', measure: rawChannelSeconds, seconds: [] as number[] }],
+]);
 
 /** Seconds, by the name of the work. `cpu` is that of all processes of the system. */
 type Times = Readonly<Record<string, { readonly wall: number; readonly cpu: number }>>;
@@ -28,19 +34,24 @@ export async function dask(site: string): Promise<void> {
         const { stdout } = await promisify(execFile)('python3', ['e2e/bench/dask_work.py', system], { env });
         runs[at]!.push(JSON.parse(stdout) as Times);
       }
+      for (const { measure, seconds } of baselines.values()) seconds.push(await measure());
     }
   } finally {
     await rm(folder, { recursive: true });
   }
-  const ofDask = runs[0]!;
-  for (const work of Object.keys(ofDask[0]!)) {
+  const wallsOf = (at: number, work: string) => runs[at]!.map((run) => run[work]!.wall);
+  for (const work of Object.keys(runs[0]![0]!)) {
     console.log(work);
+    const baseline = baselines.get(work);
+    const others = [{ name: 'Dask', seconds: wallsOf(0, work) }, ...(baseline ? [baseline] : [])];
     for (const [at, system] of systems.entries()) {
-      const times = runs[at]!.map((run) => run[work]!);
-      const ratios = times.map(({ wall }, round) => wall / ofDask[round]![work]!.wall);
-      const seconds = intervalText(bootstrapMedian(times.map(({ wall }) => wall)));
-      const cpu = median(times.map((time) => time.cpu)).toFixed(2);
-      console.log(`  ${system.padEnd(14)}${seconds} s, CPU ${cpu} s${at === 0 ? '' : `, ${median(ratios).toFixed(2)} times Dask's time`}`);
+      const walls = wallsOf(at, work);
+      const cpu = median(runs[at]!.map((run) => run[work]!.cpu)).toFixed(2);
+      const ratios = (at === 0 ? [] : others).map(
+        ({ name, seconds }) => `, ${median(walls.map((wall, round) => wall / seconds[round]!)).toFixed(2)} times ${name}`,
+      );
+      console.log(`  ${system.padEnd(14)}${intervalText(bootstrapMedian(walls))} s, CPU ${cpu} s${ratios.join('')}`);
     }
+    if (baseline) console.log(`  ${baseline.name.padEnd(14)}${intervalText(bootstrapMedian(baseline.seconds))} s`);
   }
 }

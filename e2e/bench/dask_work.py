@@ -8,8 +8,6 @@ import statistics
 import sys
 import time
 
-import psutil
-
 MIB = 2**20
 
 
@@ -43,6 +41,8 @@ def start(system, stack):
 
 def cpu_seconds(system):
     """Lull's site and donor are children of the benchmark, which is this process's parent."""
+    import psutil  # Not at the top: plain Pyodide imports this module too.
+
     root = psutil.Process(os.getpid() if system == "Dask" else os.getppid())
     total = 0.0
     for process in [root, *root.children(recursive=True)]:

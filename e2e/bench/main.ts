@@ -14,7 +14,7 @@ import { frames } from './frames.ts';
 import { idle } from './idle.ts';
 import { million } from './million.ts';
 import { pages } from './pages.ts';
-import { report } from './report.ts';
+import { intervalText, report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
 import { blackout, stoppable } from './stoppable.ts';
@@ -50,6 +50,7 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 const pairs = 10;
+const efficiencyPairs = 7;
 const server = await startServer();
 const profiles: Profile[] = [];
 const open = async () => {
@@ -114,26 +115,29 @@ async function efficiency(): Promise<void> {
   await seesMembers(submitter.page, 2);
   const bare = await bareBrowser();
   const stepsPerMs = await bare.calibrate();
-  for (const [ms, items, target] of [
-    [100, 60, 0.985],
-    [10, 600, 0.97],
-    [1, 6_000, 0.92],
+  for (const [ms, target] of [
+    [100, 0.985],
+    [10, 0.97],
+    [1, 0.92],
   ] as const) {
     const code = stepsCode(Math.round(stepsPerMs * ms));
+    // Jobs of one and of six seconds give a line: its slope is the steady rate, its intercept the fixed cost.
+    const [few, many] = [1_000 / ms, 6_000 / ms];
+    const secondsOf = async (items: number) => items / (await lullRate(submitter.page, code, items));
     const ratios: number[] = [];
-    const rates: number[] = [];
-    await lullRate(submitter.page, code, items);
-    for (let pair = 0; pair < pairs; pair++) {
-      const lull = await lullRate(submitter.page, code, items);
-      const alone = await bare.rate(code, items);
-      ratios.push(lull / alone);
-      rates.push(lull);
+    const fixedMs: number[] = [];
+    await secondsOf(few);
+    for (let pair = 0; pair < efficiencyPairs; pair++) {
+      const [short, long] = [await secondsOf(few), await secondsOf(many)];
+      const steadyRate = (many - few) / (long - short);
+      ratios.push(steadyRate / (await bare.rate(code, many - few)));
+      fixedMs.push(1_000 * (short - few / steadyRate));
     }
     report(
-      `efficiency at ${ms} ms an item (${items} items a run, end to end)`,
+      `steady rate at ${ms} ms an item, to that of a bare Worker`,
       bootstrapMedian(ratios),
       target,
-      `median ${median(rates).toFixed(1)} items/s`,
+      `fixed cost of a job ${intervalText(bootstrapMedian(fixedMs))} ms`,
     );
   }
   await bare.close();

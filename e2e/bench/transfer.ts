@@ -11,19 +11,13 @@ import type { ObjectRef } from '../../web/sdk/types.ts';
 import { Profile, donate, seesMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
 import { computed } from './computed.ts';
+import { connect, pumped, watchConnections } from './raw-channel.ts';
 import { intervalText, report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 
 const MiB = 1024 * 1024;
 const transferBytes = 64 * MiB;
 const pairs = 24;
-
-declare global {
-  /* oxlint-disable no-var -- a global can only be declared so */
-  var dataPlanes: { readonly connection: RTCPeerConnection; readonly channel: RTCDataChannel }[];
-  var pump: RTCDataChannel;
-  /* oxlint-enable no-var */
-}
 
 export async function transfer(): Promise<void> {
   const server = await startServer();
@@ -35,14 +29,14 @@ export async function transfer(): Promise<void> {
     await donate(from);
     await from.evaluate(() => globalThis.lull.donate(true, { storageMiB: 4_096 }));
     await Promise.all([from, to].map((page) => seesMembers(page, 2)));
-    await connect(from, to);
+    await connect(from, to, transferBytes);
     const measure = async (run: () => Promise<number>): Promise<Run> => {
       await settled([from, to]);
       const before = await cpuSeconds([from, to]);
       const rate = await run();
       return { rate, cpu: (await cpuSeconds([from, to])) - before };
     };
-    const raw = () => measure(() => pumped(to));
+    const raw = () => measure(() => pumped(to, transferBytes));
     const lull = async () => {
       const ref = await putOne(from);
       return measure(() => got(to, ref));
@@ -105,77 +99,3 @@ const got = (to: Page, ref: ObjectRef): Promise<number> =>
     if (blob.size !== wanted.size) throw new Error(`${blob.size} bytes came`);
     return (1000 * blob.size) / (1024 * 1024) / (performance.now() - began);
   }, ref);
-
-/** Remembers the connections that Lull makes from now on. */
-const watchConnections = (profile: Profile): Promise<unknown> =>
-  profile.context.addInitScript(() => {
-    globalThis.dataPlanes = [];
-    const { createDataChannel } = RTCPeerConnection.prototype;
-    RTCPeerConnection.prototype.createDataChannel = function (label, options) {
-      const channel = createDataChannel.call(this, label, options);
-      if (label === 'lull-data') globalThis.dataPlanes.push({ connection: this, channel });
-      return channel;
-    };
-  });
-
-/** A channel on Lull's own connection between the two tabs, on which the receiver asks for so many bytes. */
-async function connect(from: Page, to: Page): Promise<void> {
-  for (const page of [from, to]) {
-    // Where both tabs have dialled, one of the two connections is given up after a while.
-    await page.waitForFunction(() => globalThis.dataPlanes.filter(({ channel }) => channel.readyState === 'open').length === 1);
-    await page.evaluate(() => {
-      const { connection } = globalThis.dataPlanes.find(({ channel }) => channel.readyState === 'open')!;
-      const channel = connection.createDataChannel('pump', { negotiated: true, id: 200, ordered: true });
-      channel.binaryType = 'arraybuffer';
-      globalThis.pump = channel;
-    });
-  }
-  await from.evaluate((sourceBytes) => {
-    const chunkBytes = 64 * 1024;
-    // As deep as lull keeps a fast link filled.
-    const bufferedMax = 3 * 1024 * 1024;
-    const channel = globalThis.pump;
-    channel.bufferedAmountLowThreshold = bufferedMax / 2;
-    const source = new Uint8Array(sourceBytes);
-    for (let at = 0; at < sourceBytes; at += chunkBytes) crypto.getRandomValues(source.subarray(at, at + chunkBytes));
-    // Without a name: what the loader of development adds to named functions is not there in the page.
-    channel.addEventListener(
-      'message',
-      ({ data }) =>
-        void (async () => {
-          for (let left = Number(data); left > 0; left -= chunkBytes) {
-            if (channel.bufferedAmount >= bufferedMax)
-              await new Promise((resolve) => channel.addEventListener('bufferedamountlow', resolve, { once: true }));
-            channel.send(source.subarray(left - chunkBytes, left));
-          }
-        })(),
-    );
-  }, transferBytes);
-  await to.waitForFunction(() => globalThis.pump.readyState === 'open');
-}
-
-/** MiB a second of the raw channel. */
-const pumped = (to: Page): Promise<number> =>
-  to.evaluate(
-    (bytes) =>
-      new Promise<number>((resolve) => {
-        const channel = globalThis.pump;
-        const began = performance.now();
-        const kept: ArrayBuffer[] = [];
-        let come = 0;
-        const over = new AbortController();
-        channel.addEventListener(
-          'message',
-          ({ data }: MessageEvent<ArrayBuffer>) => {
-            kept.push(data);
-            come += data.byteLength;
-            if (come < bytes) return;
-            over.abort();
-            resolve((1000 * come) / (1024 * 1024) / (performance.now() - began));
-          },
-          { signal: over.signal },
-        );
-        channel.send(String(bytes));
-      }),
-    transferBytes,
-  );

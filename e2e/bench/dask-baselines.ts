@@ -1,0 +1,72 @@
+// The work of two rows of dask.ts without Lull, in the same browser: the arithmetic in plain Pyodide, and the results over a raw data channel.
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import type { AddressInfo } from 'node:net';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import express from 'express';
+import type { Page } from 'playwright';
+import { Profile, seesMembers } from '../harness/profile.ts';
+import { startServer } from '../harness/server.ts';
+import { connect, pumped, watchConnections } from './raw-channel.ts';
+
+/** As in dask_work.py. */
+const items = 32;
+
+const pyodideWorker = `
+  import { loadPyodide } from '/pyodide.mjs';
+  async function measure(source) {
+    const python = await loadPyodide();
+    python.FS.writeFile('dask_work.py', source);
+    const { arithmetic } = python.pyimport('dask_work');
+    const began = performance.now();
+    for (let item = 0; item < ${items}; item++) arithmetic(item);
+    return (performance.now() - began) / 1000;
+  }
+  onmessage = ({ data }) => measure(data).then(postMessage, reportError);`;
+
+/** In a bare Worker, without the start of the interpreter. */
+export async function plainPyodideSeconds(): Promise<number> {
+  const site = express()
+    .get('/', (_, response) => response.send('<!doctype html><title>plain Pyodide</title>'))
+    .get('/worker.js', (_, response) => response.type('js').send(pyodideWorker))
+    .use(express.static(dirname(fileURLToPath(import.meta.resolve('pyodide/pyodide.mjs')))))
+    .listen(0, 'localhost');
+  await once(site, 'listening');
+  const profile = await Profile.open();
+  try {
+    const page = await profile.context.newPage();
+    await page.goto(`http://localhost:${(site.address() as AddressInfo).port}/`);
+    return await page.evaluate(
+      (source) =>
+        new Promise<number>((resolve, reject) => {
+          const worker = new Worker('/worker.js', { type: 'module' });
+          worker.addEventListener('error', ({ message }) => reject(new Error(message)));
+          worker.addEventListener('message', ({ data }: MessageEvent<number>) => resolve(data));
+          worker.postMessage(source);
+        }),
+      await readFile(new URL('dask_work.py', import.meta.url), 'utf8'),
+    );
+  } finally {
+    await profile.close();
+    site.close();
+  }
+}
+
+export async function rawChannelSeconds(): Promise<number> {
+  const bytes = items * 2 ** 20;
+  const server = await startServer();
+  const profiles = await Promise.all([Profile.open(), Profile.open()]);
+  try {
+    await Promise.all(profiles.map(watchConnections));
+    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [Page, Page];
+    await Promise.all([from, to].map((page) => seesMembers(page, 2)));
+    await connect(from, to, bytes);
+    // The first transfer opens the congestion window, and outlasts the browsers' start.
+    await pumped(to, bytes);
+    return items / (await pumped(to, bytes));
+  } finally {
+    await Promise.allSettled(profiles.map((profile) => profile.close()));
+    await server.stop();
+  }
+}

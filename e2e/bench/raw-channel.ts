@@ -1,0 +1,84 @@
+// A raw RTCDataChannel between two tabs: the baseline for Lull's transfers.
+import type { Page } from 'playwright';
+import type { Profile } from '../harness/profile.ts';
+
+declare global {
+  /* oxlint-disable no-var -- a global can only be declared so */
+  var dataPlanes: { readonly connection: RTCPeerConnection; readonly channel: RTCDataChannel }[];
+  var pump: RTCDataChannel;
+  /* oxlint-enable no-var */
+}
+
+/** Remembers the connections that Lull makes from now on. */
+export const watchConnections = (profile: Profile): Promise<unknown> =>
+  profile.context.addInitScript(() => {
+    globalThis.dataPlanes = [];
+    const { createDataChannel } = RTCPeerConnection.prototype;
+    RTCPeerConnection.prototype.createDataChannel = function (label, options) {
+      const channel = createDataChannel.call(this, label, options);
+      if (label === 'lull-data') globalThis.dataPlanes.push({ connection: this, channel });
+      return channel;
+    };
+  });
+
+/** A channel on Lull's own connection between the two tabs, on which the receiver asks for so many bytes. */
+export async function connect(from: Page, to: Page, bytesMax: number): Promise<void> {
+  for (const page of [from, to]) {
+    // Where both tabs have dialled, one of the two connections is given up after a while.
+    await page.waitForFunction(() => globalThis.dataPlanes.filter(({ channel }) => channel.readyState === 'open').length === 1);
+    await page.evaluate(() => {
+      const { connection } = globalThis.dataPlanes.find(({ channel }) => channel.readyState === 'open')!;
+      const channel = connection.createDataChannel('pump', { negotiated: true, id: 200, ordered: true });
+      channel.binaryType = 'arraybuffer';
+      globalThis.pump = channel;
+    });
+  }
+  await from.evaluate((sourceBytes) => {
+    const chunkBytes = 64 * 1024;
+    // As deep as lull keeps a fast link filled.
+    const bufferedMax = 3 * 1024 * 1024;
+    const channel = globalThis.pump;
+    channel.bufferedAmountLowThreshold = bufferedMax / 2;
+    const source = new Uint8Array(sourceBytes);
+    for (let at = 0; at < sourceBytes; at += chunkBytes) crypto.getRandomValues(source.subarray(at, at + chunkBytes));
+    // Without a name: what the loader of development adds to named functions is not there in the page.
+    channel.addEventListener(
+      'message',
+      ({ data }) =>
+        void (async () => {
+          for (let left = Number(data); left > 0; left -= chunkBytes) {
+            if (channel.bufferedAmount >= bufferedMax)
+              await new Promise((resolve) => channel.addEventListener('bufferedamountlow', resolve, { once: true }));
+            channel.send(source.subarray(left - chunkBytes, left));
+          }
+        })(),
+    );
+  }, bytesMax);
+  await to.waitForFunction(() => globalThis.pump.readyState === 'open');
+}
+
+/** MiB a second of the raw channel. */
+export const pumped = (to: Page, transferBytes: number): Promise<number> =>
+  to.evaluate(
+    (bytes) =>
+      new Promise<number>((resolve) => {
+        const channel = globalThis.pump;
+        const began = performance.now();
+        const kept: ArrayBuffer[] = [];
+        let come = 0;
+        const over = new AbortController();
+        channel.addEventListener(
+          'message',
+          ({ data }: MessageEvent<ArrayBuffer>) => {
+            kept.push(data);
+            come += data.byteLength;
+            if (come < bytes) return;
+            over.abort();
+            resolve((1000 * come) / (1024 * 1024) / (performance.now() - began));
+          },
+          { signal: over.signal },
+        );
+        channel.send(String(bytes));
+      }),
+    transferBytes,
+  );
