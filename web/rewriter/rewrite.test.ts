@@ -36,6 +36,35 @@ test('a program goes on in a new instance after every stop, as if nothing had be
   expect(Buffer.compare(inPieces.memory, whole.memory)).toBe(0);
 });
 
+test('nested loops resume at every poll, and branch to the right labels afterwards', () => {
+  const program = rewrite(
+    fromText(`(module
+      (memory (export "memory") 1)
+      (func $note (param $n i32) (i32.store (i32.const 0) (i32.add (i32.mul (i32.load (i32.const 0)) (i32.const 31)) (local.get $n))))
+      (func $walk (param $i i32) (result i32)
+        (block $done
+          (loop $outer
+            (call $note (i32.const 1))
+            (block $after
+              (loop $middle
+                (call $note (i32.const 2))
+                (loop $inner
+                  (call $note (local.tee $i (i32.add (local.get $i) (i32.const 1))))
+                  (br_if $done (i32.eq (local.get $i) (i32.const 40)))
+                  (if (i32.eq (local.get $i) (i32.const 90)) (then (return (i32.const 5))))
+                  (block $through (br_table $inner $inner $middle $through $outer $after $inner (i32.rem_u (local.get $i) (i32.const 7)))))
+                (call $note (i32.const 3))
+                (br_if $middle (i32.and (local.get $i) (i32.const 1))))
+              (call $note (i32.const 4)))
+            (br $outer)))
+        (i32.const 6))
+      (func (export "_start") (call $note (call $walk (i32.const 0))) (call $note (call $walk (i32.const 50)))))`),
+  );
+  // Without a stop, only the bodies without peeled loops run.
+  const hashOf = (every?: number) => runWithStops(program, every).memory.slice(0, 4);
+  for (const every of [1, 2, 3, 5, 11, 50]) expect(hashOf(every)).toEqual(hashOf());
+});
+
 test('what is no number has one form on every processor', async () => {
   // What the processor of this machine gives is seen where the program runs as it was.
   const program = await compiled(
