@@ -18,7 +18,13 @@ export function plain(_key: string, value: unknown): unknown {
 /** JSON has it, and `JSON.stringify` writes 0. */
 const minusZero = (JSON as { readonly rawJSON?: (text: string) => unknown }).rawJSON?.('-0') ?? 0;
 
+/** Only in Node, where it is a hundred times faster: the gateway sends all bytes of results as base64. */
+const { Buffer } = globalThis as {
+  readonly Buffer?: { from(buffer: ArrayBufferLike, offset: number, length: number): { toString(encoding: 'base64'): string } };
+};
+
 export function base64Of(data: Uint8Array): string {
+  if (Buffer !== undefined) return Buffer.from(data.buffer, data.byteOffset, data.length).toString('base64');
   let text = '';
   for (let at = 0; at < data.length; at += 8_190) text += String.fromCharCode(...data.subarray(at, at + 8_190));
   return btoa(text);

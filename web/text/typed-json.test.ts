@@ -7,7 +7,7 @@ test('whatever an item or a result can be survives the way through JSON', () => 
     none: [Number.NaN, Infinity, -Infinity],
     date: new Date('2026-05-01T12:00:00Z'),
     big: 2n ** 70n,
-    bytes: Uint8Array.of(0, 255),
+    bytes: Uint8Array.of(7, 0, 255, 7).subarray(1, 3),
     set: new Set([1, new Date(0)]),
     map: new Map<unknown, unknown>([[1, new Map([['deep', 1n]])]]),
   };
