@@ -8,7 +8,7 @@ import manifest from '../package.json' with { type: 'json' };
 import { browserPaths } from '../web/node/chromium/browser-paths.mjs';
 import { openCluster } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
-import { test, type Shell } from './harness/shell.ts';
+import { lull, test, type Shell } from './harness/shell.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const wheel = `lull-${manifest.version}-py3-none-any.whl`;
@@ -65,6 +65,27 @@ with lull.Executor(limits={"itemMs": 3_600_000}) as pool:
   });
   await donate((await site.cluster.join()).page);
   expect(await succeed(shell, [python, 'order.py'], { LULL_URL: site.cluster.server.url })).toBe('done True\n');
+});
+
+test('the jobs of a script that is killed end with it', async ({ shell }) => {
+  const { cluster } = site;
+  await Promise.all([donate((await cluster.join()).page), installFromSite(shell)]);
+  await shell.write({
+    'killed.py': `import lull, os, signal, time
+def work(forever):
+    while forever: pass
+idle, busy = lull.Executor(name="idle"), lull.Executor(name="busy", limits={"itemMs": 3_600_000})
+idle.submit(work, False).result()
+busy.submit(work, False).result()
+endless = busy.submit(work, True)
+while not endless.running(): time.sleep(0.01)
+os.kill(os.getpid(), signal.SIGKILL)`,
+  });
+  const env = { LULL_URL: cluster.server.url };
+  await shell.run([python, 'killed.py'], env);
+  const jobs = expect.poll(() => succeed(shell, lull('jobs'), env), { timeout: 60_000 });
+  await jobs.toMatch(/cancelled.*busy|busy.*cancelled/);
+  await jobs.toMatch(/done.*idle|idle.*done/);
 });
 
 test('without a site or a browser, it says that Chromium is needed', async ({ shell }) => {

@@ -66,6 +66,13 @@ test('only files of the lock file are asked of the mirror, and none if it is off
   expect(mirror.asked).toEqual([]);
 });
 
+test('the operator is told of a wheel that has another version than the lock file', async () => {
+  const PYTHON_PACKAGES = await folder();
+  await writeFile(join(PYTHON_PACKAGES, 'six-1.0-py3-none-any.whl'), content);
+  const { reports } = await siteWith({ PYTHON_PACKAGES });
+  expect(reports).toEqual([expect.stringMatching(/six-1\.0-.* is not used.*six-1\.17/)]);
+});
+
 test('a cached file that is damaged or deleted is downloaded again', async () => {
   const mirror = await mirrorThat();
   await (await siteWith(mirror.env)).text();

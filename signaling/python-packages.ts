@@ -43,6 +43,11 @@ export class PythonPackages {
         `PYTHON_PACKAGES: the packages in ${packagesDirectory} are for another Pyodide (${theirs}); this site needs ${needed}.`,
       );
     const locked = Object.values(lock?.packages ?? {}).filter((one) => packageFileName.test(one.file_name));
+    for (const { file_name: wanted } of locked) {
+      const other = [...provided.keys()].find((file) => file.split('-')[0] === wanted.split('-')[0] && file !== wanted);
+      if (other !== undefined && !provided.has(wanted))
+        report(`PYTHON_PACKAGES: ${other} is not used, because the lock file names ${wanted}.`);
+    }
     const cache = packagesMirror ? new PackageCache(packagesMirror, limits, report) : undefined;
     return new PythonPackages(provided, new Map(locked.map((one) => [one.file_name, one])), cache, limits.packageWaitMs);
   }

@@ -42,6 +42,11 @@ class Gateway:
         self._connect()
         return bool(self._info.get("encodedValues"))
 
+    @property
+    def attaches_results(self) -> bool:
+        self._connect()
+        return bool(self._info.get("attachedResults"))
+
     def request(self, method: str, path: str, body: bytes | None = None, type: str = _JSON) -> Any:
         with self.open(method, path, body, type) as response:
             return json.loads(response.read())

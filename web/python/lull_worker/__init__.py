@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import importlib
 import os
 import pathlib
@@ -21,6 +22,7 @@ from lull_worker.calls import CallRunner
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
 from lull_worker.input_files import InputFiles
 from lull_worker.kept_generators import KeptGenerators
+from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
 from lull_worker.missing_imports import MissingImports
@@ -77,6 +79,10 @@ class Worker:
         random.seed()
         if is_installed("numpy"):
             importlib.import_module("numpy.random")
+            if sys.platform == "emscripten":
+                # A wheel of the user's may have other internals.
+                with contextlib.suppress(ImportError, AttributeError):
+                    raise_linalg_errors()
         self._seedings = Seedings()
 
     def prepare(self, module: Any, args: Any) -> None:

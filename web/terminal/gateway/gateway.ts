@@ -30,7 +30,12 @@ export async function keepGateway(command: GatewayCommand, around: Surroundings,
   const file = join(configFolder(around.env), 'gateway');
   let line = '';
   let url = '';
-  const app = gatewayServer({ net: connection.current, about: aboutGateway(command), token, url: () => url });
+  const unfinished = new Set<Promise<unknown>>();
+  const delayExit = (work: Promise<unknown>) => {
+    const settled: Promise<unknown> = Promise.allSettled([work]).then(() => unfinished.delete(settled));
+    unfinished.add(settled);
+  };
+  const app = gatewayServer({ net: connection.current, about: aboutGateway(command), delayExit, token, url: () => url });
   // A large upload may take longer than Node's default of five minutes.
   const server = createServer({ requestTimeout: 0 }, app);
   try {
@@ -52,7 +57,8 @@ export async function keepGateway(command: GatewayCommand, around: Surroundings,
     // Another gateway may have written it since.
     if ((await readFile(file, 'utf8').catch(() => '')) === line) await rm(file, { force: true });
     // Older copies of lull.py share an attached gateway, so other scripts may still be reading their results.
-    await Promise.race([new Promise((drained) => server.close(drained)), signal.aborted || once(signal, 'abort')]);
+    const drained = new Promise((resolve) => server.close(resolve)).then(() => Promise.all(unfinished));
+    await Promise.race([drained, signal.aborted || once(signal, 'abort')]);
     server.closeAllConnections();
     await connection.close();
   }

@@ -2,7 +2,7 @@
 import { jobMethods } from '../../api/job-methods.ts';
 import { pageItemsMax } from '../../api/method.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
-import { wasStopped } from '../../kernel/lib/job-ends.ts';
+import { hasEnded, wasStopped } from '../../kernel/lib/job-ends.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Job } from '../../sdk/types.ts';
 import { typed } from '../../text/typed-json.ts';
@@ -53,21 +53,38 @@ export function nameJob({ header }: Exchange, job: string): void {
 const asciiJson = (value: unknown) =>
   JSON.stringify(value).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
-async function* piecesOf(reading: Reading, signal: AbortSignal): AsyncGenerator<Piece> {
+async function* piecesOf(reading: Reading, signal: AbortSignal, onRead?: (items: number) => void): AsyncGenerator<Piece> {
   signal.addEventListener('abort', () => reading.stop(), { once: true });
-  for await (const { pieces } of reading) yield* pieces;
+  for await (const { pieces, ranges } of reading) {
+    for (const [first, end] of ranges) onRead?.(end - first);
+    yield* pieces;
+  }
 }
 
-function streamResults(job: Job, exchange: Exchange): Promise<void> {
+function streamResults(job: Job, exchange: Exchange, onRead?: (items: number) => void): Promise<void> {
   const { query, signal } = exchange;
   const form = (query['form'] ?? 'full') as keyof typeof forms;
   const options = { asCompleted: query['order'] === 'completed', formulaGuard: query['formulaGuard'] !== 'off' };
   async function* pieces(): AsyncGenerator<Piece> {
-    yield* piecesOf(new Reading(job, form, options), signal);
+    yield* piecesOf(new Reading(job, form, options), signal, onRead);
     if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
   }
   nameJob(exchange, job.id);
   return exchange.stream(forms[form], pieces());
+}
+
+/** Donors must not go on computing for a client that was killed. */
+async function streamAttached(job: Job, exchange: Exchange): Promise<void> {
+  // Not `progress.committed`, which may lag behind the results.
+  let delivered = 0;
+  try {
+    await streamResults(job, exchange, (count) => (delivered += count));
+  } finally {
+    if (exchange.signal.aborted && !hasEnded(job)) {
+      if (delivered < job.progress.items) await job.cancel();
+      else if (job.open) await job.close();
+    }
+  }
 }
 
 async function* inputLines(job: Job, isEncoded: boolean): AsyncGenerator<Piece> {
@@ -111,9 +128,22 @@ export const jobRoutes: readonly Route[] = [
     method: 'get',
     path: '/jobs/{id}/results',
     summary: 'Its results, as they come',
-    query: ofResults,
+    query: {
+      ...ofResults,
+      attached: {
+        enum: ['on', 'off'],
+        default: 'off',
+        description: 'on: if this client disconnects, the job is cancelled, or closed if it is open and all results were sent.',
+      },
+    },
     answers: results,
-    answer: async (exchange) => streamResults(await exchange.job(), exchange),
+    async answer(exchange) {
+      const job = await exchange.job();
+      if (exchange.query['attached'] !== 'on') return streamResults(job, exchange);
+      const streaming = streamAttached(job, exchange);
+      exchange.delayExit(streaming);
+      return streaming;
+    },
   },
   {
     method: 'get',

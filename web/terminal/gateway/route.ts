@@ -23,6 +23,8 @@ export interface Exchange {
   readonly address: string;
   /** Aborted when the client has gone. */
   readonly signal: AbortSignal;
+  /** The gateway finishes `work` before it exits with the program that started it. */
+  readonly delayExit: (work: Promise<unknown>) => void;
   readonly header: (name: string, value: string) => void;
   /** Answers with a text. */
   readonly write: (type: string, text: string, status?: number) => void;

@@ -17,7 +17,16 @@ export const routes: readonly Route[] = [
     answers: json('Network'),
     async answer({ net, about }): Promise<Network> {
       const { site, self, embedded, encodedValues = false } = net;
-      return { site, identity: self.identity, name: self.name, others: othersIn(net), encodedValues, embedded, ...about };
+      return {
+        site,
+        identity: self.identity,
+        name: self.name,
+        others: othersIn(net),
+        encodedValues,
+        attachedResults: true,
+        embedded,
+        ...about,
+      };
     },
   },
   ...jobRoutes,

@@ -18,6 +18,7 @@ export interface Network extends About {
   readonly name: string;
   readonly others: number;
   readonly encodedValues: boolean;
+  readonly attachedResults: boolean;
   readonly embedded: boolean;
 }
 
@@ -184,6 +185,7 @@ const network: PropertiesOf<Network> = {
   network: { type: ['string', 'null'], description: 'SHA-256 of "gateway " and the key of its private network; null for the public one.' },
   attached: { type: 'boolean', description: 'It exits with the program that started it.' },
   encodedValues: { type: 'boolean', description: 'The site supports the form `encoded`.' },
+  attachedResults: { type: 'boolean', description: 'Results can be read with `attached=on`.' },
   site: text(),
   identity: id('Whose jobs these are.'),
   name: text('Two words for the identity.'),

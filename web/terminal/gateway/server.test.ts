@@ -103,7 +103,9 @@ const { net, calls } = fakeNet(
 );
 
 beforeAll(async () => {
-  server = createServer(gatewayServer({ about: { network: null, attached: false }, net: async () => net, token, url: () => url }));
+  server = createServer(
+    gatewayServer({ about: { network: null, attached: false }, net: async () => net, delayExit: () => undefined, token, url: () => url }),
+  );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 });

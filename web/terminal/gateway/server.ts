@@ -9,7 +9,7 @@ import { GivenFiles } from '../given-files.ts';
 import type { Piece } from '../reading.ts';
 import type { About } from './about.ts';
 import { openApi } from './openapi.ts';
-import type { Route } from './route.ts';
+import type { Exchange, Route } from './route.ts';
 import { routes } from './routes.ts';
 
 interface Fault {
@@ -39,6 +39,7 @@ const headersMsMax = 10_000;
 interface Around {
   readonly net: () => Promise<NodeNet>;
   readonly about: About;
+  readonly delayExit: Exchange['delayExit'];
   readonly token: string;
   readonly url: () => string;
 }
@@ -108,6 +109,7 @@ async function answer(
     const value = await route.answer({
       net,
       about: around.about,
+      delayExit: around.delayExit,
       id,
       job: async () => net.job(id) ?? net.find(id),
       query,

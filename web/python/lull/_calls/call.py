@@ -35,6 +35,7 @@ class CallThread(threading.Thread):
 
 @dataclasses.dataclass(eq=False)
 class Call:
+    name: str
     future: CallFuture
     bundle: CallBundle
     item: bytes

@@ -77,7 +77,8 @@ class Dispatcher:
                 activity = self._activity or self._start()
                 activity.submitted += 1
                 self._unsettled.add(future)
-                self._queue.append(Call(future, bundle, item, self._on_settled, activity.log))
+                call = Call(invocation.name, future, bundle, item, self._on_settled, activity.log)
+                self._queue.append(call)
         return future
 
     def declare(self, function: Callable[..., Any]) -> None:

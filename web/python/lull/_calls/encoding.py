@@ -30,6 +30,10 @@ class Invocation(NamedTuple):
     args: tuple[Any, ...]
     kwargs: dict[str, Any]
 
+    @property
+    def name(self) -> str:
+        return str(getattr(self.function, "__name__", "")).strip("<>") or "call"
+
 
 class PathOrigins:
     """A path travels with its file, so a donor must not be able to choose one."""
@@ -73,7 +77,7 @@ class CallBundle(Bundle):
         wheels: Sequence[str],
         paths: PathOrigins,
     ) -> None:
-        self.name = str(getattr(first.function, "__name__", "")).strip("<>") or "call"
+        self.name = first.name
         self.is_damaged = False
         self._first, self._initializer, self._paths = first, initializer, paths
         super().__init__(revision_check(_CALLS_REVISION), [], wheels=wheels)

@@ -118,6 +118,9 @@ class OpenJob:
     def _follow(self) -> None:
         """After a reconnection, results that have been delivered come again."""
         path = f"/jobs/{self.id}/results?form=encoded&order=completed"
+        if self._gateway.attaches_results:
+            # The job then ends even if this process is killed.
+            path += "&attached=on"
         reconnects = 0
         while True:
             try:
@@ -141,7 +144,7 @@ class OpenJob:
         call = self._pending.pop(line["index"], None)
         if call is not None:
             call.on_logs(line["index"], line.get("logs", []))
-            call.settle(*call.bundle.decoder.outcome(line))
+            call.settle(*call.bundle.decoder.outcome(line, call.name))
         return call is not None
 
 

@@ -32,10 +32,10 @@ class OutcomeDecoder(Decoder):
         super().__init__(objects)
         self._file_aliases, self._paths = file_aliases, paths
 
-    def outcome(self, line: dict[str, Any]) -> tuple[Any, Exception | None]:
+    def outcome(self, line: dict[str, Any], name: str) -> tuple[Any, Exception | None]:
         try:
             if "error" in line:
-                return None, self._item_error(line["index"], line["error"])
+                return None, self._item_error(line["index"], line["error"], name)
             value = line.get("value")
             if isinstance(value, dict) and ENCODED_VALUE in value:
                 value = self.decode(value[ENCODED_VALUE])
@@ -43,7 +43,7 @@ class OutcomeDecoder(Decoder):
                 return None, self._exception(Report(*value[RAISED]))
             return value, None
         except Exception as error:
-            message = f"The result of the call cannot be received. {error}"
+            message = f"The result of {name}() cannot be received. {error}"
             return None, LullError(printable(message), "unreadable")
 
     def permits(self, cls: type) -> bool:
@@ -60,9 +60,12 @@ class OutcomeDecoder(Decoder):
             self._paths[id(value)] = value
         return value
 
-    def _item_error(self, index: int, error: dict[str, Any]) -> ItemError:
+    def _item_error(self, index: int, error: dict[str, Any], name: str) -> ItemError:
         texts = {key: printable(error.get(key, "")) for key in ("name", "message", "stack")}
-        return ItemError(index, {**texts, "stack": self._traceback(texts["stack"])})
+        failure = ItemError(index, {**texts, "stack": self._traceback(texts["stack"])})
+        # Its index in the job means nothing to the caller.
+        failure.args = (f"{name}() failed: {texts['name']}: {texts['message']}",)
+        return failure
 
     def _traceback(self, text: str) -> str:
         return printable(with_local_paths(text, self._file_aliases))
