@@ -70,7 +70,7 @@ export async function pythonPackages(
     const isFolder = Object.keys(shared).some((path) => path.startsWith(`${module}/`));
     if ((name === undefined || !want(name, why, optional || isFolder)) && !optional && !isFolder)
       problems.push(
-        `${by} imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file. If it is your own module, add ${module}.py to the shared files.`,
+        `${by} imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file if it is pure Python; a compiled package must be built for Pyodide. If it is your own module, add ${module}.py to the shared files.`,
       );
   }
   for (const { fileName, requires, hasOptionalRequirements = false } of wheels) {
