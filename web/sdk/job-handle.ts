@@ -63,6 +63,7 @@ export interface JobHost {
 export class JobHandle implements Job {
   notes: readonly string[] = [];
   #summary: JobSummary | undefined;
+  #submittedHere = false;
   #handedOver = false;
   #refusal = '';
   #said = '';
@@ -154,6 +155,7 @@ export class JobHandle implements Job {
   /** The job's manifest is signed and known, so the job has an id from now on. */
   named(id: JobId): void {
     this.id = id;
+    this.#submittedHere = true;
     this.#changed();
   }
 
@@ -465,7 +467,7 @@ export class JobHandle implements Job {
     const before = this.#awaitsHolders;
     this.#awaitsHolders = unreadable.length > 0;
     if (this.#awaitsHolders !== before) this.#changed();
-    return this.#lost.recompute(this.#summary!, unreadable);
+    return this.#lost.recompute(this.#summary!, unreadable, this.#submittedHere);
   }
 
   async #set(change: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>): Promise<void> {

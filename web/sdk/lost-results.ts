@@ -1,4 +1,4 @@
-// Decides when results of a sharded job count as lost, so that its submitter has them computed again (rule 13).
+// Decides when a job's results count as lost, so that its submitter has them computed again (rule 13).
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract, type DecidedSpan, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
@@ -9,6 +9,8 @@ import type { Bus } from '../kernel/service.ts';
 
 /** Long enough for holders to reload, or for a server to restart. */
 const lostAfterMs = 45_000;
+/** Reads of other results succeed in between, so an outage is over only when no read has failed for this long. */
+const recoveredAfterMs = 10_000;
 
 export class LostResults {
   /** When reads from the same holders first failed, and when they last did. */
@@ -19,13 +21,17 @@ export class LostResults {
     private readonly now: () => number,
   ) {}
 
-  /** Opens a new round for those of the `unreadable` spans that nobody has been shown. */
-  async recompute(job: JobSummary, unreadable: readonly DecidedSpan[]): Promise<void> {
+  /**
+   * Opens a new round for those of the `unreadable` spans that nobody has been shown. A small job's input may be gone with its results,
+   * unless it was `submittedHere`.
+   */
+  async recompute(job: JobSummary, unreadable: readonly DecidedSpan[], submittedHere: boolean): Promise<void> {
     const bus = this.bus();
-    if (job.sharding === undefined || job.manifest.submitter !== bus.self.identity) return;
+    if ((job.sharding === undefined && !submittedHere) || job.manifest.submitter !== bus.self.identity) return;
     // A short outage is forgotten. A long one is not, since the reader will meet more results of the same holders.
     if (unreadable.length === 0)
-      for (const [holders, { since, at }] of this.#failing) if (at - since < lostAfterMs) this.#failing.delete(holders);
+      for (const [holders, { since, at }] of this.#failing)
+        if (at - since < lostAfterMs && this.now() - at >= recoveredAfterMs) this.#failing.delete(holders);
     // An audit accepts results that nobody has read. Recomputed ones are audited again.
     const fresh = unreadable.filter(({ accepted }) => !accepted || job.audit !== undefined);
     const invalid = fresh.filter(({ shard }) => shard?.problem === 'invalid');
