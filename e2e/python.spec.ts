@@ -1,5 +1,6 @@
 // Python in real tabs: the site's own engine, in the sandbox, on other people's machines.
 import { expect, test } from './harness/cluster.ts';
+import { watchSandboxes } from './harness/sandbox-watch.ts';
 import { compiledWheel } from '../web/sdk/testing/made-wheel.ts';
 
 test.use({ browsers: 'shared' });
@@ -37,4 +38,29 @@ test('a Python script with a compiled wheel runs over rows in other tabs, and it
   );
   expect(answer.results[8]!.logs).toEqual(['row 8']);
   expect(answer.sum).toBe(249_750);
+});
+
+test('the next Python job gets a prestarted interpreter, which no job has used and which has its memory limit', async ({ cluster }) => {
+  const { donors, submitter } = await cluster.donorsAndSubmitter(1);
+  const donor = donors[0]!.page;
+  await watchSandboxes(donor);
+  const probe = `
+import sys
+was_used = hasattr(sys, "used")
+sys.used = True
+def run(item):
+    try:
+        return [was_used, len(bytes(150 * 2**20)) > 0]
+    except MemoryError:
+        return [was_used, False]`;
+  const run = async (memoryMiB: number) => {
+    const began = Date.now();
+    const [result] = await submitter.page.evaluate(
+      async (spec) => (await globalThis.lull.submit({ ...spec, name: 'Probe', runtime: 'python', inputs: { range: [0, 1] } })).results(),
+      { code: probe, limits: { memoryMiB } },
+    );
+    await donor.waitForFunction((at) => globalThis.sandboxes.prestartAt > at, began);
+    return result;
+  };
+  for (const memoryMiB of [128, 128, 256, 256, 128]) expect(await run(memoryMiB)).toMatchObject({ value: [false, memoryMiB === 256] });
 });

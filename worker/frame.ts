@@ -11,6 +11,7 @@ import {
   parseWorkerMessage,
   questionsMax,
   sandboxCreditsMax,
+  type EngineFiles,
   type FrameToHost,
   type FrameToWorker,
   type HostToFrame,
@@ -27,6 +28,7 @@ function relay(host: MessagePort): void {
   const worker = new Worker(blobUrl([taskRuntime]));
   let job: SandboxJob | undefined;
   let urls: string[] = [];
+  let engineUrl: string | undefined;
   let running: { next: number; readonly end: number } | undefined;
   let loading = false;
   /** The earliest time at which the current item can have begun: at the last result, or at the end of the last wait for credits. */
@@ -50,6 +52,8 @@ function relay(host: MessagePort): void {
   const tell = (message: FrameToHost, transfer: Transferable[] = []) => host.postMessage(message, transfer);
   const emit = (event: SandboxEvent) => tell({ t: 'event', event });
   const command = (message: FrameToWorker) => worker.postMessage(message);
+  // One URL, so that a job gets the module that was prestarted.
+  const importable = ({ script, assets }: EngineFiles) => ({ url: (engineUrl ??= blobUrl([script as Blob])), assets });
   const die = (cause: 'flood' | 'garbled', message: string) => {
     if (dead) return;
     dead = true;
@@ -147,6 +151,8 @@ function relay(host: MessagePort): void {
   host.addEventListener('message', (event: MessageEvent<HostToFrame>) => {
     const message = event.data;
     switch (message.t) {
+      case 'prestart':
+        return command({ ...message, engine: importable(message.engine) });
       case 'open': {
         const { engine, modules = [] } = message;
         job = message.job;
@@ -159,9 +165,9 @@ function relay(host: MessagePort): void {
         const moduleUrls = modules.map((source) => blobUrl([source as Blob]));
         urls = [url, ...moduleUrls];
         if (engine === undefined) return command({ t: 'open', url, job, moduleUrls });
-        const engineUrl = blobUrl([engine.script as Blob]);
-        urls.push(engineUrl);
-        return command({ t: 'open', url, job, moduleUrls, engine: { url: engineUrl, assets: engine.assets } });
+        const imported = importable(engine);
+        urls.push(imported.url);
+        return command({ t: 'open', url, job, moduleUrls, engine: imported });
       }
       case 'answer':
         if (latest.answered(message.id)) return command(message);

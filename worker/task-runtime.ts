@@ -13,11 +13,12 @@ import {
   sandboxCreditsMax,
   type EngineFiles,
   type FrameToWorker,
+  type ImportableEngine,
   type SentSpan,
   type Still,
   type WorkerToFrame,
 } from '../web/kernel/protocol/sandbox-frame.ts';
-import type { SandboxJob } from '../web/kernel/protocol/sandbox.ts';
+import type { EngineKind, SandboxJob } from '../web/kernel/protocol/sandbox.ts';
 import type { Engine, Program, Surroundings } from './engines/engine.ts';
 import { js } from './engines/js.ts';
 import { FinishedItems } from './finished-items.ts';
@@ -66,6 +67,8 @@ let task:
   | { readonly program: Program; readonly args: unknown; readonly files: SharedFiles; readonly job: SandboxJob; readonly meter: Meter }
   | undefined;
 
+/** The engine that was started before its job came. */
+let prestarted: Promise<Engine> | undefined;
 /** Only for JavaScript: the engines of other runtimes set no timers between items. */
 let timers: TimerGate | undefined;
 let credits = sandboxCreditsMax;
@@ -84,6 +87,8 @@ const taskLog = new TaskLog(
   () => currentIndex,
   (lines) => post({ t: 'log', lines }),
 );
+
+const log = (line: string) => taskLog.line([line]);
 
 const BrowserBlob = Blob;
 const readBlob = Blob.prototype.arrayBuffer;
@@ -105,6 +110,10 @@ scope.addEventListener('message', (event: MessageEvent<FrameToWorker>) => {
     restoring = [...restoring.slice(0, message.keep), ...message.pieces.map(bytesOf)];
   } else if (message.t === 'save') {
     saving = saving.then(() => save(message.stay));
+  } else if (message.t === 'prestart') {
+    prestarted = prestart(message);
+    // `open` reports it.
+    prestarted.catch(() => undefined);
   } else if (message.t === 'open') {
     void open(message);
   } else {
@@ -122,18 +131,27 @@ sameEverywhere(globalThis);
 Object.assign(scope, heldFiles);
 Object.defineProperty(scope, 'console', { value: quietConsole(taskLog), configurable: true, writable: true });
 
+/** Once per Worker: the memory limit cannot be lifted again. */
+async function loadEngine({ memoryMiB = wasmMiBDefault }: EngineKind, engine: ImportableEngine | undefined): Promise<Engine> {
+  if (stubborn.length > 0) throw new LoadError(`This browser does not let Lull take away: ${stubborn.join(', ')}.`);
+  if (typeof WebAssembly !== 'undefined') capWebAssembly(WebAssembly, memoryMiB);
+  return engine === undefined ? js : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
+}
+
+async function prestart({ kind, engine }: Extract<FrameToWorker, { t: 'prestart' }>): Promise<Engine> {
+  const loaded = await loadEngine(kind, engine);
+  await loaded.prestart?.({ asset: assetsOf(engine.assets), log });
+  return loaded;
+}
+
 async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t: 'open' }>): Promise<void> {
   try {
-    if (stubborn.length > 0) throw new LoadError(`This browser does not let Lull take away: ${stubborn.join(', ')}.`);
     codeUrl = url;
     const memoryMiB = job.memoryMiB ?? wasmMiBDefault;
-    if (typeof WebAssembly !== 'undefined') capWebAssembly(WebAssembly, memoryMiB);
     const read: Surroundings['read'] = (file, from, end) => questions.read(file, from, end);
     const shared = job.shared ?? [];
-    const { open: start } =
-      engine === undefined ? js : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
+    const { open: start } = await (prestarted ?? loadEngine(job, engine));
     const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
-    const log = (line: string) => taskLog.line([line]);
     const { epochMs, seed, version, checked, seeded } = job;
     const around = {
       url,

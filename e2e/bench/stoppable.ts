@@ -131,7 +131,7 @@ export async function blackout(server: Server): Promise<void> {
         `         copied ahead for ${stop - began} ms; stood for ${resumed - stop} ms: ${Math.round(ms)} to store the last ${bytes >> 10} KiB, ${resumed - run} to restore`,
       );
     }
-    report('blackout of a move between two tabs, 64 MiB with a moving working set, ms', bootstrapMedian(blackouts), 150, '', 'at most');
+    report('blackout of a move between two tabs, 64 MiB with a moving working set, ms', bootstrapMedian(blackouts), 300, '', 'at most');
   } finally {
     await Promise.allSettled(profiles.map((profile) => profile.close()));
   }

@@ -3,16 +3,17 @@ import type { Page } from 'playwright';
 import type { FrameToHost, HostToFrame } from '../../web/kernel/protocol/sandbox-frame.ts';
 
 declare global {
-  /** When a sandbox was last told to stop or to run, and what its code last logged, and when. */
+  /** When a sandbox was last told to prestart, to stop or to run, and what its code last logged, and when. */
   // oxlint-disable-next-line no-var -- a global can only be declared so
-  var sandboxes: { stopAt: number; runAt: number; loggedAt: number; logged: string };
+  var sandboxes: { prestartAt: number; stopAt: number; runAt: number; loggedAt: number; logged: string };
 }
 
 export const watchSandboxes = (page: Page): Promise<void> =>
   page.evaluate(() => {
-    const seen = (globalThis.sandboxes = { stopAt: 0, runAt: 0, loggedAt: 0, logged: '' });
+    const seen = (globalThis.sandboxes = { prestartAt: 0, stopAt: 0, runAt: 0, loggedAt: 0, logged: '' });
     const { postMessage } = MessagePort.prototype;
     MessagePort.prototype.postMessage = function (message: HostToFrame | null, ...rest: unknown[]) {
+      if (message?.t === 'prestart') seen.prestartAt = Date.now();
       if (message?.t === 'save' && message.stay) seen.stopAt = Date.now();
       if (message?.t === 'run') {
         seen.runAt = Date.now();

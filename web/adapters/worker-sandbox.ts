@@ -23,7 +23,7 @@ import {
   type Saved,
 } from '../kernel/protocol/sandbox-frame.ts';
 import { isStoppableWith } from '../kernel/protocol/job-manifest.ts';
-import type { SandboxEvent, SandboxJob, SavedPiece } from '../kernel/protocol/sandbox.ts';
+import type { EngineKind, SandboxEvent, SandboxJob, SavedPiece } from '../kernel/protocol/sandbox.ts';
 
 export interface WorkerSandboxOptions {
   readonly clock: Clock;
@@ -61,6 +61,8 @@ const copyMsMax = 5_000;
 const deadlineSlackMs = 20;
 /** The first items of the job that took the warm frame go first. But somebody who runs many small jobs soon needs the next frame. */
 const rewarmAfterMs = 100;
+/** A prestarted engine holds memory, so it does not wait for a job for ever. */
+const prestartedMsMax = 120_000;
 
 /** A frame and its port. */
 interface Frame {
@@ -73,6 +75,8 @@ interface Warm {
   readonly opened: Promise<Outcome<Frame>>;
   /** Removes it, in either state. */
   readonly dropping: AbortController;
+  /** Once it has an engine, it only suits jobs of that kind. */
+  prestarted?: EngineKind;
 }
 
 export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
@@ -165,6 +169,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       if (!engine.ok) return engine;
       const modules = await layerSources(job, host);
       if (!modules.ok) return modules;
+      if (warm?.prestarted !== undefined && !isSameKind(warm.prestarted, job)) dropWarm();
       let opened = await takeWarm();
       // A warm frame ends without notice if another one takes down their common process.
       if (opened?.ok && !(await answers(opened.value, clock))) {
@@ -185,10 +190,32 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       }
       rewarm?.();
       rewarm = undefined;
-      warm?.dropping.abort();
-      warm = undefined;
+      dropWarm();
+    },
+    prestart(kind) {
+      // A short job ends before the next frame is due.
+      rewarm?.();
+      makeWarm();
+      const waiting = warm;
+      if (waiting === undefined || waiting.prestarted !== undefined) return;
+      waiting.prestarted = kind;
+      void Promise.all([waiting.opened, engineFiles(kind.runtime)]).then(([opened, engine]) => {
+        // If a job has taken the frame meanwhile, it starts the engine itself.
+        if (warm !== waiting || !opened.ok || !engine.ok || engine.value === undefined) return;
+        opened.value.port.postMessage({ t: 'prestart', kind, engine: engine.value } satisfies HostToFrame);
+      });
+      clock.after(prestartedMsMax, () => {
+        if (warm !== waiting) return;
+        dropWarm();
+        makeWarm();
+      });
     },
   };
+
+  function dropWarm(): void {
+    warm?.dropping.abort();
+    warm = undefined;
+  }
 
   function takeWarm(): Promise<Outcome<Frame>> | Promise<undefined> {
     const taken = warm;
@@ -196,6 +223,8 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     return taken?.opened ?? Promise.resolve(undefined);
   }
 }
+
+const isSameKind = (a: EngineKind, b: EngineKind) => a.runtime === b.runtime && a.memoryMiB === b.memoryMiB;
 
 const sandboxFlags = 'allow-scripts';
 

@@ -7,7 +7,7 @@ import type { MachineSignals } from './protocol/contracts/resources.ts';
 import type { SignedDenyList, SignedReport } from './protocol/deny-list.ts';
 import type { ListKind } from './protocol/operator-lists.ts';
 import type { Layer } from './lib/layer.ts';
-import type { FileRange, ProbeReading, SavedPiece, SandboxEvent, SandboxJob, SandboxSpan } from './protocol/sandbox.ts';
+import type { EngineKind, FileRange, ProbeReading, SavedPiece, SandboxEvent, SandboxJob, SandboxSpan } from './protocol/sandbox.ts';
 import type { TrackerFrame, TrackerRequest } from './protocol/tracker.ts';
 
 export type Cancel = () => void;
@@ -233,6 +233,8 @@ export interface Sandbox {
   open(job: SandboxJob, host: SandboxHost): Promise<Outcome<SandboxInstance>>;
   /** Keeps one empty frame warm, or drops it. */
   warm(on: boolean): void;
+  /** Starts an engine in the warm frame, for the next job of this kind. No foreign code runs until that job is opened. */
+  prestart?(kind: EngineKind): void;
 }
 
 export interface MachineListener {

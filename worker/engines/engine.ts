@@ -62,6 +62,8 @@ export interface Surroundings extends Semantics {
 }
 
 export interface Engine {
+  /** Does the part of `open` that depends on no job. The job must not be able to tell. */
+  prestart?(around: Pick<Surroundings, 'asset' | 'log'>): Promise<void>;
   /** Loads the code. @throws LoadError where it is no program of this runtime, or whatever the code throws */
   open(around: Surroundings): Promise<Program>;
 }

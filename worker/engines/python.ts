@@ -2,7 +2,7 @@
 // interpreter computes all items of a Worker, so what an item leaves in globals is there for the next, as in any Python process.
 import { amongFiles, place, takeAway } from './python/stand-ins.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
-import { loadPyodide } from 'pyodide';
+import { loadPyodide, type PyodideAPI } from 'pyodide';
 import type { Engine, Surroundings } from './engine.ts';
 import { redirectGlobals } from './python/environment.ts';
 import { pythonOptions } from './python/options.ts';
@@ -11,7 +11,7 @@ import { openProgram } from './python/program.ts';
 takeAway();
 redirectGlobals();
 
-async function start({ asset, log }: Surroundings) {
+async function start({ asset, log }: Pick<Surroundings, 'asset' | 'log'>) {
   const bytes = async (name: string) => new Uint8Array(await asset(name));
   const [wasm, library, snapshot] = await Promise.all([bytes('python.wasm'), bytes('python-library.zip'), bytes('python.snapshot')]);
   return amongFiles({ 'pyodide.asm.wasm': wasm, 'python_stdlib.zip': library }, () =>
@@ -27,4 +27,10 @@ async function start({ asset, log }: Surroundings) {
   );
 }
 
-export default { open: (around) => openProgram(around, () => start(around)) } satisfies Engine;
+/** An interpreter that has run no job's code. It is handed out once. */
+const unused: PyodideAPI[] = [];
+
+export default {
+  prestart: async (around) => void unused.push(await start(around)),
+  open: (around) => openProgram(around, async () => unused.pop() ?? start(around)),
+} satisfies Engine;

@@ -11,12 +11,14 @@ interface RuntimeTraits {
   readonly isolated: boolean;
   /** Its code can wait for a shared file, so none has to be fetched before it starts. */
   readonly readsOnDemand: boolean;
+  /** Its engine takes long to start, and can do so before a job is known. */
+  readonly prestarts: boolean;
 }
 
 const traits: Readonly<Record<Runtime, RuntimeTraits>> = {
-  js: { isolated: false, readsOnDemand: true },
-  python: { isolated: false, readsOnDemand: false },
-  wasi: { isolated: true, readsOnDemand: false },
+  js: { isolated: false, readsOnDemand: true, prestarts: false },
+  python: { isolated: false, readsOnDemand: false, prestarts: true },
+  wasi: { isolated: true, readsOnDemand: false, prestarts: false },
 };
 
 /** False for a name that is not listed: a test's site has engines of its own. */

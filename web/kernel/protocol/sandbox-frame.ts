@@ -6,6 +6,7 @@ import { isIsolated } from '../lib/runtimes.ts';
 import { stateBytesMax } from '../limits.ts';
 import type { Layer } from '../lib/layer.ts';
 import type {
+  EngineKind,
   FileRange,
   ListedFile,
   LogLine,
@@ -103,6 +104,8 @@ export interface Restore {
 export type SentSpan = Omit<SandboxSpan, 'restored'>;
 
 export type HostToFrame =
+  /** At most once, before 'open', whose job must be of this kind. */
+  | { readonly t: 'prestart'; readonly kind: EngineKind; readonly engine: EngineFiles }
   /** `engine`: for every runtime but JavaScript, which the page of the sandbox has in it. `modules`: the sources of `job.modules`. */
   | { readonly t: 'open'; readonly job: SandboxJob; readonly engine?: EngineFiles; readonly modules?: readonly FileLike[] }
   | Answer
@@ -122,13 +125,20 @@ export type FrameToHost =
   /** `stalledMs`: for how long the relay has seen the code loading or the current item running; 0 if nothing runs. */
   | { readonly t: 'pong'; readonly n: number; readonly stalledMs: number };
 
+/** An engine as the Worker can import it. */
+export interface ImportableEngine {
+  readonly url: string;
+  readonly assets: EngineFiles['assets'];
+}
+
 export type FrameToWorker =
+  | { readonly t: 'prestart'; readonly kind: EngineKind; readonly engine: ImportableEngine }
   | {
       readonly t: 'open';
       readonly url: string;
       readonly job: SandboxJob;
       readonly moduleUrls: readonly string[];
-      readonly engine?: { readonly url: string; readonly assets: EngineFiles['assets'] };
+      readonly engine?: ImportableEngine;
     }
   | Answer
   | Save

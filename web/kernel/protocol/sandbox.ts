@@ -55,6 +55,9 @@ export interface SandboxJob extends Semantics {
   readonly app?: true;
 }
 
+/** All of a job that the start of its engine depends on. */
+export type EngineKind = Pick<SandboxJob, 'runtime' | 'memoryMiB'>;
+
 /** How much of the processor a thread got that wanted to compute. */
 export interface ProbeReading {
   /** How long it ran by the clock, and how much of that the system gave to others, in how many gaps. */

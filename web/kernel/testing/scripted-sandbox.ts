@@ -4,7 +4,7 @@ import { decodeValue, encodeValue } from '../lib/value-codec.ts';
 import type { Clock, Sandbox, SandboxInstance } from '../platform.ts';
 import { flushEveryMs } from '../protocol/sandbox-frame.ts';
 import { isStoppableWith } from '../protocol/job-manifest.ts';
-import type { SandboxError, SandboxEvent, SandboxJob, SandboxSpan, SavedPiece } from '../protocol/sandbox.ts';
+import type { EngineKind, SandboxError, SandboxEvent, SandboxJob, SandboxSpan, SavedPiece } from '../protocol/sandbox.ts';
 
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
@@ -64,6 +64,7 @@ export interface ScriptedOptions {
 export interface ScriptedSandbox extends Sandbox {
   readonly opened: SandboxJob[];
   readonly spans: SandboxSpan[];
+  readonly prestarted: EngineKind[];
   /** Sandboxes that are alive now. */
   alive(): number;
   isWarm(): boolean;
@@ -79,6 +80,7 @@ export function scriptedSandbox(
   const opened: SandboxJob[] = [];
   const spans: SandboxSpan[] = [];
   const alive = new Set<(event: SandboxEvent) => void>();
+  const prestarted: EngineKind[] = [];
   let warm = false;
   const processDies = () => {
     for (const die of [...alive]) die({ type: 'dead', cause: 'unresponsive', index: null, message: 'The sandbox stopped answering.' });
@@ -89,6 +91,8 @@ export function scriptedSandbox(
     alive: () => alive.size,
     isWarm: () => warm,
     warm: (on) => void (warm = on),
+    prestarted,
+    prestart: (kind) => void prestarted.push(kind),
     open(job, { event: onEvent }) {
       if (options.noEngine === true) return Promise.resolve(failure('not-found', 'Reload the page.'));
       if (options.openFault !== undefined) return Promise.resolve(failure('overloaded', options.openFault));

@@ -18,17 +18,20 @@ let saved: Uint8Array | undefined;
 console.error = console.warn = (...parts: unknown[]) => void logs.push(parts.map(String).join(' '));
 
 const jobs = {
-  async open({ code, shared, args: given, assets, semantics }: Opened) {
+  async open({ code, shared, args: given, assets, semantics, prestart }: Opened) {
     const loaded = (await import(/* @vite-ignore */ engine)) as { readonly default: Engine };
     saved = undefined;
     seed = semantics?.seed ?? '5'.repeat(64);
+    const asset = async (name: string) => assets[name]!.slice().buffer as ArrayBuffer;
+    const log = (line: string) => void logs.push(line);
+    if (prestart) await loaded.default.prestart!({ asset, log });
     program = await loaded.default.open({
       url: '',
       code,
       shared: shared.map(({ path, role, content }) => ({ path, role, bytes: content.length })),
       read: async (file, from, end) => shared[file]!.content.slice(from, end),
-      asset: async (name) => assets[name]!.slice().buffer as ArrayBuffer,
-      log: (line) => void logs.push(line),
+      asset,
+      log,
       memoryMiB: 1_024,
       epochMs: 0,
       app: false,

@@ -12,6 +12,7 @@ export interface Opened {
   readonly shared: readonly (Pick<SharedFile, 'path' | 'role'> & { readonly content: Uint8Array<ArrayBuffer> })[];
   readonly args?: Uint8Array;
   readonly semantics?: Partial<Semantics>;
+  readonly prestart?: boolean;
   readonly assets: Readonly<Record<string, Uint8Array>>;
 }
 export interface Asked {

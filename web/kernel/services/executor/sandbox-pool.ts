@@ -1,8 +1,9 @@
 // Sandboxes of this tab. One that has finished a run of a job waits a while for the next run of the same job; for another job
 // it is never used again.
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { hasTrait } from '../../lib/runtimes.ts';
 import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
-import type { Pace, ProbeReading, SandboxError, SandboxEvent, SandboxJob, SandboxSpan } from '../../protocol/sandbox.ts';
+import type { EngineKind, Pace, ProbeReading, SandboxError, SandboxEvent, SandboxJob, SandboxSpan } from '../../protocol/sandbox.ts';
 
 export const idleSandboxMs = 10_000;
 
@@ -55,6 +56,7 @@ export class Taking {
 
 export class SandboxPool {
   readonly #idle: Kept[] = [];
+  #latest: EngineKind | undefined;
 
   /** `pace` is asked at the beginning of every span. */
   constructor(
@@ -78,6 +80,12 @@ export class SandboxPool {
     return this.#open(key, code, taking);
   }
 
+  /** Starts an engine for a job like the latest, since one often follows another. At most once per sandbox that was opened. */
+  prestart(): void {
+    if (this.#latest !== undefined && hasTrait(this.#latest.runtime, 'prestarts')) this.sandbox.prestart?.(this.#latest);
+    this.#latest = undefined;
+  }
+
   killIdle(): void {
     for (const { instance, cancelIdle } of this.#idle.splice(0)) {
       cancelIdle();
@@ -86,6 +94,8 @@ export class SandboxPool {
   }
 
   #open(key: string, { job, read }: Loadable, taking: Taking): Promise<Outcome<Loaded>> {
+    const { runtime, memoryMiB } = job;
+    this.#latest = { runtime, ...(memoryMiB !== undefined && { memoryMiB }) };
     return new Promise((resolve) => {
       let listen: Listener = (event) => {
         if (event.type === 'ready') resolve(success({ state: 'ready', sandbox }));

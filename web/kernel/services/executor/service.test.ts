@@ -60,6 +60,8 @@ interface World extends ScriptedOptions {
   readonly script?: (index: number) => Scripted;
   readonly input?: JobManifest['input'];
   readonly itemMs?: number;
+  readonly runtime?: JobManifest['runtime'];
+  readonly shareOfTime?: number;
   readonly segments?: Record<string, Uint8Array[]>;
   /** Its hash, where that is not the one in the manifest. */
   readonly codeIs?: string;
@@ -100,7 +102,11 @@ async function setUp(world: World = {}) {
   const segments: Record<string, Uint8Array[]> = { [codeObject]: [Uint8Array.of(1, 2), Uint8Array.of(3)], ...world.segments };
   const input = world.input ?? { kind: 'range', items: 1_000, offset: 0 };
   const signed = {
-    bytes: encodeWire({ ...manifest(input, world.itemMs), ...(world.appended && { open: true }) }),
+    bytes: encodeWire({
+      ...manifest(input, world.itemMs),
+      ...(world.appended && { open: true }),
+      ...(world.runtime && { v: 2, runtime: world.runtime }),
+    }),
     signature: new Uint8Array(64),
   };
   const batches: InputBatch[] = [{ batch: null, first: 0, input }, ...(world.appended ?? [])];
@@ -147,7 +153,7 @@ async function setUp(world: World = {}) {
         reason: { code: '', sentence },
         workersAllowed,
         finishing,
-        limits: { whenBusy: 'ignore' },
+        limits: { whenBusy: 'ignore', shareOfTime: world.shareOfTime ?? 100 },
       }),
     );
   const service = executorService(dispatcher.context(executorContract));
@@ -288,6 +294,26 @@ test('a sandbox without work is closed after a while', async () => {
   expect(sandbox.alive()).toBe(1);
   await clock.advance(idleSandboxMs);
   expect(sandbox.alive()).toBe(0);
+});
+
+test('Python is prestarted once after a job, when a core has no work', async () => {
+  const { clock, submit, run, sandbox, allow } = await setUp({ runtime: 'python' });
+  allow(1);
+  const [first, second] = [submit([[0, 1]]), submit([[1, 50]], jobs.one, '2')];
+  await clock.finish(first, 1_000);
+  expect(sandbox.prestarted).toEqual([]);
+  await clock.finish(second, 1_000);
+  await run([[50, 51]]);
+  expect(sandbox.prestarted).toEqual([{ runtime: 'python' }]);
+});
+
+test.each<[string, World]>([
+  ['for JavaScript', {}],
+  ['by a donor who gives only a share of the time', { runtime: 'python', shareOfTime: 50 }],
+])('nothing is prestarted %s', async (_, world) => {
+  const { run, sandbox } = await setUp(world);
+  expect((await run([[0, 1]])).ended).toBe('finished');
+  expect(sandbox.prestarted).toEqual([]);
 });
 
 test('when the person comes back every sandbox is dead before time passes, and finished items are kept', async () => {

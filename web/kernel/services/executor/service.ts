@@ -219,6 +219,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           } finally {
             entries.delete(run.id);
             changed(true);
+            // This uses a core that is not accounted for, so only one that the donor offers in full and that has no work.
+            if (entries.size < cores.forJobs && pace.shareOfTime === 100 && !finishes) pool.prestart();
           }
         },
         query: () => ({ running: [...entries.values()].map(({ run }) => run.running()) }),
