@@ -55,10 +55,11 @@ def main(system):
     with contextlib.ExitStack() as stack:
         started = []
 
-        def measure(function, items, repeats=1):
+        def measure(function, items, repeats=1, pause=0):
             expected = [function(item) for item in items]
             cpu_before, walls = cpu_seconds(system), []
             for _ in range(repeats):
+                time.sleep(pause)
                 began = time.perf_counter()
                 started[:] = started or [start(system, stack)]
                 results = list(started[0](function, items))
@@ -70,6 +71,7 @@ def main(system):
         times = {
             "start to first result": measure(increment, range(1)),
             "another map of 10 items": measure(increment, range(10), repeats=9),
+            "the same after a pause": measure(increment, range(10), repeats=3, pause=1.5),
             "5 000 trivial items": measure(increment, range(5000)),
             "pure Python arithmetic": measure(arithmetic, range(32)),
             "32 results of 1 MiB": measure(noise, range(32)),
