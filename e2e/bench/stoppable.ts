@@ -1,5 +1,6 @@
 // What it costs that a compiled program can be stopped: in speed, in the size of its checkpoints, and in time when it moves.
 import { readFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiledProgram } from '../../web/samples/programs-plugin.ts';
@@ -14,7 +15,7 @@ import { report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 
 const pairs = 5;
-const moves = 5;
+const moves = 9;
 const memoryBytes = 64 * 2 ** 20;
 const pages = memoryBytes / 4_096;
 
@@ -121,6 +122,8 @@ export async function blackout(server: Server): Promise<void> {
     await donate(to);
     const blackouts: number[] = [];
     for (let move = 0; move < moves; move++, [from, to] = [to, from]) {
+      // A tab does not claim a part that it gave away less than two seconds ago.
+      await sleep(2_000);
       const began = Date.now();
       if (!(await submitter.evaluate((id) => globalThis.lull.job(id)!.move(0), job))) throw new Error('The item was not moved.');
       await logged(to, 'wandering', began);
