@@ -38,6 +38,7 @@ beforeAll(async () => {
   gateway = gatewayServer({
     about: { network: null, attached: false },
     net: connect,
+    delayExit: () => undefined,
     token: 'secret',
     url: () => '',
   }).listen(0, '127.0.0.1');
