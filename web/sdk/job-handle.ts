@@ -45,6 +45,8 @@ import { resolveLayersFor } from './layers.ts';
 import { settleUsage } from './usage.ts';
 
 const standbyWaitMs = 10_000;
+/** The ledger waits for members and then for other groups, which can exceed the default timeout while they are cut off. */
+const settingTimeoutMs = 30_000;
 const refetchAfterMs = 1_000;
 const unwatchedCountMs = 3_000;
 
@@ -474,7 +476,8 @@ export class JobHandle implements Job {
     await this.#own();
     // The ledger gives it the next version, and a round its number.
     const body: EventBody = { kind: 'setting', version: 1, ...change };
-    valueOf(await this.host.bus().ask(ledgerContract, 'events', 'create', { job: this.#id(), body }), 'The change could not be recorded');
+    const reply = await this.host.bus().ask(ledgerContract, 'events', 'create', { job: this.#id(), body }, { timeoutMs: settingTimeoutMs });
+    valueOf(reply, 'The change could not be recorded');
   }
 
   /**
