@@ -261,7 +261,7 @@ test('nothing names a place of one machine', () => {
 const recorded = {
   version: 1,
   hashes: {
-    apps: '5334ab7eeef3d5d5',
+    apps: '641de5db32445726',
     abuse: 'b3ecb11e4fc16cc5',
     blocks: '2083e7a227ea2809',
     directory: 'b6fb30d74ef16752',

@@ -18,7 +18,6 @@ import {
   type Still,
 } from '../web/kernel/protocol/sandbox-frame.ts';
 import type { SandboxEvent, SandboxJob } from '../web/kernel/protocol/sandbox.ts';
-import { variablesPrologue } from './engines/module-variables.ts';
 import { LatestState } from './latest-state.ts';
 
 /** A question for less counts as one for so much. */
@@ -159,9 +158,7 @@ function relay(host: MessagePort): void {
         unreadBytes = (job.shared ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
         loading = true;
         sinceMs = performance.now();
-        const code = job.code as string | Uint8Array<ArrayBuffer>;
-        const isJsApp = job.app === true && job.runtime === 'js';
-        const url = blobUrl([isJsApp ? variablesPrologue(typeof code === 'string' ? code : new TextDecoder().decode(code)) : '', code]);
+        const url = blobUrl([job.code as string | Uint8Array<ArrayBuffer>]);
         const moduleUrls = modules.map((source) => blobUrl([source as Blob]));
         urls = [url, ...moduleUrls];
         if (engine === undefined) return command({ t: 'open', url, job, moduleUrls });

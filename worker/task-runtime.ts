@@ -20,6 +20,7 @@ import {
 } from '../web/kernel/protocol/sandbox-frame.ts';
 import type { EngineKind, SandboxJob } from '../web/kernel/protocol/sandbox.ts';
 import type { Engine, Program, Surroundings } from './engines/engine.ts';
+import { instrumentScopes } from './engines/instrument-scopes.ts';
 import { js } from './engines/js.ts';
 import { FinishedItems } from './finished-items.ts';
 import { heldFiles } from './held-files.ts';
@@ -91,6 +92,8 @@ const taskLog = new TaskLog(
 const log = (line: string) => taskLog.line([line]);
 
 const BrowserBlob = Blob;
+const createObjectURL = URL.createObjectURL.bind(URL);
+const revokeObjectURL = URL.revokeObjectURL.bind(URL);
 const readBlob = Blob.prototype.arrayBuffer;
 /** What comes from the page is a Blob of the browser, which is read without a copy in the page. */
 const bytesOf = (file: FileLike) => readBlob.call(file as Blob);
@@ -152,9 +155,10 @@ async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t
     const shared = job.shared ?? [];
     const { open: start } = await (prestarted ?? loadEngine(job, engine));
     const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
+    if (job.app && engine === undefined) codeUrl = createObjectURL(new BrowserBlob([instrumentScopes(code)], { type: 'text/javascript' }));
     const { epochMs, seed, version, checked, seeded } = job;
     const around = {
-      url,
+      url: codeUrl,
       code,
       shared,
       moduleUrls: new Map(job.modules?.map((path, i) => [path, moduleUrls[i]!])),
@@ -191,6 +195,8 @@ async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t
     post({ t: 'ready' });
   } catch (thrown) {
     post({ t: 'failed', error: describeThrown(thrown, 0, codeUrl) });
+  } finally {
+    if (codeUrl !== url) revokeObjectURL(codeUrl);
   }
 }
 

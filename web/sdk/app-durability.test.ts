@@ -276,6 +276,7 @@ test('a restart that came too early can be taken back, and so can that', async (
   await done(app.call('later'));
   await clock.advance(100_000);
   expect([app.info!.history, await calls()]).toEqual([2, ['later']]);
+  expect(app.info!.warning).toMatch(/^History 1 has calls/);
   await done(app.restart({ history: 1 }));
   expect(await calls()).toEqual(['in a snapshot', 'in the log']);
   await clock.advance(100_000);
@@ -285,6 +286,49 @@ test('a restart that came too early can be taken back, and so can that', async (
   await done(app.end());
   await clock.advance(2_000);
   expect((await Promise.all(back.map(logKeys))).flat()).toEqual([]);
+});
+
+test('calls that an old majority answers after a restart are reported, also by later keepers', async () => {
+  const world = await hosted(3);
+  const { app, done, clock, start, group, owner } = world;
+  await done(app.call('before'));
+  await clock.advance(1_000);
+  const [first, second, chosen] = keepersOf(world);
+  for (const tab of [first!, second!]) await group.crash(tab);
+  await clock.advance(10_000);
+  await done(app.restart());
+  for (const tab of [owner, chosen!]) await group.crash(tab);
+  const isolated = [await start(first!.name), await start(second!.name)];
+  expect(await done(isolated[0]!.lull.app(app.id).call('in the old history'))).toBe(2);
+  for (const tab of isolated) await group.crash(tab);
+  const [founder, again] = [await start(chosen!.name), (await start('owner')).lull.app(app.id)];
+  const successors = [await start('donor a'), await start('donor b')];
+  await clock.advance(30_000);
+  expect([await done(again.call('all')), again.info!.warning]).toEqual([['before'], '']);
+  const late = await start(first!.name);
+  await clock.until(() => again.info!.warning.startsWith('History 1 has calls'), 30_000);
+  await clock.advance(15_000);
+  for (const tab of [late, founder]) await group.crash(tab);
+  await clock.advance(15_000);
+  expect(successors.map(({ peer }) => peer)).toContain(again.info!.members[0]);
+  expect(again.info).toMatchObject({ problem: '', warning: expect.stringMatching(/restart with history 1/) });
+});
+
+test.each([false, true])('a returning log without further calls is not reported (fromSnapshot: %s)', async (fromSnapshot) => {
+  const world = await hosted(3);
+  const { app, done, clock, start, group } = world;
+  await done(app.call(1));
+  await clock.advance(fromSnapshot ? 35_000 : 1_000);
+  const gone = keepersOf(world).slice(fromSnapshot ? 0 : 1);
+  for (const { peer } of gone) group.network.crash(peer);
+  for (const tab of gone) await group.crash(tab);
+  await start('donor a');
+  await done(app.restart({ fromSnapshot }));
+  await start('donor b');
+  await clock.advance(20_000);
+  for (const { name } of gone) await start(name);
+  await clock.advance(40_000);
+  expect([await done(app.call('size')), app.info!.history, app.info!.warning]).toEqual([1, 2, '']);
 });
 
 test('a restart does not go back to a fenced log unasked', async () => {
@@ -384,12 +428,20 @@ test('variables that no call has read yet outlast sleep, and new settings that w
   const { app, done, clock } = await hosted(1);
   await done(app.call('note'));
   await clock.until(() => app.info!.asleep, 90_000);
-  expect(app.info!.problem).toMatch(/change variables outside `state`/);
+  expect(app.info).toMatchObject({ problem: '', warning: expect.stringMatching(/^Calls change `count`/) });
   expect(await done(app.call('peek'))).toBe(1);
   await expect(done(app.configure({ args: 1 }))).rejects.toThrow(/outside `state`.*goes on as it was/);
   expect(await done(app.call('peek'))).toBe(1);
   await done(app.upgrade('mended'));
-  await clock.until(() => app.info!.problem === '', 35_000);
+  await clock.until(() => app.info!.problem + app.info!.warning === '', 35_000);
+});
+
+test('new settings that reset a variable which no call has read leave a warning', async () => {
+  const { app, done, clock } = await hosted(1);
+  for (const call of [1, 'note']) await done(app.call(call));
+  await done(app.configure({ args: 1 }));
+  await clock.advance(40_000);
+  expect(app.info!.warning).toMatch(/^Calls change `count`/);
 });
 
 const limitStorage = ({ done }: World, { bus }: World['owner'], storageMiB: number) =>

@@ -77,6 +77,8 @@ export interface AppInfo {
   readonly here: boolean;
   /** Why it cannot answer now, or cannot be saved; '' if all is well. */
   readonly problem: string;
+  /** What its owner should know although it answers, such as data outside `state`; '' if nothing. */
+  readonly warning: string;
 }
 
 export interface App extends AppMethods {

@@ -168,7 +168,7 @@ function callerName(name: unknown): string {
   throw badInput(`A caller's name is a text of 1 to ${callerNameCharsMax} characters.`);
 }
 
-const infoOf = ({ id, manifest, history, standing, here, problem }: AppView): AppInfo => ({
+const infoOf = ({ id, manifest, history, standing, here, problem, warning }: AppView): AppInfo => ({
   id,
   name: manifest.name,
   owner: manifest.owner,
@@ -190,6 +190,7 @@ const infoOf = ({ id, manifest, history, standing, here, problem }: AppView): Ap
   callers: (manifest.callers ?? []).map(({ name }) => name),
   here,
   problem,
+  warning,
 });
 
 /** A stranger has signed them: garbage there must not break the list of apps. */

@@ -2,8 +2,8 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
 import { unsaveableStateError } from '../../web/kernel/protocol/app.ts';
 import { inspectState } from './app-state.ts';
+import { instrumentScopes } from './instrument-scopes.ts';
 import { appOf, type AppModule } from './js-app.ts';
-import { variablesPrologue } from './module-variables.ts';
 
 type State = Record<string, unknown>;
 const moment = { at: 1_000, chance: 'ab'.repeat(32) };
@@ -118,22 +118,35 @@ test('crypto gives the same values on every replica', async () => {
   expect(new Set(first).size).toBe(3);
 });
 
+const changed = (name: string) => ({ kind: 'changed', name });
+
 test.each([
-  ['const limit = 3;', 'limit + Math.max(1, 2)', 'unchanged'],
-  ['#!/usr/bin/env node\nlet a = 0, n = 0;', 'n++', 'changed-only'],
-  ['const { rows } = { rows: new Map([[1, []]]) };', '(state.n = rows.get(1).push(call))', 'changed'],
-  ['class Tally { static bytes = new Uint8Array(2); }', 'Tally.bytes[1]++', 'changed-only'],
-  ['', '(globalThis.leaked = 1)', 'changed-only'],
-  ['let n = 0; export const save = () => n;', 'n++', 'custom'],
-])('after `%s`, a call that does `%s` leaves the variables %s', async (declaration, expression, verdict) => {
+  ['const limit = 3;', 'limit + Math.max(1, 2)', { kind: 'unchanged' }],
+  ['const word = /a/g, twice = (n) => [1, 2].map((k) => k * n);', "[word.test('aa'), twice(1)]", { kind: 'unchanged' }],
+  ['class A { #n = 0; next() { return ++this.#n; } }', '(state.n = new A().next())', { kind: 'unchanged' }],
+  ['#!/usr/bin/env node\nlet a = 0, n = 0;', 'n++', changed('`n`')],
+  ['const { rows } = { rows: new Map([[1, []]]) };', '(state.n = rows.get(1).push(call))', changed('`rows`')],
+  ['class Tally { static bytes = new Uint8Array(2); }', 'Tally.bytes[1]++', changed('`Tally`')],
+  ['const table = Array.from({ length: 300_000 }, () => 0);', 'table[299_999]++', changed('`table`')],
+  ['const put = (function () { "use strict"\n const kv = {}; return (k) => void (kv[k] = 1); })();', 'put(call)', changed('`kv`')],
+  ['const make = (total) => () => void (total += 1), add = make(0);', 'add()', changed('`total`')],
+  ['const make = ([list]) => ({ add: (x) => void list.push(x) }), { add } = make([[]]);', 'add(1)', changed('`list`')],
+  ['const steps = []; for (let i = 0; i < 2; i++) { steps.push(() => void i--); }', 'steps[1]()', changed('`i`')],
+  ['class S extends Object { #rows = []; add() { this.#rows.push(1); } } const s = new S();', 's.add()', changed('`#rows`')],
+  ['class S { static #n = 0; static add() { S.#n++; } }', 'S.add()', changed('`#n`')],
+  ['const fields = new WeakMap(), key = {}; fields.set(key, []);', 'fields.get(key).push(1)', changed('a WeakMap')],
+  ['const memory = new WebAssembly.Memory({ initial: 1 });', 'new Uint8Array(memory.buffer)[9]++', changed('`memory`')],
+  ['', '(globalThis.leaked = 1)', changed('`leaked`')],
+  ['let n = 0; export const save = () => n;', 'n++', { kind: 'custom' }],
+])('after `%s`, a call that does `%s` leaves the variables %j', async (declaration, expression, verdict) => {
   onTestFinished(() => void Reflect.deleteProperty(globalThis, 'leaked'));
   vi.stubGlobal('Date', Date);
   vi.stubGlobal('crypto', { getRandomValues: (array: unknown) => array });
   const code = `${declaration}\nexport function onCall(call, state) { return ${expression}; }`;
-  const url = `data:text/javascript;base64,${btoa(variablesPrologue(code) + code)}`;
+  const url = `data:text/javascript;base64,${btoa(instrumentScopes(code))}`;
   const program = await appOf(() => import(/* @vite-ignore */ url) as Promise<AppModule>, moment);
   await program.run({ kind: 'call', call: encodeValue(0), caller: '', place: 0, ...moment }, {});
-  expect(await program.run({ kind: 'variables' }, {})).toBe(verdict);
+  expect(await program.run({ kind: 'variables' }, {})).toEqual(verdict);
 });
 
 test('a large state that cannot be saved is reported by the snapshot, and a later call can mend it', async () => {

@@ -1,19 +1,18 @@
 // An app in JavaScript: a module with `onCall(call, state, task)`, whose state is there again at the next call.
 import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
-import { unsaveableStateError, type AppItem, type Moment, type Variables } from '../../web/kernel/protocol/app.ts';
+import { unsaveableStateError, variableNameCharsMax, type AppItem, type Moment, type Variables } from '../../web/kernel/protocol/app.ts';
 import { LoadError } from '../item-errors.ts';
 import { itemRandom } from '../item-random.ts';
 import { seedGlobals } from '../seeded-globals.ts';
 import { decodeState, flattened, inspectState, type Inspection } from './app-state.ts';
 import type { Program } from './engine.ts';
-import { variablesExport, watchVariables, type VariableGetters } from './module-variables.ts';
+import { ModuleVariables } from './module-variables.ts';
 
 export interface AppModule {
   readonly onCall?: (call: unknown, state: unknown, task: object) => unknown;
   /** For state that is no plain data. */
   readonly save?: (state: unknown) => unknown;
   readonly restore?: (saved: unknown, task: object) => unknown;
-  readonly [variablesExport]?: VariableGetters;
 }
 
 /** A state with more values is inspected only when it is saved, because that would slow down every call. */
@@ -26,8 +25,8 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
   let current = sourcesOf(origin, 0);
   const sources = { now: () => current.now(), random: () => current.random() };
   replaceGlobals(sources);
-  const builtIns = new Set(Object.keys(globalThis));
-  const { onCall, save, restore, [variablesExport]: getters = {} } = await load();
+  const recorded = new ModuleVariables();
+  const { onCall, save, restore } = await recorded.record(load);
   if (typeof onCall !== 'function')
     throw new LoadError('The code has no function onCall: it must have `export function onCall(call, state) { ... }`.');
   let state: unknown = {};
@@ -35,11 +34,12 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
   /** Of the state as it is now, if known. One that is too large to inspect again stands until the next save. */
   let inspection: Inspection | undefined;
 
-  const watch = () => (save === undefined ? watchVariables(getters, builtIns) : undefined);
-  let haveVariablesChanged = watch();
+  // An app with `save` says itself what a snapshot needs.
+  const watched = save === undefined ? recorded : undefined;
+  watched?.reset();
   const variables = (): Variables => {
-    if (haveVariablesChanged === undefined) return 'custom';
-    return haveVariablesChanged() ? (isEmpty(state) ? 'changed-only' : 'changed') : 'unchanged';
+    const name = watched?.changed();
+    return name === undefined ? { kind: watched ? 'unchanged' : 'custom' } : { kind: 'changed', name: name.slice(0, variableNameCharsMax) };
   };
 
   /** Only the call that spoils the state is refused, so that an app whose state is spoilt already can mend it. */
@@ -79,14 +79,15 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
       if (item.state === null) return undefined;
       const saved = decodeState(item.state, restore !== undefined);
       inspection = undefined;
-      state = restore === undefined ? saved : ((await restore(saved, task)) ?? {});
-      if (restore !== undefined) haveVariablesChanged = watch();
+      if (restore === undefined) return void (state = saved);
+      const restoring = () => restore(saved, task);
+      state = (await (watched ? watched.record(restoring) : restoring())) ?? {};
+      watched?.reset();
       return undefined;
     },
   };
 }
 
-const isEmpty = (state: unknown) => Object.getPrototypeOf(state) === Object.prototype && Object.keys(state as object).length === 0;
 const advice = (problem: string) => `The state contains ${problem}. Keep plain data there, or export save and restore.`;
 
 interface Sources {

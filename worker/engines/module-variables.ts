@@ -1,75 +1,110 @@
-// Notices when an app's calls change the top-level variables of its module, which no snapshot contains. Variables in closures and private fields
-// cannot be seen.
+// Notices when an app's calls change data that no snapshot contains: variables of its module, closures, private fields and new globals.
+// Whatever a call creates outlives it only if it is attached to one of these, so it is enough to record those that exist after loading.
+import { scopeHook } from './instrument-scopes.ts';
 
-export const variablesExport = 'lull$variables';
-export type VariableGetters = Readonly<Record<string, () => unknown>>;
+type Variable = readonly [name: string, read: () => unknown];
 
-const namesMax = 10_000;
-const tracedValuesMax = 200_000;
+/** Loading may run a function millions of times. Variables of the module itself come first. */
+const variablesMax = 200_000;
 
-/** Finds more than the declarations, which does no harm: a name that is not bound throws when it is read. */
-const declared = /(?:\b(?:let|var|const|class|function)\s|[,{[])\s*([A-Za-z_$][\w$]*)/g;
-const reserved = new Set(
-  `await break case catch class const continue debugger default delete do else enum export extends false finally for function if implements import
-  in instanceof interface let new null package private protected public return static super switch this throw true try typeof var void while with
-  yield`.split(/\s+/),
-);
+export class ModuleVariables {
+  readonly #builtIns = new Set(Object.keys(globalThis));
+  readonly #variables: Variable[] = [];
+  readonly #fingerprints = new Fingerprints();
+  #baseline: readonly (readonly [name: string, hash: number])[] = [];
 
-/** To put before the code: it exports a getter for each variable, and changes neither line numbers nor syntax errors. */
-export function variablesPrologue(code: string): string {
-  const names = new Set<string>();
-  for (const [, name] of code.matchAll(declared)) if (names.size < namesMax && !reserved.has(name!)) names.add(name!);
-  const getters = [...names].map((name) => `['${name}']:()=>${name}`);
-  return `export const ${variablesExport}={${getters.join()}};${code.startsWith('#!') ? '//' : ''}`;
-}
-
-/** The values that can be reached from `roots`, breadth first. Runs no getter of the app's. */
-function traceOf(roots: readonly unknown[]): unknown[] {
-  const trace = [...roots];
-  const seen = new Set<unknown>([globalThis]);
-  const add = (values: Iterable<unknown>) => {
-    for (const value of values) if (trace.push(value) > tracedValuesMax) return;
-  };
-  // The list grows while it is iterated.
-  for (const value of trace) {
-    if (trace.length > tracedValuesMax) break;
-    if (Object(value) !== value || seen.has(value)) continue;
-    seen.add(value);
-    if (value instanceof Map) add([value.size, ...value.values()]);
-    else if (value instanceof Set) add([value.size, ...value]);
-    else if (value instanceof Date) add([value.getTime()]);
-    else if (ArrayBuffer.isView(value)) add(new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
-    else if (Array.isArray(value)) add([value.length, ...value.slice(0, tracedValuesMax)]);
-    else {
-      const keys = Object.keys(value as object);
-      add([keys.length, ...keys.slice(0, tracedValuesMax).map((key): unknown => Object.getOwnPropertyDescriptor(value, key)?.value)]);
+  /** Records the variables that instrumented code creates during `work`. */
+  async record<T>(work: () => T | Promise<T>): Promise<T> {
+    const add = (variable: Variable) => this.#variables.length < variablesMax && this.#variables.push(variable);
+    const { set } = WeakMap.prototype;
+    // Compilers turn private fields into entries of a WeakMap, which cannot be listed.
+    WeakMap.prototype.set = function (key, value) {
+      add(['a WeakMap', () => this.get(key) as unknown]);
+      return set.call(this, key, value);
+    };
+    const hook = (getters: Record<string, () => unknown>) => Object.entries(getters).forEach(([name, read]) => add([`\`${name}\``, read]));
+    Object.defineProperty(globalThis, scopeHook, { value: hook, configurable: true });
+    try {
+      return await work();
+    } finally {
+      Reflect.deleteProperty(globalThis, scopeHook);
+      WeakMap.prototype.set = set;
     }
   }
-  return trace;
+
+  /** Takes the present values as unchanged. */
+  reset(): void {
+    this.#baseline = this.#hashes();
+  }
+
+  /** The first variable that has changed since `reset`, as a phrase for a message. */
+  changed(): string | undefined {
+    return this.#hashes().find(([, hash], i) => hash !== this.#baseline[i]?.[1])?.[0];
+  }
+
+  #hashes(): (readonly [name: string, hash: number])[] {
+    const added = Object.keys(globalThis).filter((key) => !this.#builtIns.has(key));
+    const globals = added.map((key): Variable => [`\`${key}\``, () => Reflect.get(globalThis, key) as unknown]);
+    const seen = new Set<unknown>([globalThis]);
+    return [...this.#variables, ...globals].map(([name, read]) => [name, this.#fingerprints.of(read, seen)]);
+  }
 }
 
-/** Returns a function that tells whether anything has changed since now. `builtIns`: the keys of `globalThis` before the module was loaded. */
-export function watchVariables(getters: VariableGetters, builtIns: ReadonlySet<string>): () => boolean {
-  const globals = globalThis as Record<string, unknown>;
-  const own = Object.entries(getters).flatMap(([name, get]) => {
+/** Hashes of object graphs. Objects count with their identity, so a replaced function or an equal copy is a change. */
+class Fingerprints {
+  readonly #ids = new WeakMap<object, number>();
+  #nextId = 1;
+
+  /** Skips the contents of objects in `seen`, and adds those it visits. */
+  of(read: () => unknown, seen: Set<unknown>): number {
+    let hash = 0x811c9dc5;
+    const mix = (word: number) => {
+      hash = Math.imul(hash ^ word, 0x01000193);
+      hash ^= hash >>> 15;
+    };
+    const pending: object[] = [];
+    const visit = (value: unknown) => {
+      if (Object(value) !== value) {
+        const text = typeof value + String(value);
+        for (let i = 0; i < text.length; i++) mix(text.charCodeAt(i));
+        return;
+      }
+      if (!this.#ids.has(value as object)) this.#ids.set(value as object, this.#nextId++);
+      mix(this.#ids.get(value as object)!);
+      if (!seen.has(value)) pending.push(value as object);
+      seen.add(value);
+    };
     try {
-      return name in globals && get() === globals[name] ? [] : (get(), [get]);
+      visit(read());
     } catch {
-      return [];
+      // Declared in a scope that the getter cannot see, or not initialised.
     }
-  });
-  const trace = () => {
-    const added = Object.keys(globals).filter((key) => !builtIns.has(key));
-    try {
-      return traceOf([...own.map((get) => get()), ...added.map((key) => globals[key])]);
-    } catch {
-      // A proxy or a detached buffer.
-      return [];
+    for (let object = pending.pop(); object !== undefined; object = pending.pop()) {
+      try {
+        const bytes = bytesOf(object);
+        if (bytes === undefined) for (const child of childrenOf(object)) visit(child);
+        else for (let i = 0; i < bytes.length; i++) mix(bytes[i]!);
+      } catch {
+        // A revoked proxy or a detached buffer.
+      }
     }
-  };
-  const before = trace();
-  return () => {
-    const now = trace();
-    return now.length !== before.length || now.some((value, i) => !Object.is(value, before[i]));
-  };
+    return hash;
+  }
+}
+
+function bytesOf(value: object): Uint8Array | undefined {
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  return value instanceof ArrayBuffer ? new Uint8Array(value) : undefined;
+}
+
+/** Runs no getter of the app's. */
+function childrenOf(value: object): Iterable<unknown> {
+  if (value instanceof Map) return [...(value as Map<unknown, unknown>).keys(), ...value.values()];
+  if (value instanceof Set || Array.isArray(value)) return value as Iterable<unknown>;
+  if (value instanceof Date) return [value.getTime()];
+  // `lastIndex` is not data.
+  if (value instanceof RegExp) return [];
+  if (value instanceof WebAssembly.Instance) return [value.exports];
+  if (value instanceof WebAssembly.Memory) return [value.buffer];
+  return Reflect.ownKeys(value).flatMap((key): unknown[] => [key, Object.getOwnPropertyDescriptor(value, key)?.value]);
 }

@@ -105,6 +105,7 @@ function Found({ app, info }: { app: App; info: AppInfo }) {
         </div>
       </div>
       {info.problem === '' ? null : <Notice tone="dusk">{info.problem}</Notice>}
+      {mine && info.warning !== '' ? <Notice tone="dusk">{info.warning}</Notice> : null}
       {info.here || (mine && info.problem !== '') ? <NobodyFree /> : null}
       <div className="app-columns">
         {page === 'sql' ? (

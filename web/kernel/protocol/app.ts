@@ -174,11 +174,13 @@ export interface Moment {
 /** The name of the error with which a sandbox asks for a new call to be undone. */
 export const unsaveableStateError = 'UnsaveableStateError';
 
-/**
- * Whether calls have changed the variables of a JavaScript app's module. 'changed-only': they have, and its state is empty. 'custom': it exports
- * `save`, which may cover them.
- */
-export const variablesSchema = v.picklist(['unchanged', 'changed', 'changed-only', 'custom']);
+export const variableNameCharsMax = 40;
+
+/** Whether calls have changed a JavaScript app's variables outside `state`. 'custom': it exports `save`, which may cover them. */
+export const variablesSchema = v.union([
+  v.strictObject({ kind: v.picklist(['unchanged', 'custom']) }),
+  v.strictObject({ kind: v.literal('changed'), name: text(variableNameCharsMax) }),
+]);
 export type Variables = v.InferOutput<typeof variablesSchema>;
 
 /** One item of an app's sandbox, as an encoded value. */

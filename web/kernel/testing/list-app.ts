@@ -67,7 +67,7 @@ function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: A
   return async (item) => {
     if (item.kind === 'inherit' && code === 'choosy') throw new Error('That is not my kind of list.');
     if (item.kind === 'restore' && code === 'unsaveable') throw new Error('That is no list.');
-    if (item.kind === 'variables') return count === 0 ? 'unchanged' : list.length === 0 ? 'changed-only' : 'changed';
+    if (item.kind === 'variables') return count === 0 ? { kind: 'unchanged' } : { kind: 'changed', name: '`count`' };
     if (item.kind === 'save' && list.includes('spoil')) throw new Error('The state contains a function.');
     if (item.kind === 'save' || item.kind === 'retire') return list;
     if (item.kind !== 'call') return void (list = item.state === null ? [] : (decodeValue(item.state) as unknown[]));

@@ -211,6 +211,7 @@ const app: PropertiesOf<AppInfo> = {
   callers: list(text(), 'The names of those who are invited.'),
   here: flag('False: a gateway keeps no apps.'),
   problem: text('Why it does not answer; empty if all is well.'),
+  warning: text('What its owner should know although it answers; empty if nothing.'),
 };
 
 export const schemas = {

@@ -28,6 +28,7 @@ const app: AppInfo = {
   owner: id,
   ended: false,
   asleep: false,
+  warning: '',
   members: ['p'],
   replicas: 3,
   runtime: 'js',

@@ -21,6 +21,8 @@ export const appsMax = 256;
 export const whyCharsMax = 300;
 const why = text(whyCharsMax);
 
+export const warningPrefix = 'Warning: ';
+
 /** How its members stand, as the primary says. Of two, that of the later history, term and entry counts. */
 export const standingSchema = v.strictObject({
   term: natural,
@@ -31,7 +33,7 @@ export const standingSchema = v.strictObject({
   state: v.nullable(objectIdSchema),
   /** Nobody has called for a while: it has no sandbox until somebody does. */
   asleep: v.boolean(),
-  /** Why it cannot answer, or cannot be saved. */
+  /** Why it cannot answer, or cannot be saved. After `warningPrefix`: a warning, for which older tabs accept no field. */
   problem: v.optional(why),
 });
 export type Standing = v.InferOutput<typeof standingSchema>;
@@ -69,6 +71,14 @@ const logStatusSchema = v.strictObject({
   state: v.nullable(objectIdSchema),
 });
 export type LogStatus = v.InferOutput<typeof logStatusSchema>;
+
+export const forksMax = 16;
+const historyPositionSchema = v.strictObject({ history: natural, ...positionSchema.entries });
+export type HistoryPosition = v.InferOutput<typeof historyPositionSchema>;
+
+/** Of one history. `forks`: up to where it includes earlier ones. `ahead`: the earlier ones known to have further calls. */
+export const lineageSchema = v.strictObject({ forks: listOf(historyPositionSchema, forksMax), ahead: listOf(natural, forksMax) });
+export type Lineage = v.InferOutput<typeof lineageSchema>;
 
 const id = hashSchema;
 const named = v.strictObject({ app: id });
@@ -168,6 +178,11 @@ export const appsContract = contract({
         v.strictObject({ log: v.nullable(logStatusSchema), legacy: v.boolean() }),
       ),
     },
+    forks: {
+      get: operation('member', v.strictObject({ app: id, history: natural }), lineageSchema),
+      /** To the primary, from a tab whose log a restart has fenced off. */
+      update: operation('member', v.strictObject({ app: id, lastCall: historyPositionSchema }), empty),
+    },
     /** From the primary: no snapshot refers to this state any more. */
     states: { delete: operation('member', v.strictObject({ app: id, state: objectIdSchema }), empty) },
   },
@@ -185,6 +200,8 @@ export const appsContract = contract({
           answered: natural,
           /** Why it cannot answer, as far as this tab can tell; '' if it can. */
           problem: why,
+          /** What its owner should know although it answers; '' if nothing. */
+          warning: why,
         }),
         appsMax,
       ),

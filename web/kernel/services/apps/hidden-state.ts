@@ -15,7 +15,8 @@ const retainedCpuMsMax = 10_000;
 
 const advice = 'Read the data out, and upgrade to code that keeps it in `state`';
 const hiddenState = `It behaves differently after a restore, so it keeps data in variables outside \`state\`. ${advice}: it takes no more calls once its log is full.`;
-export const emptyStateWarning = `Its calls change variables outside \`state\`, which last only until its log is too long. ${advice}, unless it is only a cache.`;
+const variablesWarning = (name: string) =>
+  `Calls change ${name}, which is not part of \`state\` and will be reset. Move it into \`state\`, unless it is only a cache.`;
 
 /** The log that a snapshot replaces. */
 export interface Replaced {
@@ -41,17 +42,23 @@ const cpuMsOf = (log: Replaced) => callsIn(log).reduce((sum, { metered }) => sum
 
 /** Variables that have changed may be a cache, or data that no call has read yet. So the log is worth keeping while that costs little. */
 export const isWorthRetaining = (variables: Variables, log: Replaced): boolean =>
-  (variables === 'changed' || variables === 'changed-only') && cpuMsOf(log) <= retainedCpuMsMax;
+  variables.kind === 'changed' && cpuMsOf(log) <= retainedCpuMsMax;
 
 export class HiddenStateCheck {
   /** The version of the app that is known to have hidden state. */
   #failed: number | undefined;
   #passed: number | undefined;
+  #warning = { version: 0, text: '' };
 
   constructor(
     private readonly trials: Trials,
     private readonly hash: (bytes: Uint8Array | null) => Promise<string>,
   ) {}
+
+  /** It stays after the variable has been reset, until the app is upgraded. */
+  warningFor({ manifest: { version = 1 } }: KnownApp): string {
+    return this.#warning.version === version ? this.#warning.text : '';
+  }
 
   /** Another leader may find what this one has not, and keep the log for it. */
   forgetPass(): void {
@@ -61,9 +68,10 @@ export class HiddenStateCheck {
   /** @throws Error if the log is needed, or the check was aborted */
   async run(captured: Captured, log: Replaced): Promise<void> {
     const { runtime, version = 1 } = captured.app.manifest;
+    if (captured.variables.kind === 'changed') this.#warning = { version, text: variablesWarning(captured.variables.name) };
     // A compiled program is saved with all its memory.
     if (runtime !== 'js' || callsIn(log).length === 0) return;
-    const isSuspect = this.#passed !== version || captured.variables.startsWith('changed');
+    const isSuspect = this.#passed !== version || captured.variables.kind === 'changed';
     const isCheap = cpuMsOf(log) <= routineMax.cpuMs && (captured.saved.state?.length ?? 0) <= routineMax.stateBytes;
     if (this.#failed !== version && (isSuspect || isCheap)) {
       const throwIfAborted = this.trials.guard();
@@ -89,7 +97,7 @@ export class HiddenStateCheck {
         await prepare(trial);
         const seen = await this.#answers(trial, calls);
         // What an app's own `save` gives may depend on how its memory is laid out.
-        return variables === 'custom' ? seen : [...seen, await this.hash((await trial.save()).state)];
+        return variables.kind === 'custom' ? seen : [...seen, await this.hash((await trial.save()).state)];
       });
     };
     const restored = () => observe((trial) => trial.restore(saved));

@@ -133,7 +133,7 @@ export class Instance {
 
   async variables(): Promise<Variables> {
     const parsed = parse(variablesSchema, decodeValue(await this.#stage.ask({ kind: 'variables' })));
-    return parsed.success ? parsed.output : 'custom';
+    return parsed.success ? parsed.output : { kind: 'custom' };
   }
 
   async #state(item: AppItem): Promise<Uint8Array | null> {

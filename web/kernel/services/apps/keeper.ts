@@ -4,9 +4,10 @@ import { equalBytes } from '../../lib/bytes.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/wire-codec.ts';
-import { appsContract, whyCharsMax, type Condition, type Standing } from '../../protocol/contracts/apps.ts';
+import { appsContract, warningPrefix, whyCharsMax, type Condition, type Standing } from '../../protocol/contracts/apps.ts';
 import { Addresses } from './addresses.ts';
 import { DivergenceCheck } from './divergence.ts';
+import type { Forks } from './forks.ts';
 import type { InstanceNeeds } from './instance.ts';
 import { isCertified, isSameIdentity, membersOf, type KnownApp } from './known.ts';
 import { labelOf, noRoom, type AppLog, type LogLabel, type LogStore } from './log-store.ts';
@@ -32,6 +33,7 @@ export interface KeeperNeeds extends InstanceNeeds {
   readonly context: AppsContext;
   readonly registry: Registry;
   readonly store: LogStore;
+  readonly forks: Forks;
   storeNodes(): readonly PeerId[];
   /** Why this tab's person does not let the app run now; undefined if they do. */
   hindrance(app: KnownApp): 'busy' | 'leaving' | 'store' | undefined;
@@ -141,7 +143,7 @@ export class Keeper {
       this.#diskProblem ??
       broken ??
       (this.#hasRoom ? undefined : outOfRoom) ??
-      (saves.problem || this.#divergence.problem || saves.warning || exhausted)
+      (saves.problem || this.#divergence.problem || exhausted)
     ).slice(0, whyCharsMax);
   }
 
@@ -285,9 +287,11 @@ export class Keeper {
   }
 
   #announce(): void {
-    const { app, problem, needs } = this;
+    const { app, needs } = this;
     const { raft, asleep } = this.replica;
     if (!raft.isSettled || app.signed.history.number !== this.label.history) return;
+    const warning = `${needs.forks.warning(app.id, this.label.history)} ${this.replica.warning}`.trim();
+    const problem = this.problem || (warning && (warningPrefix + warning).slice(0, whyCharsMax));
     const standing: Standing = {
       term: raft.term,
       index: raft.last.index,

@@ -3,23 +3,27 @@
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { successorOf, type AppId } from '../../protocol/app.ts';
-import { appsMax, type LogStatus } from '../../protocol/contracts/apps.ts';
+import { appsContract, appsMax, type HistoryPosition, type LogStatus } from '../../protocol/contracts/apps.ts';
 import { Keeper, type KeeperNeeds } from './keeper.ts';
-import { hasEnded, type KnownApp } from './known.ts';
+import { hasEnded, membersOf, type KnownApp } from './known.ts';
 import { LogQuota } from './log-quota.ts';
-import { labelOf, LogStore, type AppLog, type LogLabel } from './log-store.ts';
+import { labelOf, LogStore, type AppLog, type LogHeader, type LogLabel } from './log-store.ts';
 import type { OperatorRules } from './operator-rules.ts';
 
 /** How many apps one tab keeps for others and for its own person. A store node runs none of them. */
 const keptMax = { tab: 8, storeNode: 64 };
 /** With the fenced ones. */
 const logsPerAppMax = 16;
+const forkSyncEveryMs = 10_000;
 
 export class Keepers {
   readonly running = new Map<AppId, Keeper>();
   readonly #store: LogStore;
   /** Apps that this tab has said it would keep. */
   readonly #promised = new Set<AppId>();
+  /** Of fenced logs, which never change. */
+  readonly #lastCalls = new WeakMap<LogHeader, HistoryPosition | null>();
+  #forkSyncAt = 0;
   #isOpen = false;
   #isClosed = false;
 
@@ -35,6 +39,7 @@ export class Keepers {
   /** A second tab leaves the logs to the tab that speaks for the store. */
   async open(): Promise<void> {
     this.#isClosed = false;
+    await this.needs.forks.load();
     const isOpen = this.needs.platform.profileRole !== 'second' && (await this.#store.open()).ok;
     this.#isOpen = isOpen && !this.#isClosed;
   }
@@ -109,6 +114,32 @@ export class Keepers {
       else if (app !== undefined && mayResume(header, app)) void this.#resume(header);
     }
     this.#store.quota.look(this.#store.usedBytes, this.running.size > 0);
+    if (this.needs.platform.clock.now() >= this.#forkSyncAt) this.#syncForks();
+  }
+
+  #syncForks(): void {
+    const { forks, platform } = this.needs;
+    this.#forkSyncAt = platform.clock.now() + forkSyncEveryMs;
+    forks.retain((id) => this.running.has(id) || this.#store.logsOf(id).length > 0);
+    for (const [id, { label, primary, replica }] of this.running)
+      if (label.history > 1 && primary !== undefined && !replica.raft.leads) void forks.copyFrom(primary, id, label.history);
+    for (const header of this.#store.headers.values()) if (this.#isFenced(header)) void this.#reportFenced(header);
+  }
+
+  async #reportFenced(header: LogHeader): Promise<void> {
+    const { context, registry } = this.needs;
+    if (!this.#lastCalls.has(header)) {
+      const read = await this.#store.read(header);
+      if (read.ok) this.#lastCalls.set(header, read.value ? lastCallIn(read.value) : null);
+    }
+    const [lastCall, known] = [this.#lastCalls.get(header), registry.get(header.app)];
+    if (!lastCall || known === undefined || hasEnded(known)) return;
+    await registry.refresh(known);
+    const app = registry.get(known.id) ?? known;
+    // A restart from a snapshot includes a log that has no calls after it.
+    const isIncluded = header.snapshot.state === app.signed.history.state && lastCall.index === header.snapshot.index;
+    const [primary] = membersOf(app);
+    if (!isIncluded && primary !== undefined) context.tell(appsContract, 'forks', 'update', { app: app.id, lastCall }, primary);
   }
 
   #hasPlaceFor(id: AppId): boolean {
@@ -136,6 +167,7 @@ export class Keepers {
     const [member, term] = [successorOf(log), log.term + 1];
     const after = snapshot.index + log.entries.length;
     const forced = { term, votedFor: member, joining: false, snapshot, after, entries: [{ term, body: null, members: [member] }] };
+    this.needs.forks.begin(app.id, history, { history: log.history, index: after, term: (log.entries.at(-1) ?? snapshot).term });
     const written = await this.#store.write({ ...labelOf(log), member, history }, forced, () => this.needs.registry.record(app));
     if (written.ok) this.look();
   }
@@ -157,6 +189,13 @@ export class Keepers {
     this.running.delete(id);
     this.changed();
   }
+}
+
+/** Calls before the snapshot count as made at its position. */
+function lastCallIn({ history, snapshot, entries }: AppLog & LogLabel): HistoryPosition | null {
+  const at = entries.findLastIndex(({ body }) => body?.kind === 'calls');
+  if (at >= 0) return { history, index: snapshot.index + 1 + at, term: entries[at]!.term };
+  return snapshot.index === 0 ? null : { history, index: snapshot.index, term: snapshot.term };
 }
 
 /** Whether the owner has restarted the app from this log. */

@@ -17,7 +17,7 @@ import {
   type Revision,
   type SignedApp,
 } from '../../protocol/app.ts';
-import type { Standing, ToldApp } from '../../protocol/contracts/apps.ts';
+import { warningPrefix, type Standing, type ToldApp } from '../../protocol/contracts/apps.ts';
 
 export interface KnownApp {
   readonly id: AppId;
@@ -42,6 +42,9 @@ export const hasEnded = ({ signed }: KnownApp): boolean => signed.history.member
 /** False if tabs of an older release may keep it: they hold no certificates. A revision cannot change this. */
 export const isCertified = ({ manifest }: KnownApp): boolean => manifest.nonce.startsWith(certifiedNoncePrefix);
 export const toldOf = ({ signed, standing, revision }: KnownApp): ToldApp => ({ app: signed, standing, ...(revision && { revision }) });
+
+export const warningOf = ({ standing }: KnownApp): string =>
+  standing?.problem?.startsWith(warningPrefix) ? standing.problem.slice(warningPrefix.length) : '';
 
 /** Checks what somebody says an owner has signed. @throws FaultError */
 export async function opened(

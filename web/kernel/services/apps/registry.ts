@@ -11,7 +11,7 @@ import type { Member } from '../../protocol/contracts/membership.ts';
 import type { Call, ServiceContext } from '../../service.ts';
 import type { WriteOp } from '../../platform.ts';
 import { Certificates } from './certificates.ts';
-import { hasEnded, isCertified, isLater, isMember, membersOf, opened, revisionOf, toldOf, type KnownApp } from './known.ts';
+import { hasEnded, isCertified, isLater, isMember, membersOf, opened, revisionOf, toldOf, warningOf, type KnownApp } from './known.ts';
 import { LegacyApps } from './legacy.ts';
 import { AppLocator, askedPerGroup } from './locator.ts';
 
@@ -109,7 +109,8 @@ export class Registry {
   problemOf(app: KnownApp): string {
     const members = membersOf(app);
     const reached = members.filter((peer) => this.isAlive(peer));
-    return hasEnded(app) || reached.length * 2 > members.length ? (app.standing?.problem ?? '') : noMajority;
+    if (!hasEnded(app) && reached.length * 2 <= members.length) return noMajority;
+    return warningOf(app) === '' ? (app.standing?.problem ?? '') : '';
   }
 
   /** Tells those who have just come, or come back. Answers whether anybody has come or gone. */

@@ -11,7 +11,7 @@ import { lengthOf } from '../../lib/pieces.ts';
 import type { Calls, CallsTurn, Moment, Revision, Turn } from '../../protocol/app.ts';
 import type { UsageLine } from '../../protocol/usage.ts';
 import { whyNotAllowed } from './access.ts';
-import { capture, emptyStateWarning, HiddenStateCheck, isWorthRetaining, type Replaced } from './hidden-state.ts';
+import { capture, HiddenStateCheck, isWorthRetaining, type Replaced } from './hidden-state.ts';
 import { Instance, runsAlike, type Answers } from './instance.ts';
 import { manifestIn, revisionOf, type KnownApp } from './known.ts';
 import { uncommittedBytesMax } from './log-quota.ts';
@@ -140,6 +140,10 @@ export class Replica {
   /** Why the app does not run here; undefined if it does. */
   get broken(): string | undefined {
     return this.#failures.count >= failuresMax ? this.#failures.why : undefined;
+  }
+
+  get warning(): string {
+    return this.#hiddenState.warningFor(this.needs.app());
   }
 
   /** While the person does not let work run here, the copy only keeps the log. The sandbox is dead when this returns. */
@@ -434,7 +438,7 @@ export class Replica {
       // New settings need a new sandbox, which gets only the state.
       if (next.version === manifest.version && !runsAlike(manifest, next)) {
         const captured = await capture(instance);
-        if (captured.variables.startsWith('changed')) await this.#hiddenState.run(captured, this.#logUpTo(this.#applied));
+        if (captured.variables.kind === 'changed') await this.#hiddenState.run(captured, this.#logUpTo(this.#applied));
       }
       if (!isRepeat) await this.#adopt(instance, revision);
       if (this.#instance === instance) this.#whenCommitted(() => reply(true));
@@ -468,7 +472,7 @@ export class Replica {
         if (this.#instance !== instance) return undefined;
         await this.#hiddenState.run(captured, log);
         if (this.saves.mayPostpone && this.needs.hasRoom() && isWorthRetaining(variables, log) && !(await diverges))
-          return { postponed: true, warning: variables === 'changed-only' ? emptyStateWarning : '' };
+          return { postponed: true };
         const object = await this.#snapshots.store(app, { ...saved, usage }, hash, raft);
         if (this.#instance !== instance) return undefined;
         await this.#snapshots.verify(app, object, saved);

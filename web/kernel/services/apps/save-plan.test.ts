@@ -8,7 +8,7 @@ const turnOf = (mebibytes: number) => ({ kind: 'calls', calls: { calls: [{ lengt
 test('a postponed snapshot lets the app sleep, and is due at once before the log can fill', () => {
   const plan = new SavePlan(new VirtualClock());
   plan.committed(turnOf(5));
-  plan.begin()({ postponed: true, warning: '' });
+  plan.begin()({ postponed: true });
   expect([plan.isPending, plan.isDue(false)]).toEqual([false, false]);
   plan.committed(turnOf(20));
   expect([plan.isPending, plan.isDue(false), plan.mayPostpone]).toEqual([true, false, true]);

@@ -15,13 +15,11 @@ const entryBytes = 1_024;
 /** Saving takes at most a tenth of the time. */
 const restFactor = 9;
 
-export type SaveOutcome = { readonly failure: string } | { readonly postponed: true; readonly warning: string };
+export type SaveOutcome = { readonly failure: string } | { readonly postponed: true };
 
 export class SavePlan {
   /** Why the last try failed; '' if it did not. */
   problem = '';
-  /** What may be lost when a postponed snapshot is taken after all. */
-  warning = '';
   #isPostponed = false;
   #bytes = 0;
   #dueAt = Infinity;
@@ -56,7 +54,7 @@ export class SavePlan {
 
   /** The log has been cut, and these turns are left. */
   cut(left: readonly (Turn | null)[]): void {
-    [this.#bytes, this.#dueAt, this.problem, this.warning, this.#isPostponed] = [0, Infinity, '', '', false];
+    [this.#bytes, this.#dueAt, this.problem, this.#isPostponed] = [0, Infinity, '', false];
     for (const turn of left) this.committed(turn);
   }
 
@@ -69,7 +67,7 @@ export class SavePlan {
       this.problem = outcome && 'failure' in outcome ? `The app's state cannot be saved. ${outcome.failure}` : '';
       this.#notBefore = now + Math.max(restFactor * (now - beganAt), outcome === undefined ? 1_000 : saveAfterMs);
       if (outcome === undefined || 'failure' in outcome) return;
-      [this.#isPostponed, this.warning] = [true, outcome.warning];
+      this.#isPostponed = true;
       if (this.#bytes === bytes) this.#dueAt = Infinity;
     };
   }

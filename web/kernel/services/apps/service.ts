@@ -18,9 +18,10 @@ import { WithBuffers, type Call, type ServiceFactory } from '../../service.ts';
 import { findStoreNodes } from '../../store-nodes.ts';
 import { batchBytesMax, Caller } from './caller.ts';
 import { Cores } from './cores.ts';
+import { Forks } from './forks.ts';
 import type { Keeper, KeeperNeeds } from './keeper.ts';
 import { Keepers } from './keepers.ts';
-import { hasEnded, membersOf, opened, replacedState, revised, toldOf, type KnownApp } from './known.ts';
+import { hasEnded, isCertified, membersOf, opened, replacedState, revised, toldOf, warningOf, type KnownApp } from './known.ts';
 import { AppObjects } from './objects.ts';
 import { OperatorRules } from './operator-rules.ts';
 import { Owner } from './owner.ts';
@@ -62,6 +63,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
 
   const cores = new Cores(context);
   const objects = new AppObjects(context);
+  const forks = new Forks(context);
   const onLearned = (app: KnownApp, before: KnownApp | undefined) => {
     const { history } = app.signed;
     if (history.number !== before?.signed.history.number) {
@@ -98,6 +100,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         here: kept.has(app.id),
         answered: kept.get(app.id)?.replica.answeredHere ?? 0,
         problem: rules.whyNotCalled(app) ?? registry.problemOf(app),
+        warning: warningOf(app),
       })),
     });
   };
@@ -123,7 +126,11 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     }
     return stores.peers;
   };
-  const keepers: Keepers = new Keepers({ context, platform, registry, objects, cores, whyDenied, hindrance, storeNodes }, rules, changed);
+  const keepers: Keepers = new Keepers(
+    { context, platform, registry, objects, forks, cores, whyDenied, hindrance, storeNodes },
+    rules,
+    changed,
+  );
   const kept = keepers.running;
 
   /** A store with a log gives up a snapshot only on the word of the leader that it follows. What an earlier history needs stays. */
@@ -254,6 +261,15 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         },
         replace: ({ app, index }, call) => {
           keptForPrimary(app, call).replica.markDiverged(index);
+          return {};
+        },
+      },
+      forks: {
+        get: ({ app, history }) => forks.get(app, history),
+        update: async ({ app: id, lastCall }, { from }) => {
+          const keeper = kept.get(id);
+          if (keeper !== undefined && (!isCertified(keeper.app) || (await registry.certificates.verify(keeper.app, from))))
+            forks.compare(id, keeper.label.history, lastCall);
           return {};
         },
       },
