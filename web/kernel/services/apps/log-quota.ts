@@ -22,8 +22,9 @@ export class LogQuota {
     private readonly clock: Clock,
   ) {}
 
-  /** Whether there is room for another log. */
+  /** Whether there is room for another log. The room stays reserved for a while, so that the log can begin. */
   async hasRoom(usedBytes: number): Promise<boolean> {
+    this.#refreshAt = this.clock.now() + refreshMs;
     await this.#reserve(usedBytes, usedBytes + 2 * headroomBytes);
     this.isFull = usedBytes + headroomBytes > this.#reservedBytes;
     return !this.isFull;
