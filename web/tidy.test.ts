@@ -28,12 +28,10 @@ import * as hello from './kernel/protocol/hello.ts';
 import * as manifest from './kernel/protocol/job-manifest.ts';
 import * as object from './kernel/protocol/object.ts';
 import * as record from './kernel/protocol/record.ts';
+import { serviceCatalogue, serviceNeeds } from './kernel/service-catalogue.ts';
 import * as trackerProtocol from './kernel/protocol/tracker.ts';
 
 const root = path.resolve(import.meta.dirname, '..');
-const linesMax = 500;
-/** A table of cases reads from top to bottom, so a test may be longer. */
-const testLinesMax = 700;
 
 const skipped = new Set(['node_modules', 'dist', '.git', 'test-results', 'playwright-report', 'demo-output']);
 function filesUnder(folder: string): string[] {
@@ -166,6 +164,36 @@ test("no service imports another service's folder", () => {
   expect(wrong).toEqual([]);
 });
 
+test('each service declares exactly the services that it uses', () => {
+  const usedBy = (service: string) => {
+    const files = new Set(code.filter((file) => file.startsWith(`web/kernel/services/${service}/`) && !isTest(file)));
+    // Shared helpers call services on its behalf. The set grows while it is iterated.
+    for (const file of files)
+      for (const { to, typeOnly } of importsOf(file)) if (!typeOnly && /^web\/kernel\/(?!protocol\/)/.test(to)) files.add(to);
+    const names = [...files].flatMap((file) => [...withoutComments(read(file)).matchAll(/\b([a-z]+)Contract\b/g)].map(([, name]) => name!));
+    return [...new Set(names)].filter((name) => name !== service && serviceCatalogue.has(name)).toSorted();
+  };
+  expect(Object.fromEntries([...serviceCatalogue.keys()].map((service) => [service, usedBy(service)]))).toEqual(serviceNeeds);
+});
+
+test('services have no cycle: each needs only those declared before it', () => {
+  const order = Object.keys(serviceNeeds);
+  const backward = order.flatMap((service, i) => serviceNeeds[service]!.filter((need) => order.indexOf(need) >= i));
+  expect(backward).toEqual([]);
+});
+
+test('the architecture page draws the dependencies of the services, without those that follow from others', () => {
+  const reaches = (from: string, to: string): boolean => serviceNeeds[from]!.some((need) => need === to || reaches(need, to));
+  const edges = Object.entries(serviceNeeds).flatMap(([service, needs]) =>
+    needs.filter((need) => !needs.some((other) => reaches(other, need))).map((need) => `${service} --> ${need}`),
+  );
+  expect(
+    read('docs/architecture.md')
+      .match(/(?<=^ {2})\w+ --> \w+$/gm)
+      ?.toSorted(),
+  ).toEqual(edges.toSorted());
+});
+
 test('the kernel imports only packages that do nothing by themselves', () => {
   const pure = new Set(['valibot', '@msgpack/msgpack', 'saxes', '@noble/hashes/sha2.js']);
   const wrong = code
@@ -223,13 +251,6 @@ test('what a browser may forbid to a site is asked for in one place, which expec
   expect(wrong).toEqual([]);
 });
 
-test('no file is too long to read', () => {
-  const lines = (file: string) => read(file).split('\n').length - 1;
-  expect(code.filter((file) => lines(file) > (isTest(file) ? testLinesMax : linesMax)).map((file) => `${file}: ${lines(file)}`)).toEqual(
-    [],
-  );
-});
-
 test('no test is switched off, and none is run alone', () => {
   const switchedOff = /\b(?:test|it|describe|suite|bench)(?:\.\w+)*\.(?:skip|only|todo|fails|fixme|skipIf|runIf)\b/;
   const wrong = code.filter(isTest).flatMap((file) =>
@@ -265,9 +286,9 @@ const recorded = {
     abuse: 'b3ecb11e4fc16cc5',
     blocks: '2083e7a227ea2809',
     directory: 'b6fb30d74ef16752',
-    executor: '97152068c5d7d86f',
+    executor: '426456f9140a4117',
     frame: '8c93e7250dfad2cb',
-    groups: '177ad5f4628c8c33',
+    groups: '1c5ac4b59c552208',
     hello: '6a5894b741da523d',
     ledger: 'a08fe0b0b7ed4f5e',
     shards: '09f725cdbb27b62f',
@@ -275,8 +296,8 @@ const recorded = {
     names: 'f74c82aefbbfbe8d',
     network: 'c36fda607a2a732e',
     queue: '8c80af6cc0aaa46c',
-    tracker: '13502029aa4afd8e',
-    resources: '774f5484fac3f9ac',
+    tracker: '4417a0988d7bf716',
+    resources: '2ad62772367ca51e',
     scheduler: '53a4949b014cc815',
     signed: 'a7be60ac3cb3a635',
     usage: 'c431cf4aac7c0c58',

@@ -167,12 +167,15 @@ test('a member with a forged list is asked once, not again and again', async () 
   expect(state()!.refused).toHaveLength(1);
 });
 
+const manifestOf = async ({ kernel }: TestPeer, job: string) =>
+  unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(({ id }) => id === job)!.manifest;
+
 test('who reports a job never runs it again, and the report reaches the operator, later where the server is away', async () => {
   const { group, desk, submitter, donors, job } = await working('report');
   const donor = donors[0]!;
   const { bus, self } = donor.kernel;
   desk.away = true;
-  const report = { job, reason: 'mines' as const, words: 'It looks for coins.', submitter: true };
+  const report = { job, manifest: await manifestOf(donor, job), reason: 'mines' as const, words: 'It looks for coins.', submitter: true };
   const first = unwrap(await group.clock.finish(bus.ask(abuseContract, 'reports', 'create', report))).body;
   expect(first).toEqual({ sent: false, why: 'The server is away.' });
   const { limits } = unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body;
@@ -206,7 +209,13 @@ test('a site without an operator takes no reports and no lists, and the job is n
   const { bus } = peers[1]!.kernel;
   const state = deniedAt(peers[1]!);
   const reply = await group.clock.finish(
-    bus.ask(abuseContract, 'reports', 'create', { job, reason: 'other', words: '', submitter: false }),
+    bus.ask(abuseContract, 'reports', 'create', {
+      job,
+      manifest: await manifestOf(peers[0]!, job),
+      reason: 'other',
+      words: '',
+      submitter: false,
+    }),
   );
   expect(reply).toMatchObject({ ok: false, fault: { code: 'refused' } });
   expect(unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body.limits.never).toEqual([job]);

@@ -27,8 +27,26 @@ export type ServiceCatalogue = ReadonlyMap<string, AnyServiceFactory>;
 export const unlisted: readonly string[] = ['names', 'apps', 'usage', 'tracker', 'shards'];
 /** An older boot document may still name these, which is ignored. */
 export const retired: readonly string[] = ['lending'];
-/** Started before all others, which call them as they start. */
+/** Started before all others: it must be listening when `membership` connects to the server. */
 export const startedFirst: readonly string[] = ['tracker'];
+
+/** The services that each one calls or subscribes to. A service reports to those below it, so there is no cycle. */
+export const serviceNeeds: Readonly<Record<string, readonly string[]>> = {
+  membership: [],
+  groups: ['membership'],
+  resources: ['membership'],
+  tracker: ['groups', 'membership'],
+  names: ['groups', 'membership'],
+  abuse: ['groups', 'membership', 'resources'],
+  blocks: ['abuse', 'groups', 'membership', 'resources', 'tracker'],
+  ledger: ['abuse', 'blocks', 'groups', 'membership', 'tracker'],
+  queue: ['blocks', 'groups', 'ledger', 'membership', 'tracker'],
+  executor: ['blocks', 'ledger', 'resources'],
+  apps: ['abuse', 'blocks', 'executor', 'groups', 'membership', 'resources', 'tracker'],
+  usage: ['apps', 'blocks', 'ledger', 'membership', 'tracker'],
+  scheduler: ['blocks', 'executor', 'groups', 'ledger', 'membership', 'queue', 'resources', 'tracker', 'usage'],
+  shards: ['blocks', 'groups', 'ledger', 'membership', 'queue', 'scheduler', 'tracker'],
+};
 
 export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFactory>([
   ['tracker', trackerService],

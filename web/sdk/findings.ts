@@ -1,6 +1,7 @@
 // job.findings() and app.findings(): what stands out, in words.
 import type { JobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
+import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 import type { Bus } from '../kernel/service.ts';
 import { valueOf } from './errors.ts';
@@ -43,10 +44,18 @@ export async function findingsOfApp(bus: Bus, app: string): Promise<Finding[]> {
 }
 
 export async function findingsOf(bus: Bus, job: JobId, ended: boolean): Promise<Finding[]> {
-  const reply = await bus.ask(usageContract, 'findings', 'query', { job }, { timeoutMs: 60_000 });
+  const runs = ended ? [] : await runsOf(bus, job);
+  const reply = await bus.ask(usageContract, 'findings', 'query', { job, runs }, { timeoutMs: 60_000 });
   const { findings } = valueOf(reply, 'The parts of the job could not be compared').body;
   return largestFirst(
     findings.map((finding) => ({ ...finding, ongoing: finding.ongoing && !ended })),
     'items',
+  );
+}
+
+async function runsOf(bus: Bus, job: JobId) {
+  const reply = await bus.ask(schedulerContract, 'standings', 'query', { job });
+  return (reply.ok ? reply.value.body.members : []).flatMap(({ identity, standing }) =>
+    (standing?.runs ?? []).filter(({ phase }) => phase === 'running').map(({ range, finished }) => ({ donor: identity, range, finished })),
   );
 }

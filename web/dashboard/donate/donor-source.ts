@@ -1,5 +1,6 @@
 // What the donor's page asks the kernel beyond the public API: limits by themselves, a pause, and what this machine did.
 import { abuseContract } from '../../kernel/protocol/contracts/abuse.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { schedulerContract, type Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
@@ -52,7 +53,11 @@ export function donorSource(bus: () => Bus): DonorSource {
       return answer.value.body.receipts;
     },
     async report(job, words) {
-      const answer = await bus().ask(abuseContract, 'reports', 'create', { job, ...words }, { timeoutMs: reportTimeoutMs });
+      const known = await bus().ask(ledgerContract, 'jobs', 'query', {});
+      if (!known.ok) throw new Error(known.fault.message);
+      const manifest = known.value.body.jobs.find(({ id }) => id === job)?.manifest;
+      if (manifest === undefined) throw new Error('This tab no longer knows that job.');
+      const answer = await bus().ask(abuseContract, 'reports', 'create', { job, manifest, ...words }, { timeoutMs: reportTimeoutMs });
       if (!answer.ok) throw new Error(answer.fault.message);
       return answer.value.body.why;
     },

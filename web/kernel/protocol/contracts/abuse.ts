@@ -4,7 +4,7 @@ import { accessListSchema } from '../access-list.ts';
 import { codePolicySchema } from '../code-policy.ts';
 import { contract, operation } from '../contract.ts';
 import { denyEntriesMax } from '../../limits.ts';
-import { denyEntrySchema, reportReasonSchema, reportWordsMax, signedDenyListSchema } from '../deny-list.ts';
+import { denyEntrySchema, reportReasonSchema, reportSchema, reportWordsMax, signedDenyListSchema } from '../deny-list.ts';
 import { amount, empty, identityIdSchema, jobIdSchema, listOf, natural, peerIdSchema, positive, text } from '../schemas.ts';
 
 /** A list that was refused. */
@@ -55,12 +55,17 @@ export const abuseContract = contract({
     reports: {
       /**
        * Never runs the job here again (with `submitter`, nothing else of theirs either), and reports it to the operator, now or as soon as
-       * the server can be reached. `sent` is false while the report waits, and `why` says why. Faults: 'not-found' if the job is not known
-       * here, 'refused' if the site takes no reports.
+       * the server can be reached. `sent` is false while the report waits, and `why` says why. Faults: 'refused' if the site takes no reports.
        */
       create: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, reason: reportReasonSchema, words: text(reportWordsMax), submitter: v.boolean() }),
+        v.strictObject({
+          job: jobIdSchema,
+          manifest: v.pick(reportSchema, ['name', 'submitter', 'codeHash']),
+          reason: reportReasonSchema,
+          words: text(reportWordsMax),
+          submitter: v.boolean(),
+        }),
         v.strictObject({ sent: v.boolean(), why: text(300) }),
       ),
     },

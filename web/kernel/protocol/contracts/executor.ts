@@ -238,11 +238,6 @@ export const executorContract = contract({
   },
   publishes: {
     running: v.strictObject({ running: listOf(runningSchema, 256) }),
-    /**
-     * How much of the processor a worker got between two items, by its own measure: the time that passed, and how much of it went to
-     * others.
-     */
-    probe: v.strictObject({ ranMs: amount, lostMs: amount, gaps: natural }),
     logs: v.strictObject({ job: jobIdSchema, index: natural, text: text(4_000) }),
   },
 });

@@ -133,6 +133,8 @@ export type GroupsView = v.InferOutput<typeof groupsViewSchema>;
 export const groupsContract = contract({
   name: 'groups',
   resources: {
+    /** From the queue: how many parts wait in this group. */
+    backlog: { replace: operation('local', v.strictObject({ waiting: natural }), empty) },
     bridges: {
       /**
        * From a bridge to a member of another group. Faults: 'conflict' if both are in the same group, 'overloaded' if it has enough

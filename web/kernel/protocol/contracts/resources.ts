@@ -112,6 +112,10 @@ export const resourceStateSchema = v.strictObject({
 });
 export type ResourceState = v.InferOutput<typeof resourceStateSchema>;
 
+/** `claimed` also counts parts that wait or fetch their input. */
+const workerCountsSchema = v.strictObject({ claimed: natural, running: natural, stopping: natural });
+export type WorkerCounts = v.InferOutput<typeof workerCountsSchema>;
+
 export const resourcesContract = contract({
   name: 'resources',
   resources: {
@@ -121,6 +125,16 @@ export const resourcesContract = contract({
     pause: { replace: operation('local', v.strictObject({ ms: v.pipe(amount, v.maxValue(pauseMsMax)) }), resourceStateSchema) },
     /** The person's own job goes on whoever uses the machine, until it has ended or this is set to null. Remembered in the store. */
     anyway: { replace: operation('local', v.strictObject({ job: v.nullable(jobIdSchema) }), resourceStateSchema) },
+    /** From the services that use the machine. Each sends only its own fields. */
+    activity: {
+      update: operation(
+        'local',
+        v.partial(v.strictObject({ workers: workerCountsSchema, itemsPerSecond: amount, storedBytes: natural })),
+        empty,
+      ),
+    },
+    /** From the executor: how much time a worker has lost to other programs. */
+    probes: { insert: operation('local', v.strictObject({ ranMs: amount, lostMs: amount, gaps: natural }), empty) },
     consent: {
       /** Starts or stops donating. Remembered in the store. `finish`: stops as soon as the parts that are running have ended. */
       replace: operation('local', v.strictObject({ donating: v.boolean(), finish: v.optional(v.boolean()) }), resourceStateSchema),

@@ -18,11 +18,15 @@ export type GroupDemand = v.InferOutput<typeof groupDemandSchema>;
 
 export const statusJobsMax = 50;
 
-/** A group as one of its members sees it. `done` covers a whole job only at its `home`. */
+/** `done` covers the whole job only at its `home`. */
+const runningJobSchema = v.object({ id: jobIdSchema, name: text(1_000), items: natural, done: natural, home: v.boolean() });
+export type RunningJob = v.InferOutput<typeof runningJobSchema>;
+
+/** A group as one of its members sees it. */
 const groupStatusSchema = v.object({
   group: groupIdSchema,
   members: listOf(memberSchema, groupMembersMax),
-  jobs: listOf(v.object({ id: jobIdSchema, name: text(1_000), items: natural, done: natural, home: v.boolean() }), statusJobsMax),
+  jobs: listOf(runningJobSchema, statusJobsMax),
 });
 export type GroupStatus = v.InferOutput<typeof groupStatusSchema>;
 
@@ -64,6 +68,8 @@ export const trackerContract = contract({
     /** Every group of the network; null while offline. */
     census: { get: operation('local', empty, v.strictObject({ census: v.nullable(censusSchema) })) },
     /** The members and running jobs of the group of the tab that is asked. */
+    /** From the ledger: the jobs that this group works on. */
+    jobs: { replace: operation('local', v.strictObject({ jobs: v.array(runningJobSchema) }), empty) },
     status: { get: operation('member', empty, groupStatusSchema) },
   },
   publishes: {

@@ -54,6 +54,8 @@ const contributionsSchema = v.strictObject({
 });
 export type Contributions = v.InferOutput<typeof contributionsSchema>;
 
+const observedRunSchema = v.strictObject({ donor: identityIdSchema, range: rangeSchema, finished: natural });
+
 export const usageContract = contract({
   name: 'usage',
   resources: {
@@ -88,7 +90,12 @@ export const usageContract = contract({
     /** The ledger's `teams query`, and the gifts in bundles. */
     teams: { query: operation('local', empty, v.strictObject({ gifts: v.array(teamGiftSchema) })) },
     findings: {
-      query: operation('local', ofJob, v.strictObject({ findings: v.array(findingSchema) })),
+      /** `runs`: what the members are computing now, to find the overdue ones. */
+      query: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, runs: v.array(observedRunSchema) }),
+        v.strictObject({ findings: v.array(findingSchema) }),
+      ),
       /** Of an app: its items are calls, and its donors the keepers who answered them. */
       get: operation('local', v.strictObject({ app: hashSchema }), v.strictObject({ findings: v.array(findingSchema) })),
     },

@@ -7,7 +7,6 @@ import { denyListFetchEveryMs } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
 import { abuseContract, type DeniedState } from '../../protocol/contracts/abuse.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { neverMax, resourcesContract } from '../../protocol/contracts/resources.ts';
 import { reportStatement, type Report, type SignedDenyList } from '../../protocol/deny-list.ts';
@@ -98,10 +97,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
       policy: codePolicy.handlers,
       lists: { update: () => fetchLists().then(() => ({})) },
       reports: {
-        create: async ({ job, reason, words, submitter: theirs }) => {
-          const { jobs } = unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body;
-          const manifest = jobs.find(({ id }) => id === job)?.manifest;
-          if (manifest === undefined) throw new FaultError('not-found', 'That job is not known here any more.');
+        create: async ({ job, manifest, reason, words, submitter: theirs }) => {
           const { submitter, name, codeHash } = manifest;
           if (submitter === context.self.identity) throw new FaultError('refused', 'This job is your own.');
           await never(context, theirs ? [job, submitter] : [job]);

@@ -75,8 +75,10 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     cancelUsage ??= clock.after(250, () => {
       cancelUsage = undefined;
       const { waiting, running: at, doneBytes, bytesPerSecond } = repair.status();
+      const usage = store.usage();
+      context.tell(resourcesContract, 'activity', 'update', { storedBytes: usage.usedBytes }, self.peer);
       context.publish('usage', {
-        ...store.usage(),
+        ...usage,
         ...(refusal !== '' && { problem: refusal }),
         durable: ownStore !== null,
         repair: { waiting, running: at, doneBytes, bytesPerSecond },

@@ -47,7 +47,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       platform.sandbox,
       clock,
       () => pace,
-      (reading) => context.publish('probe', reading),
+      (reading) => context.tell(resourcesContract, 'probes', 'insert', reading, context.self.peer),
     );
   const [pool, comparators] = [newPool(), newPool()];
   const source = new Source(context);
@@ -74,7 +74,11 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     publishing?.();
     publishing = undefined;
     publishedAt = clock.now();
-    context.publish('running', { running: [...entries.values()].map(({ run }) => run.running()) });
+    const runs = [...entries.values()].map(({ run }) => run.running());
+    const count = (phase: string) => runs.filter((run) => run.phase === phase).length;
+    context.publish('running', { running: runs });
+    const workers = { claimed: runs.length, running: count('running'), stopping: count('stopping') };
+    context.tell(resourcesContract, 'activity', 'update', { workers }, context.self.peer);
   };
   const changed = (atOnce: boolean) => {
     if (atOnce) return publish();

@@ -19,7 +19,6 @@ import {
 } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
 import { networkContract, type LinkInfo } from '../../protocol/contracts/network.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
 import type { PublicationOf } from '../../protocol/contract.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { AnswersFor } from './answers-for.ts';
@@ -370,6 +369,12 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   return {
     contract: groupsContract,
     handlers: {
+      backlog: {
+        replace: ({ waiting }) => {
+          waitingFunctions = waiting;
+          return {};
+        },
+      },
       bridges: {
         query: (theirs, call) => {
           if (!running) throw new FaultError('refused', 'This tab is leaving.');
@@ -416,7 +421,6 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
           book.links(new Set(links.keys()));
           changed();
         }),
-        context.watch(queueContract, 'changed', ({ waiting }) => (waitingFunctions = waiting)),
       );
       cancelIdle = clock.after(idleLookEveryMs, closeIdle);
       tick();

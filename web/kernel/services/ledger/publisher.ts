@@ -4,6 +4,7 @@ import type { JobId } from '../../lib/ids.ts';
 import { jobsPublishEveryMs } from '../../limits.ts';
 import type { Cancel, Platform } from '../../platform.ts';
 import type { JobSummary, ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { trackerContract, type RunningJob } from '../../protocol/contracts/tracker.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { Book } from './book.ts';
@@ -29,7 +30,7 @@ export class Publisher {
 
   constructor(
     private readonly platform: Platform,
-    private readonly publish: ServiceContext<typeof ledgerContract>['publish'],
+    private readonly context: ServiceContext<typeof ledgerContract>,
     private readonly book: Book,
     /** What depends on this tab and its group. */
     private readonly describe: (log: JobLog) => Partial<JobSummary>,
@@ -43,7 +44,7 @@ export class Publisher {
     const { ended } = log;
     for (let at = 0; at < decided.length || (endedNow && at === 0); at += rangesMax) {
       const ranges = decided.slice(at, at + rangesMax).map(([first, end]): [number, number] => [first, end]);
-      this.publish('decided', { job: log.id, ranges, ended });
+      this.context.publish('decided', { job: log.id, ranges, ended });
     }
     this.#soon(isNew || endedNow ? newsEveryMs(this.book.size) : jobsPublishEveryMs);
   }
@@ -94,10 +95,17 @@ export class Publisher {
       this.#dueMs = Number.POSITIVE_INFINITY;
       this.#lastMs = this.platform.clock.now();
       const jobs = this.jobs();
-      this.publish('jobs', { jobs });
+      this.context.publish('jobs', { jobs });
+      this.context.tell(trackerContract, 'jobs', 'replace', { jobs: jobs.flatMap(asRunning) }, this.context.self.peer);
       if (jobs.some((job) => job.ratePerSecond > 0)) this.#soon(rateEveryMs);
     });
   }
+}
+
+function asRunning({ id, manifest, state, items, committed, failed, away, partial, sharding }: JobSummary): RunningJob[] {
+  const home = !away && !partial;
+  const runsHere = (state === 'queued' || state === 'running') && (home || (sharding?.here ?? 0) > 0);
+  return runsHere ? [{ id, name: manifest.name, items, done: committed + failed, home }] : [];
 }
 
 function summaryOf(log: JobLog, nowMs: number): JobSummary {

@@ -79,7 +79,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const shards: LocalShards = new LocalShards(platform, context, book, roles, (root) => publisher.changed(root, [], false));
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new BundleReader(platform, context);
-  const publisher = new Publisher(platform, (publication, body) => context.publish(publication, body), book, describe);
+  const publisher = new Publisher(platform, context, book, describe);
   const writer = new Writer(platform, self, book, (log, events) =>
     members.spread(
       (peer) => send(peer, log, events),

@@ -5,6 +5,7 @@ import { isHex64, identityId, storeId, type IdentityId, type JobId, type PeerId,
 import { hasEnded } from '../../lib/job-ends.ts';
 import { callTimeoutMs, partsPerSubmitterMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
+import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { isDormant, ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { queueContract, type RecordView } from '../../protocol/contracts/queue.ts';
@@ -150,7 +151,9 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
         const known = jobs.get(id);
         return known === undefined || (!hasEnded(known) && known.state !== 'paused');
       });
-      context.publish('changed', { waiting: claimant.waiting(open) });
+      const backlog = { waiting: claimant.waiting(open) };
+      context.publish('changed', backlog);
+      context.tell(groupsContract, 'backlog', 'replace', backlog, context.self.peer);
     });
   }
 

@@ -1,6 +1,5 @@
 // What this tab tells the group about itself.
-import type { Running } from '../../protocol/contracts/executor.ts';
-import type { ResourceState } from '../../protocol/contracts/resources.ts';
+import type { ResourceState, WorkerCounts } from '../../protocol/contracts/resources.ts';
 import { storeNodeReason, type Offer } from '../../protocol/offer.ts';
 
 export interface OfferFacts {
@@ -13,7 +12,7 @@ export interface OfferFacts {
   readonly keptBytes: number;
   /** 0 if the browser does not say. */
   readonly quotaBytes: number;
-  readonly running: readonly Running[];
+  readonly workers: WorkerCounts;
   readonly itemsPerSecond: number;
   readonly stretchSeconds: number | undefined;
 }
@@ -27,7 +26,7 @@ export function offerOf({
   isStoreNode,
   keptBytes,
   quotaBytes,
-  running,
+  workers,
   itemsPerSecond,
   stretchSeconds,
 }: OfferFacts): Offer {
@@ -41,8 +40,8 @@ export function offerOf({
     machine: { cores: resources.coresOfMachine, memoryMiB },
     sandbox: {
       workersAllowed: resources.workersAllowed,
-      workersRunning: running.filter(({ phase }) => phase === 'running' || phase === 'stopping').length,
-      claimed: running.length,
+      workersRunning: workers.running + workers.stopping,
+      claimed: workers.claimed,
       // Rounded, so that a rate that wavers is not a new offer every second.
       itemsPerSecond: itemsPerSecond < 10 ? Math.round(itemsPerSecond * 10) / 10 : Math.round(itemsPerSecond),
       ...(stretchSeconds === undefined ? {} : { stretchSeconds: rounded(stretchSeconds) }),

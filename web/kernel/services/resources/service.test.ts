@@ -4,8 +4,6 @@ import { groupId, jobId, makePeerId } from '../../lib/ids.ts';
 import { carryOver } from '../../carry-over.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Machine, Platform, Storage } from '../../platform.ts';
-import type { Running } from '../../protocol/contracts/executor.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type MachineSignals, type ResourceState } from '../../protocol/contracts/resources.ts';
 import type { Offer } from '../../protocol/offer.ts';
@@ -24,18 +22,6 @@ interface TabOptions {
   readonly profileRole?: 'speaker' | 'second';
   readonly cores?: number;
 }
-
-const run = (phase: Running['phase']): Running =>
-  ({
-    job: 'a'.repeat(64),
-    record: 'b'.repeat(64),
-    range: [0, 5],
-    finished: 0,
-    items: 5,
-    phase,
-    startedAgoMs: 0,
-    progress: null,
-  }) as never;
 
 function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
   const clock = new VirtualClock();
@@ -105,8 +91,7 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
     const outcome = await clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: consent }));
     return outcome.ok ? 'ok' : outcome.fault.code;
   };
-  const publishAs = (name: string, what: string, body: unknown) =>
-    (dispatcher.contextOf(name) as { publish(name: string, body: unknown): void }).publish(what, body);
+  const report = (activity: object) => bus.tell(resourcesContract, 'activity', 'update', activity, self.peer);
   return {
     clock,
     bus,
@@ -116,9 +101,8 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
     reports,
     platform,
     ask,
-    publishRunning: (running: Running[]) => publishAs('executor', 'running', { running }),
-    publishJobs: (jobs: readonly Pick<JobSummary, 'id' | 'state'>[]) => publishAs('ledger', 'jobs', { jobs }),
-    publishKept: (usedBytes: number) => publishAs('blocks', 'usage', { usedBytes }),
+    reportWorkers: (claimed: number, running: number) => report({ workers: { claimed, running, stopping: 0 } }),
+    reportStored: (storedBytes: number) => report({ storedBytes }),
     input: () => watcher!.input(),
     show: (on: boolean) => {
       visible = on;
@@ -213,7 +197,7 @@ test('hiding the tab lets workers run after a moment, showing it stops them', as
   expect(last().state).toBe('in use');
 });
 
-test('a job that its person wants done anyway goes on until it ends, over a reload, or until they stop', async () => {
+test('"compute anyway" survives a reload, and ends when it is cleared or donating stops', async () => {
   const storage = memoryStorage(seededRandom('anyway'), { durable: true });
   const job = jobId('a'.repeat(64));
   const first = tab({ storage });
@@ -232,10 +216,7 @@ test('a job that its person wants done anyway goes on until it ends, over a relo
   second.input();
   await second.clock.advance(0);
   expect(second.last()).toMatchObject({ workersAllowed: 3, anyway: { job, alone: true } });
-  second.publishJobs([{ id: job, state: 'running' }]);
-  await second.clock.advance(0);
-  expect(second.last().anyway).toEqual({ job, alone: true });
-  second.publishJobs([{ id: job, state: 'done' }]);
+  await second.bus.ask(resourcesContract, 'anyway', 'replace', { job: null });
   await second.clock.advance(0);
   expect(second.last()).toMatchObject({ workersAllowed: 0, anyway: null });
 
@@ -309,7 +290,7 @@ test('the second tab of a profile is off, and refuses to start', async () => {
 });
 
 test('the group is told of a change of state at once, and of running work once a second at most', async () => {
-  const { service, clock, ask, input, offers, publishRunning } = tab();
+  const { service, clock, ask, input, offers, reportWorkers } = tab();
   await service.start();
   await ask(true);
   await clock.advance(2_000);
@@ -322,11 +303,11 @@ test('the group is told of a change of state at once, and of running work once a
   });
   const told = offers.length;
   for (let i = 0; i < 20; i++) {
-    publishRunning(Array.from({ length: 1 + (i % 3) }, () => run(i % 2 === 0 ? 'running' : 'waiting')));
+    reportWorkers(1 + (i % 3), i % 2 === 0 ? 1 + (i % 3) : 0);
     await clock.advance(100);
   }
   expect(offers.length - told).toBeLessThanOrEqual(3);
-  publishRunning([run('running'), run('running'), run('fetching')]);
+  reportWorkers(3, 2);
   await clock.advance(1_000);
   expect(offers.at(-1)!.sandbox).toMatchObject({ workersRunning: 2, claimed: 3 });
   input();
@@ -392,17 +373,17 @@ test('when the system says that nobody was there for a minute, the quiet time ha
 });
 
 test('finishing allows what runs to end, then stops; input ends it at once', async () => {
-  const { service, clock, bus, ask, last, input, publishRunning } = tab();
+  const { service, clock, bus, ask, last, input, reportWorkers } = tab();
   await service.start();
   await ask(true);
   const finish = async () => {
-    publishRunning([run('running')]);
+    reportWorkers(1, 1);
     await clock.advance(0);
     await clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }));
   };
   await finish();
   expect(last()).toMatchObject({ state: 'stopped', finishing: true, workersAllowed: 3, reason: { code: 'finishing' } });
-  publishRunning([]);
+  reportWorkers(0, 0);
   await clock.advance(0);
   expect(last()).toMatchObject({ state: 'off', consent: false });
   await ask(true);
@@ -470,13 +451,13 @@ test('what the site keeps for other networks takes nothing of the space that is 
   const MiB = 1024 * 1024;
   const storage = memoryStorage(seededRandom('two networks'), { durable: true });
   storage.estimate = () => Promise.resolve({ usedBytes: 2_000 * MiB, quotaBytes: 50_000 * MiB });
-  const { service, clock, ask, offers, publishKept } = tab({ storage });
+  const { service, clock, ask, offers, reportStored } = tab({ storage });
   await service.start();
   await ask(true);
-  publishKept(3 * MiB);
+  reportStored(3 * MiB);
   await clock.advance(1_000);
   expect(offers.at(-1)!.storage).toEqual({ keeps: true, usedMiB: 3, allowedMiB: 1_024 });
-  publishKept(1_024 * MiB);
+  reportStored(1_024 * MiB);
   await clock.advance(1_000);
   expect(offers.at(-1)!.storage.keeps).toBe(false);
 });

@@ -3,15 +3,10 @@
 import * as v from 'valibot';
 import { atMost } from '../../lib/at-most.ts';
 import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import type { Cancel } from '../../platform.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { executorContract, type Running } from '../../protocol/contracts/executor.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { pauseMsMax, resourcesContract, type Limits, type ResourceState } from '../../protocol/contracts/resources.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import { pauseMsMax, resourcesContract, type Limits, type ResourceState, type WorkerCounts } from '../../protocol/contracts/resources.ts';
 import type { Offer } from '../../protocol/offer.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
 import { chosenSchema, defined, limitsKey, type Chosen } from './choices.ts';
@@ -50,6 +45,20 @@ class Resources implements Service<typeof resourcesContract> {
     limits: { update: (change) => this.#updateLimits(change) },
     pause: { replace: ({ ms }) => this.#pause(ms) },
     anyway: { replace: ({ job }) => this.#insist(job) },
+    activity: {
+      update: ({ workers, itemsPerSecond = this.#itemsPerSecond, storedBytes = this.#keptBytes }) => {
+        [this.#itemsPerSecond, this.#keptBytes] = [itemsPerSecond, storedBytes];
+        if (workers === undefined) this.#offerSoon();
+        else this.#ran(workers);
+        return {};
+      },
+    },
+    probes: {
+      insert: (reading) => {
+        this.#load.probe(reading);
+        return {};
+      },
+    },
     consent: { replace: ({ donating, finish }) => this.#replaceConsent(donating, finish === true) },
   };
   #started = false;
@@ -70,7 +79,7 @@ class Resources implements Service<typeof resourcesContract> {
   readonly #traffic: TrafficMeter;
   #published: ResourceState | undefined;
   #timer: Cancel | undefined;
-  #running: readonly Running[] = [];
+  #counts: WorkerCounts = { claimed: 0, running: 0, stopping: 0 };
   #itemsPerSecond = 0;
   /** By the whole site, its other networks included. */
   #usedBytes = 0;
@@ -110,17 +119,6 @@ class Resources implements Service<typeof resourcesContract> {
         visible: () => this.#touch('view'),
         signals: () => this.#signalled(),
         slow: (ms) => this.#load.slow(ms),
-      }),
-      this.context.watch(executorContract, 'running', ({ running }) => this.#ran(running)),
-      this.context.watch(executorContract, 'probe', (reading) => this.#load.probe(reading)),
-      this.context.watch(ledgerContract, 'jobs', ({ jobs }) => this.#jobsChanged(jobs)),
-      this.context.watch(blocksContract, 'usage', ({ usedBytes }) => {
-        this.#keptBytes = usedBytes;
-        this.#offerSoon();
-      }),
-      this.context.watch(schedulerContract, 'given', ({ itemsPerSecond }) => {
-        this.#itemsPerSecond = itemsPerSecond;
-        this.#offerSoon();
       }),
     );
     this.#personWasActive = this.#signals().person === 'active';
@@ -180,17 +178,17 @@ class Resources implements Service<typeof resourcesContract> {
     this.#change();
   }
 
-  #ran(running: readonly Running[]): void {
-    this.#running = running;
+  #ran(counts: WorkerCounts): void {
+    this.#counts = counts;
     const now = this.context.platform.clock.now();
     const workers = this.#workers();
     if (workers >= this.#recent.workers || now - this.#recent.atMs > recentMs) this.#recent = { workers, atMs: now };
-    if (this.#finishing && running.length === 0) void this.#replaceConsent(false, false);
+    if (this.#finishing && counts.claimed === 0) void this.#replaceConsent(false, false);
     else this.#offerSoon();
   }
 
   #workers(): number {
-    return this.#running.filter(({ phase }) => phase === 'running').length;
+    return this.#counts.running;
   }
 
   #signals() {
@@ -317,13 +315,6 @@ class Resources implements Service<typeof resourcesContract> {
     return state;
   }
 
-  /** Once the job has ended, the person no longer insists on it. */
-  #jobsChanged(jobs: readonly JobSummary[]): void {
-    if (this.#anyway === null) return;
-    const job = jobs.find(({ id }) => id === this.#anyway);
-    if (job === undefined || hasEnded(job)) void this.#insist(null);
-  }
-
   /** The choice counts at once. If it cannot be stored, the person is asked again next time. */
   async #remember(key: string, value: unknown): Promise<void> {
     const { platform } = this.context;
@@ -342,7 +333,7 @@ class Resources implements Service<typeof resourcesContract> {
       isStoreNode: profileRole === 'store',
       keptBytes: this.#keptBytes,
       quotaBytes: this.#quotaBytes,
-      running: this.#running,
+      workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,
       stretchSeconds: typicalStretch(this.#stretches, this.#memory.started ? clock.now() - (this.#memory.startedAtMs ?? 0) : 0),
     });

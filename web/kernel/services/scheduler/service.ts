@@ -1,6 +1,7 @@
 // Decides what this tab works on next and, while this tab is the steward, keeps the queue filled.
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId } from '../../lib/ids.ts';
+import { hasEnded } from '../../lib/job-ends.ts';
 import type { Cancel } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
@@ -35,6 +36,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
       if (gist === published) return;
       published = gist;
       context.publish('given', now);
+      context.tell(resourcesContract, 'activity', 'update', { itemsPerSecond: now.itemsPerSecond }, context.self.peer);
     });
   };
   const tick = () => {
@@ -47,6 +49,8 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
   const worker = new Worker(context, changed, words);
   const stewardship = new Stewardship(context, words, worker.declines);
   let members: readonly Member[] = [];
+  /** The job that the person computes although they use the machine. */
+  let forcedJob: JobId | undefined;
   let jobsKnown: ReadonlyMap<JobId, JobSummary> = new Map();
   // The person's own choice outranks what a steward, who cannot know it, may have said.
   const allocated = (job: JobId) => (worker.declines(job) ? false : words.allocated(job));
@@ -101,6 +105,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
       tick();
       cancels.push(
         context.watch(resourcesContract, 'state', (state) => {
+          forcedJob = state.anyway?.job;
           stewardship.setWorkers(state.workersAllowed);
           worker.setResources(state);
         }),
@@ -116,6 +121,8 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
           jobsKnown = jobs;
           stewardship.setJobs(jobs);
           worker.setJobs(jobs);
+          const forced = forcedJob && jobs.get(forcedJob);
+          if (forcedJob && (!forced || hasEnded(forced))) void context.ask(resourcesContract, 'anyway', 'replace', { job: null });
           changed();
         }),
         context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {

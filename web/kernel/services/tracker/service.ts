@@ -8,9 +8,8 @@ import { encodeWire } from '../../lib/wire-codec.ts';
 import type { Cancel } from '../../platform.ts';
 import { groupStatsOf } from '../../protocol/census.ts';
 import { contactsMax, groupsContract, type GroupsView, type Neighbour } from '../../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
-import { statusJobsMax, trackerContract, type GroupContacts } from '../../protocol/contracts/tracker.ts';
+import { statusJobsMax, trackerContract, type GroupContacts, type RunningJob } from '../../protocol/contracts/tracker.ts';
 import type { TrackerFrame, TrackerResult } from '../../protocol/tracker.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { storeNodeKey } from '../../store-nodes.ts';
@@ -39,7 +38,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
 
   let view: GroupsView | undefined;
   let members: readonly Member[] = [];
-  let jobs: readonly JobSummary[] = [];
+  let jobs: readonly RunningJob[] = [];
   let demand: string | null = null;
   let subscribed = false;
   let syncedAt = -Infinity;
@@ -74,12 +73,8 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     syncSoon();
   };
 
-  const isHome = ({ away, partial }: JobSummary) => !away && !partial;
-  const runningJobs = () =>
-    jobs.filter((job) => (job.state === 'queued' || job.state === 'running') && (isHome(job) || (job.sharding?.here ?? 0) > 0));
-
   const reportStats = () => {
-    const stats = groupStatsOf(members, runningJobs().filter(isHome).length);
+    const stats = groupStatsOf(members, jobs.filter(({ home }) => home).length);
     const text = JSON.stringify([self.group(), stats]);
     if (session.stats !== text) client.send({ type: 'announce', change: { stats } });
     session.stats = text;
@@ -195,13 +190,17 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
         },
       },
       census: { get: async () => ({ census: (await client.query({ kind: 'census' })).census ?? null }) },
+      jobs: {
+        replace: (request) => {
+          jobs = request.jobs;
+          return {};
+        },
+      },
       status: {
         get: () => ({
           group: self.group(),
           members: [...members],
-          jobs: runningJobs()
-            .slice(0, statusJobsMax)
-            .map((job) => ({ id: job.id, name: job.manifest.name, items: job.items, done: job.committed + job.failed, home: isHome(job) })),
+          jobs: jobs.slice(0, statusJobsMax),
         }),
       },
     },
@@ -211,7 +210,6 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
       subscriptions = [
         context.watch(groupsContract, 'view', onView),
         context.watch(membershipContract, 'view', (next) => (members = next.members)),
-        context.watch(ledgerContract, 'jobs', (next) => (jobs = next.jobs)),
       ];
       directory.tracker?.listen({ state: onState, frame: onFrame });
     },

@@ -1,11 +1,9 @@
 // Gathers what is known of one job's parts: events from the ledger, and readings from the result objects.
 import { convictedBy } from '../../lib/evidence.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import type { Platform } from '../../platform.ts';
 import { ledgerContract, partsPerAnswerMax, type ComputedPart, type DecidedSpan } from '../../protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { measures, type Contributions, type Finding, type Statement } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/job-manifest.ts';
 import type { Bus } from '../../service.ts';
@@ -76,8 +74,8 @@ export class JobUsage {
     return { ...all, unread };
   }
 
-  async findings(until: number): Promise<Finding[]> {
-    const [{ detector, overdue }, runs] = await Promise.all([this.sample(until), this.#runs()]);
+  async findings(until: number, runs: readonly ObservedRun[]): Promise<Finding[]> {
+    const { detector, overdue } = await this.sample(until);
     return [...detector.findings(), ...overdue.observe(runs, this.platform.clock.now())];
   }
 
@@ -88,18 +86,6 @@ export class JobUsage {
     const delivered = await this.shards.takeDeliveredParts((this.platform.clock.now() + until) / 2);
     await this.histories.save(this.job, (await this.#judge(watch, delivered, until)).histories());
     return watch;
-  }
-
-  async #runs(): Promise<ObservedRun[]> {
-    const known = await this.bus.ask(ledgerContract, 'jobs', 'query', {});
-    const job = known.ok ? known.value.body.jobs.find(({ id }) => id === this.job) : undefined;
-    if (job === undefined || hasEnded(job)) return [];
-    const reply = await this.bus.ask(schedulerContract, 'standings', 'query', { job: this.job });
-    return (reply.ok ? reply.value.body.members : []).flatMap(({ identity, standing }) =>
-      (standing?.runs ?? [])
-        .filter(({ phase }) => phase === 'running')
-        .map(({ range, finished }) => ({ donor: identity, range, finished })),
-    );
   }
 
   async slow(): Promise<IdentityId[]> {

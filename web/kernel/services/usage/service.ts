@@ -209,7 +209,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
         },
       },
       findings: {
-        query: async ({ job }) => ({ findings: await usageOf(job).findings(deadline()) }),
+        query: async ({ job, runs }) => ({ findings: await usageOf(job).findings(deadline(), runs) }),
         get: async ({ app }) => {
           if (!apps.some(({ id }) => id === app)) unwrap(await context.ask(appsContract, 'usage', 'get', { app }));
           await Promise.all(apps.filter(({ id }) => id === app).map(updateApp));
