@@ -15,6 +15,10 @@ import { serviceWorker } from './worker/service-worker-plugin.ts';
 
 const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.url));
 
+/** Set by `npm run dev`. */
+const devServer = process.env['LULL_DEV_SERVER'];
+const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engines/packages|[\w-]+\.(json|whl))(/|\?|$)`;
+
 const sources = '{web,worker,signaling,e2e}';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/{dispersal,groups}.test.ts'];
@@ -47,6 +51,7 @@ export default defineConfig({
     recordPackages(),
     thirdPartyNotices(siteNotices),
   ],
+  server: { proxy: devServer === undefined ? {} : { [serverRoutes]: { target: devServer, ws: true } } },
   worker: { format: 'es', plugins: () => [recordPackages()] },
   build: {
     outDir: '../dist/site',
