@@ -1,11 +1,11 @@
-// Node has no sandbox, so the audits of this identity's jobs run in a local donor, which is started once the first one is due.
+// Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when the first audit is due.
 import { auditReason } from '../kernel/lib/audit-reason.ts';
 import type { Net } from '../sdk/remote/net.ts';
 import type { LocalDonors } from './local-donors.ts';
 
 const lookEveryMs = 1_000;
 
-/** Returns a function that stops it. If no donor can be started, the job waits and `onNotice` hears why. */
+/** Returns a function that stops auditing. If no donor can be started, the job waits and `onNotice` receives the reason. */
 export function auditLocally(
   net: Pick<Net, 'jobs' | 'self'>,
   donors: () => Promise<Pick<LocalDonors, 'auditor'>>,
@@ -18,7 +18,9 @@ export function auditLocally(
       if (reason !== auditReason || submitter !== net.self.identity || seen.has(id)) continue;
       seen.add(id);
       audit(id).catch((error: unknown) =>
-        onNotice(`"${name}" is waiting for its audit, which cannot run here. ${error instanceof Error ? error.message : String(error)}`),
+        onNotice(
+          `"${name}" is waiting for an audit that cannot run on this machine. ${error instanceof Error ? error.message : String(error)}`,
+        ),
       );
     }
   }, lookEveryMs);

@@ -1,4 +1,4 @@
-// Decides whether to trust a site whose certificate no authority has signed, such as that of `lull start --lan`.
+// Decides whether to trust a site with a self-signed certificate, such as that of `lull start --lan`.
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ const fingerprintOf = ({ fingerprint256 }: X509Certificate) => normalised(finger
 const normalised = (fingerprint: string) => fingerprint.replaceAll(':', '').toLowerCase();
 
 /**
- * The site's certificate in PEM, if `pinned` is its SHA-256 fingerprint, or if this user's own `lull start --lan` made it.
+ * The site's certificate in PEM, if `pinned` is its SHA-256 fingerprint, or if this user's own `lull start --lan` created it.
  * @throws LullError 'unreachable' otherwise
  */
 export async function trustedCertificate(origin: string, pinned: string | undefined, env: Environment): Promise<string> {
@@ -26,7 +26,7 @@ export async function trustedCertificate(origin: string, pinned: string | undefi
     'unreachable',
     pinned === undefined
       ? `${origin} has a self-signed certificate. To trust it, set LULL_CERTIFICATE to the fingerprint that "lull start --lan" printed.`
-      : `The certificate of ${origin} does not have the fingerprint in LULL_CERTIFICATE.`,
+      : `The certificate of ${origin} does not match the fingerprint in LULL_CERTIFICATE.`,
   );
 }
 

@@ -3,7 +3,7 @@ import type { Port } from '../sdk/remote/port-calls.ts';
 /** A port to a kernel that serves the API (web/embed/host.ts), in this process or in a browser. */
 export interface Channel {
   readonly port: Port;
-  /** Ends the kernel. */
+  /** Stops the kernel. */
   close(): Promise<void>;
 }
 

@@ -14,41 +14,40 @@ import { reduceRunner } from './reduce.ts';
 import { defaultSiteUrl, parseSiteUrl, siteFetch } from './site.ts';
 
 export interface NodeConnectOptions extends ConnectOptions {
-  /** Adds this machine's cores, for this identity's jobs only. They need Chromium. */
+  /** Also compute on this machine's cores, for this identity's jobs only. Requires Chromium. */
   readonly local?: boolean;
-  /** Whether to start a site of its own if none is named and none is running. Default: true. */
+  /** Whether to start an embedded site if no site is specified or running. Default: true. */
   readonly embed?: boolean;
-  /** Hears that a site of its own is started, or that an audit cannot run. Default: a line on standard error. */
+  /** Called when an embedded site starts, or an audit cannot run. Default: prints to standard error. */
   readonly onNotice?: (message: string) => void;
 }
 
 export interface NodeNet extends Omit<Net, 'close'> {
   /** The site runs inside this process, so its jobs end with the connection. */
   readonly embedded: boolean;
-  /** Resolves when the connection has ended, whoever ended it, and all that it started is gone. */
+  /** Resolves when the connection has ended for any reason, and its resources are released. */
   readonly closed: Promise<void>;
-  /** Whether the site can supply this Python package and its dependencies. It downloads them if it has to. */
+  /** Whether the site can supply this Python package and its dependencies. The site downloads them if necessary. */
   hasPythonPackage(name: string): Promise<boolean>;
-  /** The process does not exit by itself before this is called. */
+  /** Closes the connection. The process does not exit until this is called. */
   close(): Promise<void>;
 }
 
 const timeoutMsDefault = 20_000;
 const printNotice = (message: string) => console.error(`lull: ${message}`);
 
-/** Things to close, in the reverse order of their opening. */
+/** Run in reverse order. */
 type Cleanups = (() => Promise<void>)[];
 
 /**
- * Connects to the site at `url`, which may be an invite link. Default: LULL_URL, or http://localhost:8787, or else a private site that
- * computes on this machine's cores. The identity is that of the command line, unless `options.identity` gives another.
- * @throws LullError 'bad-input' for wrong arguments; 'unreachable' if no site answers in time
+ * Connects to the site at `url`, which may be an invite link. Default: LULL_URL, then http://localhost:8787, then an embedded site that computes on this machine's cores. Uses the command line's identity, unless `options.identity` is set.
+ * @throws LullError 'bad-input' for invalid arguments; 'unreachable' if no site responds in time
  */
 export async function connect(url?: string | URL, options?: NodeConnectOptions): Promise<NodeNet> {
   checkOptions(options);
   const { identity, signal, timeoutMs = timeoutMsDefault } = options ?? {};
-  if (!(timeoutMs > 0)) throw badInput('timeoutMs is a number of milliseconds above 0.');
-  if (identity !== undefined && !secretForm.test(identity)) throw badInput('An identity is a secret of 64 hex digits.');
+  if (!(timeoutMs > 0)) throw badInput('timeoutMs must be a positive number of milliseconds.');
+  if (identity !== undefined && !secretForm.test(identity)) throw badInput('identity must be a secret of 64 hex digits.');
   throwIfAborted(signal);
   const cleanups: Cleanups = [];
   let cleaning: Promise<void> | undefined;
@@ -86,7 +85,7 @@ async function open(
     runReduce: reduceRunner(() => net.self.identity),
     beforeStart: (spec) => ensureDonors(spec),
   });
-  const timer = setTimeout(() => end(new LullError('unreachable', `${net.site} joined no network in time.`)), timeoutMs);
+  const timer = setTimeout(() => end(new LullError('unreachable', `Timed out joining the network at ${net.site}.`)), timeoutMs);
   const abort = () => end(new LullError('aborted', 'The connection was cancelled.'));
   signal?.addEventListener('abort', abort, { once: true });
   if (signal?.aborted) abort();
@@ -109,7 +108,7 @@ async function open(
   if (embedded || options.local === true) {
     const { quorumOf } = await import('./local-donors.ts');
     const donors = await localDonors();
-    // On somebody else's site, a check is meant to be made by somebody else.
+    // On a shared site, checked jobs need independent donors, so no extra local ones are started.
     if (embedded) ensureDonors = (spec) => donors.ensure(quorumOf(spec));
     await donors.ensure(1).catch((error: unknown) => {
       net.close();

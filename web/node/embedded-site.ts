@@ -1,4 +1,4 @@
-// A site inside this process, for a user who has none. It listens on loopback, and its network's key keeps other local users out.
+// Starts a site inside this process, for a user who has none. It listens on loopback, and its network key keeps other local users out.
 import { randomBytes } from 'node:crypto';
 import { optionsFromEnvironment } from '../../signaling/environment.ts';
 import { startServer } from '../../signaling/server.ts';

@@ -1,10 +1,10 @@
-// One process for each folder. LMDB's reader table rests on file locks, so unlike a PID file it is right after a crash or a reboot.
+// Locks a folder for one process. LMDB's reader table relies on file locks, so unlike a PID file it is correct after a crash or a reboot.
 import { join } from 'node:path';
 import { open } from 'lmdb';
 
-/** The function that unlocks, or else the id of the process that holds the lock. */
+/** Returns the unlock function, or the id of the process that holds the lock. */
 export function lockFolder(folder: string): { readonly unlock?: () => void; readonly holder?: number } {
-  // A database of its own, because an open reader keeps LMDB from reusing pages.
+  // A separate database, because an open reader keeps LMDB from reusing pages.
   const database = open({ path: join(folder, 'owner.mdb'), overlappingSync: false });
   database.readerCheck();
   const reader = database.useReadTransaction();

@@ -1,4 +1,4 @@
-// Where Lull keeps files on the user's machine.
+// Locates Lull's config, cache and data folders on the user's machine.
 import { createHash } from 'node:crypto';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ export const cacheFolder = (env: Environment): string =>
 export const dataFolder = (env: Environment): string =>
   join(env['XDG_DATA_HOME'] || env['LOCALAPPDATA'] || join(homedir(), '.local', 'share'), 'lull');
 
-/** Each network has a folder of its own, so that a private one's data is never served to another. */
+/** Each network has its own folder, so that a private network's data is never served to another. */
 export function networkName({ origin, networkKey }: SiteAddress): string {
   const network = networkKey === null ? '' : `-${createHash('sha256').update(networkKey).digest('hex').slice(0, 12)}`;
   return new URL(origin).host.replaceAll(/[^\w.]/g, '-') + network;

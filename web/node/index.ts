@@ -1,4 +1,4 @@
-// What `import ... from 'lull'` gives in Node.
+// The entry point of `import ... from 'lull'` in Node.
 export { connect, type NodeConnectOptions, type NodeNet } from './connect.ts';
 export { ItemError, LullError } from '../sdk/errors.ts';
 export type * from '../sdk/public/types.ts';

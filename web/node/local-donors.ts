@@ -1,4 +1,4 @@
-// The user's own cores, as donors that run only this user's jobs.
+// Runs donors on the user's own cores, restricted to this user's jobs.
 import { availableParallelism, totalmem } from 'node:os';
 import type { IdentityId } from '../kernel/lib/ids.ts';
 import { redundancyMax } from '../kernel/limits.ts';
@@ -22,7 +22,7 @@ export class LocalDonors {
     private readonly secret: string,
   ) {}
 
-  /** The first donor takes all cores. Those that a checked job needs in addition share them with it. @throws LullError 'unreachable' */
+  /** The first donor takes all cores. Extra donors for a checked job share them with it. @throws LullError 'unreachable' */
   async ensure(count: number): Promise<void> {
     while (this.#donors.length < count)
       this.#donors.push(
@@ -31,12 +31,12 @@ export class LocalDonors {
     await Promise.all(this.#donors);
   }
 
-  /** Only the submitter's identity can audit, so this donor has it. @throws LullError 'unreachable' */
+  /** Only the submitter's identity can audit, so this donor uses it. @throws LullError 'unreachable' */
   auditor(): Promise<Donor> {
     return (this.#auditor ??= Donor.start(this.address, this.#limits(availableParallelism()), undefined, this.secret));
   }
 
-  /** With `handsOver`, unfinished items first go to other donors. */
+  /** With `handsOver`, unfinished items are first handed over to other donors. */
   async close(handsOver: boolean): Promise<void> {
     const close = async (donor: Donor) => {
       if (handsOver) await donor.handOver(() => undefined).catch(() => undefined);
@@ -46,7 +46,7 @@ export class LocalDonors {
     await Promise.allSettled(all.map((starting) => starting.then(close)));
   }
 
-  /** The user has asked for this work, so the limits that spare a volunteer do not apply. */
+  /** The user requested this work, so the limits that protect a volunteer do not apply. */
   #limits(cores: number): Partial<Limits> {
     return {
       cores,

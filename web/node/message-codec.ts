@@ -1,5 +1,4 @@
-// Structured clone where there is none, or it loses the names of files: over a WebSocket, and between Node's threads.
-// A message is a text, preceded by the bytes of the files in it.
+// Replaces structured clone where it is unavailable (a WebSocket) or loses file names (Node's threads). A message is a text frame, preceded by the bytes of its files.
 import { parse, stringify } from 'devalue';
 import { isFile, isPicture } from '../kernel/lib/files.ts';
 
@@ -11,7 +10,7 @@ type PictureEntry = [data: Uint8ClampedArray<ArrayBuffer>, width: number, height
 const isInstance = (value: unknown): value is object =>
   Object.prototype.toString.call(value) === '[object Object]' && ![null, Object.prototype].includes(Object.getPrototypeOf(value) as object);
 
-/** `write` resolves when the socket can take more. The returned function throws at once for what cannot be sent. */
+/** `write` resolves when the socket can take more. The returned function throws synchronously if a message cannot be serialised. */
 export function messageWriter(write: (frame: string | ArrayBuffer) => Promise<void>, onError: (error: unknown) => void) {
   let queue = Promise.resolve();
   return (message: unknown): void => {

@@ -15,14 +15,14 @@ export async function openChannel(opened: OpenedSite, identity: string, env: Env
     if (peer !== undefined) return peer.openPeerChannel({ ...opened, identity });
     obstacle = 'node-datachannel does not load on this machine';
   }
-  if (env['LULL_DEBUG']) console.error(`lull: ${obstacle}, so a browser is used.`);
+  if (env['LULL_DEBUG']) console.error(`lull: ${obstacle}, so Lull is falling back to a browser.`);
   return (await import('./chromium/browser-channel.ts')).openBrowserChannel(opened.address, identity, obstacle);
 }
 
 async function obstacleTo(opened: OpenedSite, env: Environment): Promise<string | undefined> {
   if (env['LULL_PEER'] === 'browser') return 'LULL_PEER is set';
   if (opened.site.protocol !== protocolVersion) return 'The site runs another version of Lull';
-  // All that a browser adds is TURN over TCP, so without a relay there is nothing to fall back on.
+  // All that a browser adds is TURN over TCP, so without a relay the fallback would not help.
   if (opened.site.hasRelay && !(await answersOverUdp(await iceUrlsOf(opened)))) return 'UDP is blocked';
   return undefined;
 }

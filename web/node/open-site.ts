@@ -1,4 +1,4 @@
-// Makes first contact with a site.
+// Contacts a site and loads its configuration.
 import { loadSite, type Site } from '../adapters/site-config.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { Environment } from './folders.ts';
@@ -29,10 +29,10 @@ export async function openSite(address: SiteAddress, env: Environment, signal?: 
     return openSite({ ...address, certificate: await trustedCertificate(origin, env['LULL_CERTIFICATE'] || undefined, env) }, env, signal);
   }
   if (failure?.code === 'ECONNREFUSED')
-    throw new NoSiteError('unreachable', `No site is running at ${origin}. Name another, or start one with "npx lull start".`);
-  if (failure === undefined) throw new LullError('unreachable', `${origin} answers, but not as a Lull site does.`);
+    throw new NoSiteError('unreachable', `No site is running at ${origin}. Specify another URL, or start a site with "npx lull start".`);
+  if (failure === undefined) throw new LullError('unreachable', `${origin} responded, but is not a Lull site.`);
   throw new LullError(
     'unreachable',
-    `${origin} cannot be reached: ${failure.name === 'AbortError' ? 'it did not answer in time' : failure.message}.`,
+    `${origin} cannot be reached: ${failure.name === 'AbortError' ? 'the request timed out' : failure.message}.`,
   );
 }

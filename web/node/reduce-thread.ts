@@ -1,4 +1,4 @@
-// The entry of the thread that runs a reduce step. It gives the browser's script what a Web Worker has.
+// The entry point of the thread that runs a reduce step. It provides the Web Worker globals that the browser's script expects.
 import { parentPort } from 'node:worker_threads';
 import { reduceWorkerScript } from '../sdk/remote/reduce.ts';
 import { messageReader, messageWriter } from './message-codec.ts';

@@ -1,4 +1,4 @@
-// Runs a reduce step in a worker thread. Nothing confines it there, so only the user's own step is ever run.
+// Runs a reduce step in a worker thread. The thread is not sandboxed, so only the user's own code is ever run.
 import { Worker } from 'node:worker_threads';
 import { badInput, LullError } from '../sdk/errors.ts';
 import { reduceMsMax } from '../sdk/remote/reduce.ts';
@@ -12,14 +12,17 @@ export const reduceRunner =
   (identity: () => string): ReduceRunner =>
   async ({ submitter, args }, code, values, seed) => {
     if (submitter !== identity())
-      throw new LullError('refused', "The reduce step is another identity's code, so it runs only in a browser. Open the job on the site.");
+      throw new LullError(
+        'refused',
+        'The reduce step belongs to another identity, so it can run only in a browser. Open the job on the site.',
+      );
     const worker = new Worker(builtFile('terminal/reduce-thread.js'), { execArgv: [] });
     let timer: NodeJS.Timeout | undefined;
     try {
       return await new Promise((resolve, reject) => {
         const fail = (why: string) => reject(badInput(`The reduce step failed: ${why}`));
         timer = setTimeout(() => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')), reduceMsMax);
-        worker.once('error', (error) => fail(error.message)).once('exit', () => fail('it ended without a result.'));
+        worker.once('error', (error) => fail(error.message)).once('exit', () => fail('its thread exited without a result.'));
         const settle = (answer: Answer) => (answer.ok ? resolve(answer.value) : fail(answer.message));
         worker.on(
           'message',

@@ -1,4 +1,4 @@
-// A site as Node reaches it: its address, the private network, and requests that trust a classroom's self-signed certificate.
+// Parses site addresses and invite links, and makes requests that can trust a self-signed certificate.
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { parseInvite } from '../kernel/lib/invite.ts';
@@ -20,9 +20,9 @@ export interface SiteAddress {
 export function parseSiteUrl(url: string | URL): SiteAddress {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   if (parsed?.protocol !== 'http:' && parsed?.protocol !== 'https:')
-    throw badInput(`"${String(url).slice(0, 200)}" is not the address of a site. It must begin with http:// or https://.`);
+    throw badInput(`"${String(url).slice(0, 200)}" is not a valid site URL. It must start with http:// or https://.`);
   const invite = parseInvite(parsed.hash);
-  if (invite === 'damaged') throw badInput('The invite link is damaged: it does not hold a whole key.');
+  if (invite === 'damaged') throw badInput('The invite link is damaged: its key is incomplete. Copy the full link.');
   return { origin: parsed.origin, networkKey: invite?.key ?? null };
 }
 

@@ -13,7 +13,7 @@ const id = 'a'.repeat(64);
 const folder = await mkdtemp(join(tmpdir(), 'lull-apps-'));
 afterAll(() => rm(folder, { recursive: true }));
 
-/** Against an app that answers each call with itself. */
+/** Runs a command against an app that echoes each call. */
 async function lull(words: string[], input = '') {
   const call = async (value: unknown) => {
     if (value === 'refused' || value === 'unreachable') throw new LullError(value, 'No.');
@@ -38,7 +38,7 @@ async function lull(words: string[], input = '') {
   return { code, ...said };
 }
 
-test('a link names the site, the app and the credential; a private network of that site stays', () => {
+test('a link sets the site, app and credential, and keeps a private network of the same site', () => {
   const link = `https://lull.example/apps/${id}#credential=secret`;
   expect(commandOf(['call', link], {})).toMatchObject({ url: 'https://lull.example', id, credential: 'secret' });
   expect(commandOf(['call', link], { LULL_URL: 'https://lull.example/#invite' })).toMatchObject({ url: 'https://lull.example/#invite' });
@@ -51,21 +51,21 @@ test.each([
   [['apps', 'end', id, '--from-snapshot'], 'lull apps restart'],
   [['host', 'app.py'], 'Python cannot be hosted'],
   [['host', 'absent.mjs'], 'no such file'],
-  [['host', 'absent app.js'], 'no absent.wasm'],
-])('%j is refused with what to do', async (words, message) => {
+  [['host', 'absent app.js'], 'Cannot find absent.wasm'],
+])('%j is rejected with a remedy', async (words, message) => {
   await expect(lull(words)).rejects.toThrow(message);
 });
 
-test('a stream goes on after a refused call, and stops where nobody answers', async () => {
+test('a stream of calls continues after a rejected call, and stops when the app is unreachable', async () => {
   expect(await lull(['call', id], '[1, 2]\nrefused\ntea\n')).toEqual({ code: 1, out: '[1,2]\ntea\n', err: 'lull: line 2: No.\n' });
   expect((await lull(['call', id, '--json', '--lines'], '1\nrefused\n')).out).toBe('"1"\nnull\n');
   await expect(lull(['call', id], '1\nunreachable\n')).rejects.toMatchObject({ code: 'unreachable', message: 'line 2: No.' });
 });
 
-test('an answer cannot steer the terminal', async () => {
+test('control characters in a response do not reach the terminal', async () => {
   expect((await lull(['call', id, 'a\u001B[2Jb'])).out).toBe('a[2Jb\n');
 });
 
-test('a restart passes its options on', async () => {
+test('restart forwards its options', async () => {
   expect((await lull(['apps', 'restart', id, '--from-snapshot', '--history', '2'])).out).toBe('{"fromSnapshot":true,"history":2}\n');
 });

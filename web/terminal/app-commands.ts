@@ -1,4 +1,4 @@
-// Carries out `lull host`, `lull call` and `lull apps`.
+// Implements `lull host`, `lull call` and `lull apps`.
 import { basename } from 'node:path';
 import { descriptorOf, runtimeOfFile } from '../api/runtimes.ts';
 import type { App, Apps } from '../sdk/app-types.ts';
@@ -21,11 +21,11 @@ export function runAppCommand(command: AppCommand, around: Surroundings): Promis
   return withNet(command, around, async (net) => {
     if (command.kind === 'call') return call(net.app(command.id, { credential: command.credential }), command, around);
     await around.stdout.write(await listOrChange(net, command));
-    return exitCodes.fine;
+    return exitCodes.success;
   });
 }
 
-/** Returns what there is to print. */
+/** Returns the text to print. */
 async function listOrChange(net: Apps, { change }: AppsCommand): Promise<string> {
   if (change === undefined) return (await Promise.all((await allApps(net)).map((info) => lineOf(info)))).join('');
   const app = net.app(change.id);
@@ -35,10 +35,10 @@ async function listOrChange(net: Apps, { change }: AppsCommand): Promise<string>
 
 async function host(command: HostCommand, around: Surroundings): Promise<number> {
   const { upgrades } = command;
-  // "qjs app.js" is a command line, unless a file has that very name.
+  // "qjs app.js" is a command line, unless a file has exactly that name.
   const runtime = !command.code.includes(' ') || (await isThere(command.code)) ? runtimeOfFile(command.code) : undefined;
   if (runtime !== undefined && runtime !== 'js')
-    throw new UsageError(`An app is JavaScript or a compiled program; ${descriptorOf(runtime).label} cannot be hosted.`);
+    throw new UsageError(`An app must be JavaScript or a compiled program; ${descriptorOf(runtime).label} cannot be hosted.`);
   const isModule = runtime !== undefined;
   const say = command.quiet ? () => undefined : sayTo(around);
   const files = new GivenFiles();
@@ -61,17 +61,17 @@ async function host(command: HostCommand, around: Surroundings): Promise<number>
       const { version } = upgrades === undefined ? { version: 1 } : await net.app(id).upgrade(code, options);
       await around.stdout.write(`${id}\n`);
       say(`version ${version} is running at ${net.site}/apps/${id}`);
-      return exitCodes.fine;
+      return exitCodes.success;
     });
   } finally {
     await files.close();
   }
 }
 
-/** Goes on after a call that the app refuses, and stops when the app cannot be reached. */
+/** Continues after a call that the app rejects, and stops when the app is unreachable. */
 async function call(app: App, { line, sendsText, printsJson }: CallCommand, { stdin, stdout, stderr }: Surroundings): Promise<number> {
   const isStream = line === undefined;
-  if (isStream && stdin.isTTY === true) stderr.write('lull: each line is a call; Ctrl-D ends.\n');
+  if (isStream && stdin.isTTY === true) stderr.write('lull: enter one call per line; press Ctrl-D to finish.\n');
   const answerTo = async (text: string): Promise<{ text: string; fault?: LullError }> => {
     try {
       const answer = await app.call(sendsText ? text : typedCall(text, app.info!.runtime));
@@ -81,7 +81,7 @@ async function call(app: App, { line, sendsText, printsJson }: CallCommand, { st
       return { text: printsJson ? 'null\n' : '', fault: error };
     }
   };
-  let exitCode: number = exitCodes.fine;
+  let exitCode: number = exitCodes.success;
   let number = 0;
   for await (const lines of isStream ? runsOf(stdin) : [[line]]) {
     if (app.info === undefined) await app.find();
@@ -98,10 +98,10 @@ async function call(app: App, { line, sendsText, printsJson }: CallCommand, { st
   return exitCode;
 }
 
-/** A stranger's app wrote this, and a terminal obeys control characters. */
+/** The app is untrusted, and a terminal executes escape sequences. */
 const harmless = (text: string) => text.replaceAll(/[^\P{Cc}\n\t]/gu, '');
 
-/** Whatever lines have come, without waiting for more. */
+/** Yields the lines that have arrived, without waiting for more. */
 async function* runsOf(stdin: Surroundings['stdin']): AsyncGenerator<readonly string[]> {
   const gathered = new GatheredLines(stdin, true);
   for (;;) {

@@ -21,11 +21,11 @@ test.each([
   [['run', 'tree', '{}', ':::', 'a']],
   [['status', 'abc']],
   [['results', 'f'.repeat(64), '--url', 'mailto:nobody']],
-])('%j makes no sense, and is refused in a sentence', (argv) => {
+])('%j is rejected with a usage error', (argv) => {
   expect(() => commandOf(argv, {})).toThrow(UsageError);
 });
 
-test('a range may begin below zero, and of an address only the site counts', () => {
+test('a range may start below zero, and the path of --url is ignored', () => {
   expect(commandOf(['map', 'job.mjs', '--range=-3..4'], { LULL_URL: 'https://lull.example/jobs' })).toMatchObject({
     input: { range: [-3, 4] },
     url: 'https://lull.example',
@@ -45,7 +45,7 @@ test.each([
   ['host app.mjs --redundancy 5', '--redundancy has no effect on "lull host".'],
   ['map job.mjs --sheet Data', '--sheet has no effect without --table.'],
   ['map job.mjs --range 0..1 --lines', '--lines has no effect with --range or --table.'],
-])('lull %s goes on with a warning', (line, warning) => {
+])('lull %s continues with a warning', (line, warning) => {
   expect(warningsOf(line)).toEqual([warning]);
 });
 

@@ -34,8 +34,8 @@ Run "lull <command> --help" for a command's options and examples.
 
 Exit codes:
   0    success
-  1    items or calls failed, or the job did
-  2    wrong arguments or input
+  1    the job, an item or a call failed
+  2    invalid arguments or input
   3    the site or the browser cannot be reached
   4    standard output cannot be written; the job is kept
   130  Ctrl-C; the job is cancelled
@@ -44,10 +44,10 @@ Exit codes:
 
 const ownFlags = ({ flags }: CommandDefinition<unknown>) => Object.values(flags).flatMap((group) => Object.keys(group));
 
-/** Of every command. Scripts may pass any of them to any command, and before its name. */
+/** The flags of all commands. Scripts may pass any of them to any command, even before its name. */
 const allFlags = new Map(definitions.flatMap(ownFlags).map((flag) => [flagName(flag), flag]));
 
-/** `warn` hears of flags that have no effect. @throws UsageError */
+/** `warn` is called for flags that have no effect. @throws UsageError */
 export function commandOf(
   argv: readonly string[],
   env: Environment,
@@ -65,7 +65,7 @@ export function commandOf(
     .description('Run jobs on the idle browser tabs of a volunteer network.')
     .usage('<command> [options]')
     .version(version)
-    .helpCommand('help [command]', 'Show the help of a command')
+    .helpCommand('help [command]', 'Show help for a command')
     .addHelpText('after', epilogue)
     .configureHelp({ subcommandTerm: (each) => each.name() })
     .configureOutput({ writeOut: (more) => (text += more), writeErr: () => undefined })
@@ -74,7 +74,8 @@ export function commandOf(
   for (const [heading, section] of Object.entries(sections))
     for (const definition of section)
       define(program.commandsGroup(`${heading}:`), definition, (words, given) => {
-        if (lists.length > 0 && definition !== run) throw new UsageError('::: is for "lull run". "lull map" takes files with --files.');
+        if (lists.length > 0 && definition !== run)
+          throw new UsageError('::: works only with "lull run". To pass files to "lull map", use --files.');
         const ignore = (names: readonly string[], why: string) => {
           for (const name of names) if (given.delete(name)) warn(`--${name} has no effect ${why}.`);
         };

@@ -1,4 +1,4 @@
-// Files that bundled code loads at run time, and the stand-ins through which it reads them.
+// Tests the files that bundled code loads at run time, and the shims through which it reads them.
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,7 +13,7 @@ type Files = Readonly<Record<string, string | Uint8Array>>;
 
 const wasmThatGives = (value: number) => assemble(`(module (func (export "get") (result i32) (i32.const ${value})))`);
 
-/** As Emscripten's loaders do, it looks beside the page, and not beside itself. */
+/** Like Emscripten's loaders, this resolves paths against the page rather than its own module. */
 const loader = `module.exports = async (locate = (name) => new URL('.', self.location.href) + name) =>
   (await WebAssembly.instantiateStreaming(fetch(locate('core.wasm')))).instance.exports.get();`;
 
@@ -48,7 +48,7 @@ async function bundle(job: string, files: Files, shared: Files = {}) {
 
 const onePackage = { 'node_modules/one/index.js': loader, 'node_modules/one/core.wasm': wasmThatGives(1) };
 
-test("a package finds its WebAssembly while the job loads, even at a CDN's address; an old donor says that it is", async () => {
+test('a package finds its WebAssembly while the job loads, even at a CDN URL; an outdated donor reports that it is too old', async () => {
   const job = `import one from 'one';
     const values = [await one(), await one((name) => 'https://cdn.invalid/dist/' + name)];
     export default () => values;`;
@@ -57,7 +57,7 @@ test("a package finds its WebAssembly while the job loads, even at a CDN's addre
   expect(await run(true)).toContain('too old for this job');
 });
 
-test('files of one name do not collide, and a computed name finds none of them', async () => {
+test('files with the same name do not collide, and a computed name finds none of them', async () => {
   const files = { ...onePackage, 'node_modules/two/index.js': loader, 'node_modules/two/core.wasm': wasmThatGives(2) };
   const job = `import one from 'one'; import two from 'two';
     const text = async (path) => (await fetch(path)).text();
@@ -83,7 +83,7 @@ test("the user's own files are found by their paths", async () => {
   expect(paths).not.toContain('patients.data');
 });
 
-test('a job that reads its files by itself is sent as it is', async () => {
+test('a job that reads its own files is sent unchanged', async () => {
   const job = "// Reads from a file.\nexport default (n, task) => task.read('core.wasm');";
   expect(await bundle(job, { 'src/core.wasm': '' }, { 'core.wasm': '' })).toMatchObject({ code: job, paths: [] });
 });
@@ -117,7 +117,7 @@ test.each([
   ["fetch('https://example.invalid/data.csv')", 'Jobs have no network: https://example.invalid/data.csv'],
   ["fetch('core.wasm', { method: 'PUT' })", 'PUT requests are not possible'],
   ["new XMLHttpRequest().open('GET', 'a.csv', false)", 'Jobs cannot read a.csv synchronously'],
-])('%s fails with a sentence', async (call, message) => {
+])('%s fails with a clear message', async (call, message) => {
   const { run } = await bundle(`import one from 'one'; export default async () => [await one(), await ${call}];`, onePackage);
   expect(await run()).toContain(message);
 });

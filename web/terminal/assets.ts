@@ -1,18 +1,16 @@
 /// <reference types="vite/client" />
-// Files that bundled code loads at run time: WebAssembly, its data, models, and the scripts of Workers. They travel as shared files, and
-// the code reads them through stand-ins for `fetch` and the like (stand-ins/).
+// Finds the files that bundled code loads at run time: WebAssembly, its data, models, and Worker scripts. They are sent as shared files, and the code reads them through shims for `fetch` and similar APIs (shims/).
 //
-// The user's own files are found by the path that the code gives. Those of packages are found by name alone. If two files claim the same
-// path or name, the strings that name them are rewritten.
+// The user's own files are looked up by path, and those of packages by name alone. If two files have the same path or name, the strings that refer to them are rewritten.
 import { readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Plugin, PluginContext } from 'rolldown';
 import { isOfPackage } from './imports.ts';
 
-/** Where the code believes that it is. */
+/** The value of `import.meta.url` in a job. */
 export const moduleUrl = 'https://job.invalid/job.mjs';
-/** The entry of a bundle with stand-ins. */
+/** The entry point of a bundle with shims. */
 export const entryWithStandIns = '\0lull:entry';
 
 const packageFolder = '.lull/assets/';
@@ -28,17 +26,17 @@ const fileNames =
 
 interface Asset {
   readonly file: string;
-  /** Its path in the job. Of a script: its name. */
+  /** Its path in the job. For a script, only the name matters. */
   path: string;
   /** The text of a Worker's script. */
   readonly script: string | undefined;
 }
 
-/** Bundle once with `plugin` to find the files. If `settle` says so, bundle again from `entryWithStandIns`. */
+/** Bundle once with `plugin` to find the files. If `finalize` returns true, bundle again from `entryWithShims`. */
 export class Assets {
-  /** By file and the path that it asked for. */
+  /** Keyed by file and requested path. */
   readonly #assets = new Map<string, Asset>();
-  /** The user's code asks for a file in a way that works only with the stand-ins. */
+  /** The user's code loads a file in a way that works only with the shims. */
   #isExplicit = false;
   #namesSharedFile = false;
 
@@ -55,7 +53,7 @@ export class Assets {
     );
   }
 
-  /** Whether the bundle loads files. If so, each gets a path of its own. */
+  /** Whether the bundle loads files. If so, each gets a unique path. */
   settle(bundle: string): boolean {
     const code = [bundle, ...[...this.#assets.values()].map(({ script }) => script)].join('\n');
     // Tree shaking may have removed the code that named it.
@@ -63,7 +61,7 @@ export class Assets {
     const paths = Object.keys(this.files);
     const isFetched = (paths.length > 0 || this.#namesSharedFile) && /\bfetch\b/.test(code);
     if (!this.#isExplicit && !isFetched && !paths.some((path) => path.startsWith(packageFolder))) return false;
-    // All rivals are renamed, so that a name which the code computes finds no file rather than the wrong one.
+    // All colliding files are renamed, so that a computed name finds no file rather than the wrong one.
     const all = [...this.#assets.values()].toSorted((a, b) => (a.file < b.file ? -1 : 1));
     for (const [at, asset] of all.filter((one) => this.#collides(one, all)).entries())
       asset.path = asset.path.replace(/(?=\.[^.]+$)/, `.lull${at + 1}`);
@@ -84,7 +82,7 @@ export class Assets {
       async transform(code, id) {
         if (id.startsWith('\0') && !id.startsWith(scriptPrefix)) return undefined;
         const rewritten = await rewrite(this, code, id.replace(scriptPrefix, ''));
-        // Lines stay where they are.
+        // Line numbers do not change, so no source map is needed.
         return rewritten === code ? undefined : { code: rewritten, map: null };
       },
     };
@@ -127,7 +125,7 @@ export class Assets {
     return { code: workerModule(posix.basename(path), script!), moduleType: 'js' };
   }
 
-  /** Records the files that strings of the module name, and gives those strings the names that the files have in the job. */
+  /** Records the files that the module's string literals refer to, and rewrites those literals to the files' names in the job. */
   async #rewrite(context: PluginContext, code: string, module: string): Promise<string> {
     let rewritten = '';
     let done = 0;
@@ -144,7 +142,7 @@ export class Assets {
     return rewritten + code.slice(done);
   }
 
-  /** `isUrl`: as in `new URL(path, import.meta.url)`, where bundlers also take the name of a package. */
+  /** `isUrl`: the path is in `new URL(path, import.meta.url)`, where bundlers also accept a package name. */
   async #named(context: PluginContext, path: string, module: string, isUrl: boolean): Promise<Asset | undefined> {
     const ownPath = posix.normalize(`/${path}`).slice(1);
     const beside = join(dirname(module), path);
@@ -165,13 +163,13 @@ export class Assets {
     if (known !== undefined) return known;
     const asset = { file, path, script };
     this.#assets.set(key, asset);
-    // A script is bundled only in the second pass, but its files must be known before.
+    // A script is bundled only in the second pass, but its files must be found in the first.
     if (script !== undefined) await this.#rewrite(context, script, file);
     return asset;
   }
 }
 
-/** The script's globals that differ from the job's are parameters. So are those of Node, which the bundler would resolve. */
+/** Parameters shadow the globals that differ from the job's, and Node's globals, which the bundler would resolve. */
 const workerModule = (name: string, script: string) => `import { registerScript } from ${JSON.stringify(`${standInPrefix}worker`)};
 registerScript(${JSON.stringify(name)}, (scope) => (function (self, globalThis, postMessage, addEventListener, close, onmessage, require, module, exports) {
 ${script}
@@ -184,7 +182,7 @@ const isFile = (path: string) =>
     () => false,
   );
 
-/** Undefined unless its text can be the body of a function in a module. */
+/** Undefined unless the file's text is a valid function body in strict mode. */
 async function classicScriptIn(file: string): Promise<string | undefined> {
   if (!file.endsWith('.js')) return undefined;
   try {

@@ -1,4 +1,4 @@
-// Tells whether what the build reads has changed. Every command in a checkout waits for this.
+// Hashes the build's inputs, to detect a stale build. Must be fast: every command in a checkout waits for it.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,7 +11,7 @@ const sourceName = /(?<!\.test)\.(?:tsx?|mjs|css|html|py|svg)$|^tsconfig\.json$/
 const skippedFolder = /^(?:\..*|node_modules|__pycache__|testing|tests|sim)$/;
 
 /**
- * A SHA-256 of the paths and contents of the build's inputs. They are only read if a size or a time differs from the last call's.
+ * A SHA-256 of the paths and contents of the build's inputs. They are read only if a size or a timestamp has changed since the last call.
  * @param {string} root
  */
 export function inputsHash(root) {
@@ -57,7 +57,7 @@ function inputsOf(root) {
   return paths.sort();
 }
 
-/** A file may vanish before it is read, in an editor's save for one. @param {string} path */
+/** A file may vanish before it is read, for example while an editor saves it. @param {string} path */
 function bytesOf(path) {
   try {
     return readFileSync(path);

@@ -1,4 +1,4 @@
-// What "lull map job.mjs" sends where the module imports other files and packages.
+// Tests what "lull map job.mjs" sends when the module imports other files and packages.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ let folder: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lull-bundle-'));
   const packages: Readonly<Record<string, string>> = {
-    // As many packages do: Node's own where there is one, and otherwise without.
+    // Like many packages, this uses a Node built-in if available, and works without it.
     careful: 'let hash; try { hash = require("crypto"); } catch {} module.exports = (n) => (hash ? NaN : n + 1);',
     pageful: 'const { drawn } = require("drawing"); exports.draw = drawn;',
     drawing: '\n\nexports.drawn = document.createElement("canvas");',
@@ -39,7 +39,7 @@ async function sent(name: string, text: string) {
   return moduleOf(await write(name, text), text);
 }
 
-/** Runs it as the sandbox would. */
+/** Runs the bundle as the sandbox would. */
 async function defaultOf(code: string) {
   const module = (await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(code)}`)) as {
     default: (item: unknown) => unknown;
@@ -47,23 +47,23 @@ async function defaultOf(code: string) {
   return module.default;
 }
 
-test('a module that imports nothing is sent as it is, byte for byte', async () => {
+test('a module that imports nothing is sent unchanged', async () => {
   const text = '// Nothing to import from anywhere.\nexport default   (n)=>n ;\n';
   expect((await sent('plain.mjs', text)).code).toBe(text);
 });
 
-test('files, packages and TypeScript become one module, and a stack names the places that people wrote', async () => {
+test('files, packages and TypeScript become one module, and stack traces map to the source files', async () => {
   const text = `import next from 'careful';\nimport { half } from './lib/half.js';\ninterface Row { n: number }\nexport default ({ n }: Row) => half(next(n));\n`;
-  const { code, located } = await sent('job.ts', text);
+  const { code, mapStack } = await sent('job.ts', text);
   const run = await defaultOf(code);
   expect(run({ n: 3 })).toBe(2);
   const [line, column] = placeOf(code, 'new RangeError');
-  expect(located(`RangeError: 5 is odd\n    at half (code:${line}:${column})`)).toBe(
+  expect(mapStack(`RangeError: 5 is odd\n    at half (code:${line}:${column})`)).toBe(
     'RangeError: 5 is odd\n    at half (lib/half.ts:2:20)',
   );
 });
 
-/** From 1, as in stacks. */
+/** One-based, as in stack traces. */
 function placeOf(code: string, text: string): [line: number, column: number] {
   const before = code.slice(0, code.indexOf(text)).split('\n');
   return [before.length, before.at(-1)!.length + 1];
@@ -72,27 +72,24 @@ function placeOf(code: string, text: string): [line: number, column: number] {
 test.each([
   [
     `import { readFile } from 'node:fs/promises';`,
-    'job.mjs imports "node:fs/promises", which is a part of Node: jobs run in a Worker of a browser.',
+    'job.mjs imports "node:fs/promises", which is built into Node, but jobs run in a Web Worker.',
   ],
   [
     `import { read } from 'fileful';`,
-    'job.mjs imports "fileful", which needs "fs", which is a part of Node: jobs run in a Worker of a browser.',
+    'job.mjs imports "fileful", which needs "fs", which is built into Node, but jobs run in a Web Worker.',
   ],
   [
     `import native from 'native';`,
-    'job.mjs imports "native", which needs "./fast.node", which is compiled for this machine: jobs run in a Worker of a browser.',
+    'job.mjs imports "native", which needs "./fast.node", which is a native addon, but jobs run in a Web Worker.',
   ],
   [
     `import { draw } from 'pageful';`,
-    'job.mjs imports "pageful", which uses "document" while it loads: jobs run in a Worker of a browser, without page, files and network.',
+    'job.mjs imports "pageful", which uses "document" while loading, but jobs run in a Web Worker with no DOM, file system or network.',
   ],
-  [`import './lib/none.js';`, 'job.mjs imports "./lib/none.js", and there is no such file.'],
+  [`import './lib/none.js';`, 'job.mjs imports "./lib/none.js", which does not exist.'],
   [`import lodash from 'lodahs';`, 'job.mjs imports "lodahs", which is not installed: run "npm install lodahs".'],
-  [
-    `import x from 'https://esm.sh/x';`,
-    'job.mjs imports "https://esm.sh/x", and jobs have no network to fetch it from: install it with npm.',
-  ],
+  [`import x from 'https://esm.sh/x';`, 'job.mjs imports "https://esm.sh/x", but jobs have no network access: install it with npm.'],
   [`import { quarter } from './lib/half.js';`, 'job.mjs:1:10: "quarter" is not exported by "lib/half.ts".'],
-])('%s is refused by name', async (line, message) => {
+])('%s is rejected with an error that names it', async (line, message) => {
   await expect(sent('job.mjs', `${line}\nexport default (n) => n;\n`)).rejects.toThrow(message);
 });

@@ -1,4 +1,4 @@
-// The module that a job runs, in one piece with all that it imports: the sandbox has neither files nor a network to fetch them from.
+// Bundles a job's module with all its imports, because the sandbox has no file system or network to load them from.
 import { realpath } from 'node:fs/promises';
 import { SourceMap } from 'node:module';
 import { basename, dirname, extname, join, relative } from 'node:path';
@@ -12,25 +12,24 @@ import { Imports } from './imports.ts';
 
 export interface Module {
   readonly code: string;
-  /** Files that the code loads at run time: where they are, by their paths in the job. */
+  /** Files that the code loads at run time: their paths on disk, keyed by their paths in the job. */
   readonly assets: Readonly<Record<string, string>>;
-  /** A stack from the sandbox, with the places in the files that people wrote. */
-  located(stack: string): string;
+  /** Maps a stack trace from the sandbox to the user's source files. */
+  mapStack(stack: string): string;
 }
 
-/** As the SDK has it. */
+/** The SDK's limit. */
 const codeBytesMax = 4 * 2 ** 20;
 const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(1);
 const placeInCode = /\bcode:(\d+):(\d+)/g;
 const isTypeScript = (file: string) => /^\.([cm]?ts|[jt]sx)$/.test(extname(file));
 
 /**
- * `text`: what is in `file`. It is sent as it is where it imports nothing. `shared`: the paths of the job's shared files; absent for
- * code that cannot read any.
- * @throws UsageError for what cannot be found, or cannot work in the sandbox
+ * `text` is the content of `file`, and is sent unchanged if it imports nothing. `shared`: the paths of the job's shared files; absent for code that cannot read any.
+ * @throws UsageError for an import that cannot be resolved, or cannot work in the sandbox
  */
 export async function moduleOf(file: string, text: string, shared?: readonly string[]): Promise<Module> {
-  const plain = { code: text, assets: {}, located: (stack: string) => stack.replaceAll(placeInCode, `${basename(file)}:$1:$2`) };
+  const plain = { code: text, assets: {}, mapStack: (stack: string) => stack.replaceAll(placeInCode, `${basename(file)}:$1:$2`) };
   if (!isTypeScript(file) && !/\b(import|from|require|fetch|Worker)\b/.test(text)) return plain;
   const entry = await realpath(file);
   const folder = dirname(entry);
@@ -40,7 +39,7 @@ export async function moduleOf(file: string, text: string, shared?: readonly str
   const first = await bundled(entry, entry, text, plugins);
   const hasAssets = assets?.settle(first.code) === true;
   if (!isTypeScript(file) && imports.areNone && !hasAssets) return plain;
-  // Before the second pass, which meets again what tree shaking removes.
+  // Read before the second pass, which rediscovers the files that tree shaking removed.
   const files = hasAssets ? assets.files : {};
   const { code, map } = hasAssets ? await bundled(entryWithStandIns, entry, text, plugins) : first;
 
@@ -52,20 +51,20 @@ export async function moduleOf(file: string, text: string, shared?: readonly str
   };
   if (Buffer.byteLength(code) > codeBytesMax)
     throw new UsageError(
-      `${basename(file)} has ${mib(Buffer.byteLength(code))} MiB with all it imports, and code may have ${mib(codeBytesMax)}.`,
+      `${basename(file)} is ${mib(Buffer.byteLength(code))} MiB with its imports; the limit is ${mib(codeBytesMax)} MiB.`,
     );
   const thrown = await thrownByLoading(code);
   if (thrown !== undefined && imports.refuses(thrown.message)) throw new UsageError(thrown.message);
-  // Anything else the sandbox may take otherwise than this Node.
+  // Other errors are ignored: the sandbox may behave differently from Node.
   const [, name] = /^(\w+) is not defined$/.exec(thrown?.message ?? '') ?? [];
   if (name !== undefined && !kept.has(name)) {
     const user = imports.userOf(placeOf(thrown!.line, thrown!.column)?.file ?? entry);
-    throw new UsageError(`${user} uses "${name}" while it loads: jobs run in a Worker of a browser, without page, files and network.`);
+    throw new UsageError(`${user} uses "${name}" while loading, but jobs run in a Web Worker with no DOM, file system or network.`);
   }
   return {
     code,
     assets: files,
-    located: (stack) =>
+    mapStack: (stack) =>
       stack.replaceAll(placeInCode, (before, line: string, column: string) => {
         const place = placeOf(Number(line), Number(column));
         return place === undefined ? before : `${relative(folder, place.file)}:${place.line}:${place.column}`;
@@ -74,14 +73,14 @@ export async function moduleOf(file: string, text: string, shared?: readonly str
 }
 
 async function bundled(input: string, entry: string, text: string, plugins: readonly Plugin[]): Promise<OutputChunk> {
-  // Only now: most modules import nothing.
+  // Loaded lazily, because most modules import nothing.
   const { rolldown } = await import('rolldown');
   try {
     const bundle = await rolldown({
       input,
       cwd: dirname(entry),
       platform: 'browser',
-      // Packages expect this of whoever bundles them.
+      // Packages expect bundlers to define these.
       transform: {
         define: {
           'process.env.NODE_ENV': '"production"',

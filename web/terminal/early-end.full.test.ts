@@ -1,4 +1,4 @@
-// Differential test: jobs on whole kernels end at random moments, and every writer must agree with a plain loop over the inputs.
+// Differential test: jobs on real kernels end at random moments, and every writer must agree with a plain loop over the inputs.
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { get, type Server } from 'node:http';
@@ -56,7 +56,7 @@ const local = rows.map(({ n }) => ({ stdout: `of ${n};`, files: {} }));
 const forms = ['json', 'full', 'csv', 'stdout'] as const;
 const linesOf = (text: string) => text.split(/\r?\n/).filter((line) => line !== '' && !line.startsWith('{"code"'));
 
-/** Checks each value against the item that its reader would take it for, and returns those items. */
+/** Checks each value against the item that a reader would attribute it to, and returns those items. */
 function itemsIn(form: string, text: string): number[] {
   const indexOf = (n: unknown) => rows.findIndex((row) => row.n === Number(n));
   if (form === 'stdout') return [...text.matchAll(/of (\d+);/g)].map(([, n]) => indexOf(n));
@@ -150,7 +150,7 @@ test.each(cases)('$ending during lull map --$form', { timeout: 60_000 }, async (
   const committedBefore = job.progress.committed;
   if (ending === 'failure') isFailing = true;
   if (ending === 'cancel') await finish(job.cancel());
-  if (ending === 'SIGINT') signals.abort(exitCodes.calledOff);
+  if (ending === 'SIGINT') signals.abort(exitCodes.interrupted);
   if (ending === 'SIGTERM') signals.abort(exitCodes.terminated);
   const mapped = await finish(mapping);
   expect(mapped.exitCode).toBe(signals.signal.reason ?? exitCodes.failed);

@@ -1,8 +1,8 @@
-// Loads a module as the sandbox will, without what the sandbox lacks: a package that needs a page says so here, not at somebody else's.
+// Loads a module with only the sandbox's globals, so that a package that needs the DOM fails here rather than on a donor.
 import { Worker } from 'node:worker_threads';
 import { kept } from '../../worker/scrub.ts';
 
-/** As long as the sandbox gives code to load. */
+/** The sandbox's time limit for loading code. */
 const loadMsMax = 4_000;
 
 const inWorker = `
@@ -22,14 +22,14 @@ const asUrl = (code: string) => `data:text/javascript,${encodeURIComponent(code)
 
 export interface Thrown {
   readonly message: string;
-  /** Where, in the code. */
+  /** The position in the bundled code. */
   readonly line: number;
   readonly column: number;
 }
 
-/** What the module throws while it loads; undefined where it loads, or takes too long for us to wait. */
+/** The error that the module throws while loading; undefined if it loads or times out. */
 export async function thrownByLoading(code: string): Promise<Thrown | undefined> {
-  // What it prints is not the output of this program.
+  // Captures the module's output, so that it does not mix with the results.
   const worker = new Worker(new URL(asUrl(inWorker)), { stdout: true, stderr: true, workerData: { kept, url: asUrl(code) } });
   const timer = setTimeout(() => void worker.terminate(), loadMsMax);
   const thrown = await new Promise<{ message: string; stack: string } | undefined>((resolve) => {

@@ -1,4 +1,4 @@
-// The files of a job. They are read from disk as they are uploaded, so they may be larger than memory.
+// Opens a job's input files. They are read from disk during the upload, so they may be larger than memory.
 import { createReadStream, openAsBlob } from 'node:fs';
 import { access, constants, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ export class GivenFiles {
   #spooled = 0;
   #spoolFolder: Promise<string> | undefined;
 
-  /** @throws UsageError where it cannot be read */
+  /** @throws UsageError if the file cannot be read */
   async add(path: string): Promise<File> {
     const found = await stat(path).catch((error: unknown) => asUsage(error, path));
     if (found.isDirectory()) throw new UsageError(`${path} cannot be read: it is a folder.`);
@@ -21,7 +21,7 @@ export class GivenFiles {
     return new File([content], basename(path), { type: mediaTypeOf(path) ?? '', lastModified: Math.floor(found.mtimeMs) });
   }
 
-  /** Copies what can be read only once, such as a pipe or a request, to a file that lasts until `close`. */
+  /** Copies a one-shot stream, such as a pipe or a request, to a temporary file that lasts until `close`. */
   async spool(content: AsyncIterable<Uint8Array>): Promise<Blob> {
     const name = String(this.#spooled++);
     const path = join(await this.folder(), name);
@@ -29,7 +29,7 @@ export class GivenFiles {
     return blobOf(path);
   }
 
-  /** For temporary files. It lasts until `close`. */
+  /** A temporary folder that lasts until `close`. */
   folder(): Promise<string> {
     return (this.#spoolFolder ??= mkdtemp(join(tmpdir(), 'lull-files-')));
   }
@@ -48,7 +48,7 @@ async function blobOf(path: string): Promise<Blob> {
   return blob;
 }
 
-/** All files below a folder, or the one. @throws UsageError */
+/** All files under a folder, or the path itself if it is a file. @throws UsageError */
 export async function filesBelow(path: string): Promise<string[]> {
   const found = await stat(path).catch((error: unknown) => asUsage(error, path));
   if (!found.isDirectory()) return [path];
@@ -74,10 +74,10 @@ export const textOf = (file: string): Promise<string> =>
 const whyUnread: Readonly<Record<string, string>> = {
   ENOENT: 'there is no such file',
   EISDIR: 'it is a folder',
-  EACCES: 'it may not be read',
+  EACCES: 'permission denied',
 };
 
-/** What the system says of a file it cannot read, as a sentence. */
+/** Rethrows a read error as a UsageError with a readable message. */
 export function asUsage(error: unknown, file = 'The input'): never {
   if (error instanceof UsageError) throw error;
   if (error instanceof NotTextError) throw new UsageError(`${file}: ${error.message}`);

@@ -1,4 +1,4 @@
-// Who imports what, and what of it the sandbox cannot have.
+// A bundler plugin that tracks imports, and explains those that cannot work in the sandbox.
 import { isBuiltin } from 'node:module';
 import { relative } from 'node:path';
 import type { Plugin } from 'rolldown';
@@ -7,13 +7,13 @@ const stub = '\0lull:missing:';
 export const isOfPackage = (file: string) => /[\\/]node_modules[\\/]/.test(file);
 
 export class Imports {
-  /** By file: who has imported it first, and as what. */
+  /** For each file: its first importer, and the specifier that was used. */
   readonly #importers = new Map<string, { readonly importer: string; readonly source: string }>();
   readonly #refusals = new Set<string>();
 
   constructor(private readonly folder: string) {}
 
-  /** What is missing throws when it is loaded, not before: many packages ask for parts of Node, and do without them. */
+  /** An unavailable import throws only when loaded, because many packages try Node's built-ins and work without them. */
   get plugin(): Plugin {
     const importers = this.#importers;
     const refuse = (source: string, importer: string) => stub + this.#refuse(source, importer);
@@ -26,7 +26,7 @@ export class Imports {
         if (!importers.has(found.id)) importers.set(found.id, { importer, source });
         return found;
       },
-      // As CommonJS, of which any name can be imported.
+      // A CommonJS stub, so that any name can be imported from it.
       load: (id) =>
         id.startsWith(stub) ? `exports.default = null; throw new Error(${JSON.stringify(id.slice(stub.length))});` : undefined,
     };
@@ -36,12 +36,12 @@ export class Imports {
     return this.#importers.size === 0 && this.#refusals.size === 0;
   }
 
-  /** Whether an error of this message is one of ours. */
+  /** Whether `message` comes from the stub of an unavailable import. */
   refuses(message: string): boolean {
     return this.#refusals.has(message);
   }
 
-  /** For people, the beginning of a sentence: their own file, and the package by which it leads to `file`. */
+  /** The subject of an error message: the user's own file, and the package through which it imports `file`. */
   userOf(file: string): string {
     const name = (own: string) => relative(this.folder, own);
     let by = isOfPackage(file) ? this.#importers.get(file) : undefined;
@@ -57,9 +57,9 @@ export class Imports {
 }
 
 function whyNot(source: string): string {
-  if (isBuiltin(source)) return 'which is a part of Node: jobs run in a Worker of a browser.';
-  if (source.endsWith('.node')) return 'which is compiled for this machine: jobs run in a Worker of a browser.';
-  if (/^[a-z]+:/i.test(source)) return 'and jobs have no network to fetch it from: install it with npm.';
-  if (/^[./]/.test(source)) return 'and there is no such file.';
+  if (isBuiltin(source)) return 'which is built into Node, but jobs run in a Web Worker.';
+  if (source.endsWith('.node')) return 'which is a native addon, but jobs run in a Web Worker.';
+  if (/^[a-z]+:/i.test(source)) return 'but jobs have no network access: install it with npm.';
+  if (/^[./]/.test(source)) return 'which does not exist.';
   return `which is not installed: run "npm install ${source}".`;
 }

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { GatheredLines, gatherMs } from './input.ts';
 
-test('lines are gathered as they come, over the seams of chunks, in runs of bounded size', async () => {
+test('collects lines across chunk boundaries into batches of bounded size', async () => {
   const chunks = (...texts: string[]) => Readable.from(texts.map((text) => Buffer.from(text)));
   const never = new Promise<void>(() => undefined);
   const taken = await new GatheredLines(chunks('{"a"', ':1}\r\n\n[2', ']\n"é', '"'), false).take(never);
@@ -23,7 +23,7 @@ test('lines are gathered as they come, over the seams of chunks, in runs of boun
   }
   expect(sizes.reduce((sum, size) => sum + size)).toBe(200_000);
   expect(Math.max(...sizes)).toBeLessThan(80_000);
-  // Appends of a job that takes lines for as long as jobs live: 90 days.
+  // The appends of a job that receives lines for the maximum job lifetime of 90 days.
   let appends = 0;
   for (let elapsed = 0; elapsed < 90 * 86_400_000; elapsed += gatherMs(elapsed)) appends++;
   expect(appends).toBeLessThan(2_000);

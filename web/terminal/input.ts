@@ -1,14 +1,14 @@
-// Lines from a file or a pipe, gathered while something else goes on, and handed out in runs.
+// Reads lines from a file or a pipe in the background, and returns them in batches.
 import { LineReader } from '../text/lines.ts';
 import { UsageError } from './commands/definition.ts';
 
-/** Of one run. What waits beyond that is left in the pipe, so that its writer waits. */
+/** Per batch. Further input stays in the pipe, which blocks its writer. */
 const linesMax = 50_000;
 const charsMax = 8 * 1024 * 1024;
 
 export interface Run {
   readonly lines: readonly string[];
-  /** There are no more. */
+  /** The input has ended. */
   readonly last: boolean;
 }
 
@@ -21,7 +21,7 @@ export class GatheredLines {
   #wake: () => void = () => undefined;
   #room: () => void = () => undefined;
 
-  /** @param isText each line as it is; otherwise each is JSON, and empty ones are passed over */
+  /** @param isText Takes each line literally. Otherwise each line must be JSON, and blank lines are skipped. */
   constructor(
     source: AsyncIterable<Uint8Array>,
     private readonly isText: boolean,
@@ -34,8 +34,8 @@ export class GatheredLines {
   }
 
   /**
-   * What there is when `settled` resolves, but no empty run unless it is the last; sooner where all has come, or as much as a run holds.
-   * @throws UsageError for a line that is no JSON; what the source throws
+   * Returns the buffered lines once `settled` resolves, or earlier if the input ends or the batch is full. Only the last batch can be empty.
+   * @throws UsageError for a line that is not valid JSON; any error of the source
    */
   async take(settled: Promise<void>): Promise<Run> {
     const patience = { over: false };
@@ -77,7 +77,7 @@ export class GatheredLines {
         JSON.parse(line);
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error);
-        throw new UsageError(`Line ${this.#read} is no JSON (${why}). With --lines each line is taken as a text, and --table reads a CSV.`);
+        throw new UsageError(`Line ${this.#read} is not valid JSON (${why}). Use --lines for plain text, or --table for a CSV.`);
       }
     }
     this.#lines.push(line);
@@ -86,7 +86,6 @@ export class GatheredLines {
 }
 
 /**
- * How long to gather before the next run, `elapsedMs` after the first. A job takes 2 000 appends: at one a second and later one each
- * 150th of the time gone by, they last longer than a job may live.
+ * How long to collect lines for the next batch, `elapsedMs` after the first. A job accepts 2 000 appends: at one per second, and later one per 150th of the elapsed time, they outlast a job's maximum lifetime.
  */
 export const gatherMs = (elapsedMs: number): number => Math.max(1_000, elapsedMs / 150);

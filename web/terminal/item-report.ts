@@ -1,4 +1,4 @@
-// What standard error says about individual items: failures, logs, renamed folders and missing results. Each kind is bounded.
+// Reports on individual items on standard error: failures, logs, renamed folders and missing results. Each kind is bounded.
 import { RangeSet } from '../kernel/lib/ranges.ts';
 import type { Failure, ItemLogs, Output } from './reading.ts';
 import type { Program } from './program.ts';
@@ -65,8 +65,7 @@ export class ItemReport {
   finish(job: string | undefined, items: number): boolean {
     const { say } = this.options;
     if (this.#backups > backupsMax) say(`In all, ${this.#backups} existing files were replaced and kept as numbered backups.`);
-    if (this.#hasOmittedLogs)
-      say(`The items wrote more than is shown here: ${job === undefined ? '--full' : `"lull logs ${job}"`} prints it all.`);
+    if (this.#hasOmittedLogs) say(`Some log output was omitted: ${job === undefined ? '--full' : `"lull logs ${job}"`} prints it all.`);
     const gaps = [...this.#received.gaps(0, items)];
     if (gaps.length === 0) return true;
     const listed = gaps.slice(0, gapsMax).map(([first, end]) => (end - first === 1 ? first : `${first}-${end - 1}`));
@@ -86,7 +85,7 @@ export class ItemReport {
   }
 
   #showFailure({ index, message, stack }: Failure): void {
-    const place = this.options.program?.places.innermost(stack);
+    const place = this.options.program?.places.throwSite(stack);
     this.#say(index, place === undefined ? message : `${message} (${place})`);
   }
 

@@ -1,4 +1,4 @@
-// `lull donors`: keeps headless donors open until a signal comes.
+// Implements `lull donors`: runs headless donors until interrupted.
 import { resolve } from 'node:path';
 import { Donor } from '../node/chromium/donor.ts';
 import { networkFolder, networkName } from '../node/folders.ts';
@@ -7,7 +7,7 @@ import { parseSiteUrl } from '../node/site.ts';
 import type { DonorsCommand } from './commands/donors.ts';
 import { calledOff, sayTo, type Surroundings } from './surroundings.ts';
 
-/** @throws LullError if one cannot be started */
+/** @throws LullError if a donor cannot be started */
 export async function keepDonors({ count, limits, url, directory }: DonorsCommand, around: Surroundings): Promise<void> {
   const { env, signal } = around;
   const { address } = await openSite(parseSiteUrl(url), env, signal);
@@ -16,7 +16,7 @@ export async function keepDonors({ count, limits, url, directory }: DonorsComman
     .then(({ lockDonorFolders }) => lockDonorFolders(parent, count))
     .catch((error: Error) => {
       const [why] = error.message.split('\n');
-      sayTo(around)(`Cannot use ${parent}: ${why}. Results that only these donors hold will end with them; see --directory.`);
+      sayTo(around)(`Cannot use ${parent}: ${why}. Results that only these donors hold will be lost when they stop; see --directory.`);
       return undefined;
     });
   const donors: Donor[] = [];
@@ -25,11 +25,11 @@ export async function keepDonors({ count, limits, url, directory }: DonorsComman
       donors.push(await Donor.start(address, limits, locked?.folders[donors.length]));
       console.log(`donor ${donors.length} of ${count}: ${donors.at(-1)!.name}`);
     }
-    if (!signal.aborted) console.log('All are donating. Ctrl-C ends them.');
+    if (!signal.aborted) console.log('All are donating. Press Ctrl-C to stop.');
     await calledOff(signal);
-    if (locked !== undefined) sayTo(around)(`The data that they hold stays in ${parent}, and is served again at their next start.`);
+    if (locked !== undefined) sayTo(around)(`The donors' data stays in ${parent}, and is served again at their next start.`);
   } finally {
-    const onWait = () => console.log('Handing over unfinished work. Another Ctrl-C ends at once.');
+    const onWait = () => console.log('Handing over unfinished work. Press Ctrl-C again to exit immediately.');
     await Promise.allSettled(donors.map((donor) => donor.handOver(onWait)));
     await Promise.allSettled(donors.map((donor) => donor.close()));
     locked?.unlock();

@@ -1,4 +1,4 @@
-// `lull start`: serves a site until a signal comes.
+// Implements `lull start`: serves a site until interrupted.
 import { serve } from '../../signaling/serve.ts';
 import { builtFile } from '../node/built-files.ts';
 import type { ServeCommand } from './commands/site.ts';
@@ -15,5 +15,5 @@ export async function keepSite({ port, lan, store }: ServeCommand, around: Surro
   } finally {
     await server.close();
   }
-  return exitCodes.fine;
+  return exitCodes.success;
 }

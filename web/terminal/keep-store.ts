@@ -1,4 +1,4 @@
-// `lull store`: keeps a store node running until a signal comes.
+// Implements `lull store`: runs a store node until interrupted.
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { protocolVersion } from '../kernel/limits.ts';
@@ -11,19 +11,20 @@ import { calledOff, sayTo, type Surroundings } from './surroundings.ts';
 
 const retryMs = 2_000;
 
-/** @throws LullError if it cannot be started */
+/** @throws LullError if the store cannot be started */
 export async function keepStore({ url, directory, quotaMiB }: Omit<StoreCommand, 'kind'>, around: Surroundings): Promise<void> {
   const address = parseSiteUrl(url);
   const folder = resolve(directory ?? networkFolder('stores', address, around.env));
   const { StoreNode } = await import('../node/store/store-node.ts').catch((error: Error) => {
     const [why] = error.message.split('\n');
-    throw new LullError('refused', `A store needs the packages lmdb and node-datachannel, and one of them does not load here: ${why}`);
+    throw new LullError('refused', `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${why}`);
   });
   const store = new StoreNode(folder, sayTo(around));
   try {
     const opened = await waitForSite(address, around);
     if (opened === undefined) return;
-    if (opened.site.protocol !== protocolVersion) throw new LullError('refused', `${address.origin} runs another version of Lull.`);
+    if (opened.site.protocol !== protocolVersion)
+      throw new LullError('refused', `${address.origin} runs another version of Lull. A store must match the site's version.`);
     const name = await store.join(opened, quotaMiB);
     console.log(`The store ${name} keeps up to ${quotaMiB} MiB for ${address.origin} in ${folder}`);
     await calledOff(around.signal);
@@ -32,7 +33,7 @@ export async function keepStore({ url, directory, quotaMiB }: Omit<StoreCommand,
   }
 }
 
-/** Undefined if a signal comes first. */
+/** Undefined if interrupted first. */
 async function waitForSite(address: SiteAddress, around: Surroundings): Promise<OpenedSite | undefined> {
   const { env, signal } = around;
   let said = '';

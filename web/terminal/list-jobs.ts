@@ -1,4 +1,4 @@
-// `lull jobs`.
+// Implements `lull jobs`.
 import { count } from '../dashboard/view/format.ts';
 import type { Job } from '../sdk/types.ts';
 import type { ListCommand } from './commands/jobs.ts';
@@ -10,12 +10,12 @@ export function listJobs(command: ListCommand, around: Surroundings): Promise<nu
   return withNet(command, around, async (net) => {
     const jobs = await net.findJobs();
     await around.stdout.write(command.json ? jobs.map((job) => statusLine(job, net)).join('') : tableOf(jobs));
-    return exitCodes.fine;
+    return exitCodes.success;
   });
 }
 
 function tableOf(jobs: readonly Job[]): string {
-  if (jobs.length === 0) return 'No online peer knows a job of this identity.\n';
+  if (jobs.length === 0) return 'No jobs of this identity were found on any online peer.\n';
   const rows = jobs.map(({ id, name, state, createdAt, progress: { committed, failed, items } }) => [
     id,
     name,

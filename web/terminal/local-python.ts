@@ -21,7 +21,7 @@ export class LocalPython {
     private readonly around: Pick<Surroundings, 'env' | 'stderr' | 'signal'>,
   ) {}
 
-  /** PYTHON, or the first on the PATH. Undefined if there is none of version 3.9 or later. */
+  /** Uses PYTHON, or the first interpreter on the PATH. Undefined if none has version 3.9 or later. */
   static async find(files: GivenFiles, around: Pick<Surroundings, 'env' | 'stderr' | 'signal'>): Promise<LocalPython | undefined> {
     const { env } = around;
     for (const command of env['PYTHON'] ? [env['PYTHON']] : ['python3', 'python']) {
@@ -39,7 +39,7 @@ export class LocalPython {
     return Promise.all(names.map((name) => this.files.add(join(folder, name))));
   }
 
-  /** Computes each case again. Answers with a sentence for each result that differs. */
+  /** Recomputes each case. Returns a message for each result that differs. */
   crossCheck(file: string, source: string, args: string, cases: readonly (readonly [index: number, item: unknown, value: unknown])[]) {
     return this.#ask({ command: 'cross-check', file, source, args, cases });
   }
@@ -58,7 +58,7 @@ export class LocalPython {
         if ('answer' in message) return message.answer;
         child.stdin.write(`${await siteHas!(message.siteHas)}\n`);
       }
-      throw new LocalPythonError(`${this.command} ended without an answer.`);
+      throw new LocalPythonError(`${this.command} exited without a response.`);
     } finally {
       child.stdin.end();
       await closed;
@@ -70,7 +70,7 @@ export class LocalPython {
     const script = join(await this.files.folder(), 'lull_terminal.py');
     await writeFile(script, (await import('virtual:lull-terminal')).source);
     const child = spawn(this.command, [script], { env, signal });
-    // An early end is reported as a missing answer.
+    // An early exit is reported as a missing response.
     child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => stderr.write(harmless(text)));
     return child;

@@ -1,10 +1,10 @@
 #!/usr/bin/env node
-// npx lull, npm start and npm run donors. Plain Node, because a fresh clone has nothing else yet.
+// The entry point of npx lull, npm start and npm run donors. Plain JavaScript, because a fresh clone has no dependencies yet.
 import { existsSync } from 'node:fs';
 import { checkNode } from './node-version.mjs';
 
 checkNode();
-// Installed as a package there is only what was built.
+// An installed package is already built, and has no prepare.mjs.
 const prepare = new URL('prepare.mjs', import.meta.url);
 if (existsSync(prepare)) await (await import(prepare.href)).ensureReady();
 const args = process.argv.slice(2);

@@ -1,4 +1,4 @@
-// Jobs and donors from the command line, as a program of a pipe. Built to dist/terminal/main.js, and started by lull.mjs.
+// The command line's main module: handles signals, dispatches the command and sets the exit code. Built to dist/terminal/main.js, and started by lull.mjs.
 import { closeSync } from 'node:fs';
 import { LullError } from '../sdk/errors.ts';
 import { commandOf, type Command } from './arguments.ts';
@@ -6,13 +6,13 @@ import { UsageError } from './commands/definition.ts';
 import { Output, OutputError } from './output.ts';
 import { exitCodes, sayTo, type Surroundings } from './surroundings.ts';
 
-/** One ^C may reach us by several ways: from the terminal, and from npm or whoever started us. */
+/** One Ctrl-C may arrive twice: from the terminal, and forwarded by npm or another parent process. */
 const sameInterruptMs = 500;
 const flushMsMax = 1_000;
 
 const over = new AbortController();
 const exitCode = await main();
-// Not before all is written. After a signal, a reader that has stalled must not keep the process alive.
+// Flush standard output before exiting. After a signal, a stalled reader must not keep the process alive.
 if (over.signal.aborted) setTimeout(() => process.exit(exitCode), flushMsMax);
 await new Promise((resolve) => process.stdout.write('', resolve));
 process.exit(exitCode);
@@ -25,9 +25,9 @@ async function main(): Promise<number> {
     if (over.signal.aborted) process.exit(code);
     over.abort(code);
   };
-  process.on('SIGINT', () => interrupt(exitCodes.calledOff));
+  process.on('SIGINT', () => interrupt(exitCodes.interrupted));
   process.on('SIGTERM', () => interrupt(exitCodes.terminated));
-  // Of a window that is closed only what was shown in it is over: a file or a pipe takes what comes, as under nohup.
+  // Closing the terminal stops the command only if its output goes there. With a file or a pipe it continues, as under nohup.
   process.on('SIGHUP', () => process.stdout.isTTY && over.abort(exitCodes.hungUp));
   // At exit Node restores the terminal's settings, and crashes if it has hung up. It skips descriptors that are closed.
   process.once('SIGHUP', () =>
@@ -35,7 +35,7 @@ async function main(): Promise<number> {
       for (const descriptor of [0, 1, 2]) closeSync(descriptor);
     }),
   );
-  // What cannot be complained about is not worth a crash.
+  // A failed write to standard error cannot be reported, and is not worth a crash.
   process.stderr.on('error', () => undefined);
   const { stdin, stdout, stderr, env } = process;
   const say = sayTo(process);
@@ -43,10 +43,10 @@ async function main(): Promise<number> {
   try {
     const command = commandOf(process.argv.slice(2), env, (message) => say(`warning: ${message}`));
     if (env['npm_lifecycle_event'] === 'lull' && env['npm_config_loglevel'] !== 'silent' && !stdout.isTTY)
-      say('npm has written two lines of its own into the pipe: use "npx lull", or "npm run -s lull --".');
-    return (await carryOut(command, { stdin, stdout: new Output(stdout), stderr, env, signal: over.signal, connect })) ?? exitCodes.fine;
+      say('npm has added two lines of its own to standard output. To avoid that, use "npx lull", or "npm run -s lull --".');
+    return (await carryOut(command, { stdin, stdout: new Output(stdout), stderr, env, signal: over.signal, connect })) ?? exitCodes.success;
   } catch (error) {
-    if (error instanceof OutputError && error.isReaderGone) return exitCodes.nobodyReads;
+    if (error instanceof OutputError && error.isBrokenPipe) return exitCodes.brokenPipe;
     if (error instanceof LullError && over.signal.aborted) return over.signal.reason as number;
     const code = exitCodeOf(error);
     if (code === undefined) throw error;
@@ -58,13 +58,13 @@ async function main(): Promise<number> {
 /** Undefined for a bug. */
 function exitCodeOf(error: unknown): number | undefined {
   if (error instanceof UsageError) return exitCodes.usage;
-  if (error instanceof OutputError) return exitCodes.unwritten;
+  if (error instanceof OutputError) return exitCodes.outputFailed;
   if (error instanceof AggregateError) return exitCodes.failed;
   if (!(error instanceof LullError)) return undefined;
   return error.code === 'unreachable' ? exitCodes.unreachable : error.code === 'bad-input' ? exitCodes.usage : exitCodes.failed;
 }
 
-/** Each command loads only its own code, which keeps the start short. */
+/** Each command loads only its own code, which keeps startup fast. */
 async function carryOut(command: Command, around: Surroundings): Promise<number | void> {
   switch (command.kind) {
     case 'print':

@@ -1,11 +1,11 @@
-// Which Node Lull runs on, as package.json says it.
+// Checks the running Node against `engines` in package.json.
 import { readFileSync } from 'node:fs';
 
 const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
 
 /**
  * @param {string} version '22.12.0'
- * @param {string} range versions, each behind ^ or >=, with || between them
+ * @param {string} range versions prefixed with ^ or >=, joined by ||
  */
 export function isWithin(version, range) {
   const numbers = (/** @type {string} */ text) => text.split('.').map(Number);
@@ -18,10 +18,12 @@ export function isWithin(version, range) {
   });
 }
 
-/** Ends the program with a sentence where this Node is none of them. */
+/** Exits with a message if this version of Node is not supported. */
 export function checkNode(version = process.versions.node) {
   if (isWithin(version, engines.node)) return;
   const least = engines.node.match(/[\d.]+/g).join(' or ');
-  console.error(`Lull needs Node ${least} or later, and this is ${version}: install the newest from https://nodejs.org, and try again.`);
+  console.error(
+    `Lull needs Node ${least} or later, but this is ${version}. Install the latest version from https://nodejs.org and try again.`,
+  );
   process.exit(1);
 }

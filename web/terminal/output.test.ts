@@ -15,7 +15,7 @@ afterAll(() => rm(folder, { recursive: true }));
 
 const fileOutput = (path: string, flags: string) => new Output(Object.assign(new Writable(), { fd: openSync(path, flags) }));
 
-test('a file gets all of it, in order, behind what was there', async () => {
+test('appends all output to a file in order', async () => {
   const path = join(folder, 'results.ndjson');
   await writeFile(path, '0\n');
   const output = fileOutput(path, 'a');
@@ -24,15 +24,15 @@ test('a file gets all of it, in order, behind what was there', async () => {
   expect(await readFile(path, 'utf8')).toBe(`0\n1\n${'"é"\n'.repeat(50_000)}`);
 });
 
-test('what a file does not take is said in the words of the system, and a reader that has gone is told apart', async () => {
+test('reports a failed write with the system message, and distinguishes a broken pipe', async () => {
   const path = join(folder, 'read-only');
   await writeFile(path, '');
   await expect(fileOutput(path, 'r').write('1\n')).rejects.toMatchObject({
     message: 'Standard output cannot be written: bad file descriptor.',
-    isReaderGone: false,
+    isBrokenPipe: false,
   });
   const pipe = Object.assign(new Socket(), { fd: 1 });
   const output = new Output(pipe);
   pipe.destroy();
-  await expect(output.write('1\n')).rejects.toMatchObject({ isReaderGone: true });
+  await expect(output.write('1\n')).rejects.toMatchObject({ isBrokenPipe: true });
 });

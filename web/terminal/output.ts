@@ -1,4 +1,4 @@
-// Standard output, all of it or a sentence: a full disk takes part of a text without a word, and a reader may go.
+// Writes to standard output, and turns every incomplete write (full disk, broken pipe) into an OutputError.
 import { writeFile } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
@@ -7,8 +7,8 @@ import { getSystemErrorMap, promisify } from 'node:util';
 export class OutputError extends Error {
   constructor(
     message: string,
-    /** The program at the other end of the pipe has had enough, as `head` has. */
-    readonly isReaderGone: boolean,
+    /** The reader has closed the pipe, as `head` does. */
+    readonly isBrokenPipe: boolean,
   ) {
     super(message);
   }
@@ -16,7 +16,7 @@ export class OutputError extends Error {
 
 export class Output {
   constructor(private readonly stream: Writable & { readonly fd: number; readonly isTTY?: boolean }) {
-    // Whoever writes is told.
+    // `write` reports errors to its caller.
     stream.on('error', () => undefined);
   }
 
@@ -24,13 +24,13 @@ export class Output {
     return this.stream.isTTY === true;
   }
 
-  /** Resolves when it was taken. @throws OutputError */
+  /** Resolves once all of `text` is written. @throws OutputError */
   async write(text: string | Uint8Array): Promise<void> {
     const { stream } = this;
     try {
       if (stream instanceof Socket)
         await new Promise<void>((resolve, reject) => stream.write(text, (error) => (error ? reject(error) : resolve())));
-      // Node's own stream of a file passes over what did not fit.
+      // Node's stream for a file silently drops the rest of a partial write.
       else await promisify(writeFile)(stream.fd, text);
     } catch (error) {
       const { code, errno, message } = error as NodeJS.ErrnoException;

@@ -10,9 +10,9 @@ const program = Buffer.from('0061736d0100000001040160000003020100050301000107130
 
 test.each([
   ['is no WebAssembly module', Buffer.from('#!/bin/sh')],
-  ['is prepared already', withFacts(program, { version: 1, globals: [], counter: '', memory: null })],
-  ['needs wasm-opt on the PATH', program],
-])('says what is wrong: %s', async (sentence, bytes) => {
+  ['is already prepared', withFacts(program, { version: 1, globals: [], counter: '', memory: null })],
+  ['wasm-opt was not found on the PATH', program],
+])('rejects an unsuitable program: %s', async (sentence, bytes) => {
   const folder = await mkdtemp(join(tmpdir(), 'lull-prepare-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const command = { kind: 'prepare', from: join(folder, 'a.wasm'), to: join(folder, 'b.wasm') } as const;

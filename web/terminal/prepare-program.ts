@@ -1,5 +1,4 @@
-// lull prepare: makes a compiled program stoppable ahead of time, so that no submitter's browser has to. Native Binaryen is many times
-// faster than the JavaScript build that browsers use.
+// Implements `lull prepare`: makes a compiled program stoppable ahead of time, so that no submitter's browser has to. Native Binaryen is many times faster than the JavaScript build that browsers use.
 import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, dirname } from 'node:path';
@@ -27,7 +26,7 @@ const noInlining = ['always', 'flexible', 'one-caller'].map((kind) => `--${kind}
 /** @throws UsageError */
 export async function prepareProgram({ from, to }: PrepareCommand, env: NodeJS.ProcessEnv, say: (line: string) => void): Promise<void> {
   const program = await readFile(from).catch((error: unknown) => asUsage(error, from));
-  const problem = programProblem(program) ?? (isStoppable(program) ? 'is prepared already.' : undefined);
+  const problem = programProblem(program) ?? (isStoppable(program) ? 'is already prepared.' : undefined);
   if (problem !== undefined) throw new UsageError(`${from} ${problem}`);
   const unwritable = (error: Error) => Promise.reject(new UsageError(`${to} cannot be written: ${error.message}`));
   await mkdir(dirname(to), { recursive: true }).catch(unwritable);
@@ -42,7 +41,7 @@ export async function prepareProgram({ from, to }: PrepareCommand, env: NodeJS.P
     throw error instanceof NotStoppable ? new UsageError(`${from} ${error.message}`) : error;
   }
   await writeFile(to, prepared).catch(unwritable);
-  say(`Wrote ${to}. Use it in place of ${from}: its items go on elsewhere when a donor leaves.`);
+  say(`Wrote ${to}. Use it in place of ${from}: its items resume elsewhere when a donor leaves.`);
 }
 
 function wasmOpt(input: Uint8Array, options: readonly string[], env: NodeJS.ProcessEnv): Uint8Array {
@@ -54,6 +53,6 @@ function wasmOpt(input: Uint8Array, options: readonly string[], env: NodeJS.Proc
   const args = ['-', '--output=-', ...features, ...options];
   const { pid, status, signal, stdout, stderr } = spawnSync('wasm-opt', args, { input, env: { ...env, PATH }, maxBuffer: Infinity });
   if (status === 0) return stdout;
-  if (pid === 0) throw new UsageError('This needs wasm-opt on the PATH: apt install binaryen, or brew install binaryen.');
-  throw new UsageError(`wasm-opt did not finish: ${signal ?? stderr.toString().trim().slice(0, 500)}`);
+  if (pid === 0) throw new UsageError('wasm-opt was not found on the PATH. Run "apt install binaryen" or "brew install binaryen".');
+  throw new UsageError(`wasm-opt failed: ${signal ?? stderr.toString().trim().slice(0, 500)}`);
 }

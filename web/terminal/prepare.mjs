@@ -1,5 +1,4 @@
-// What must be true before Lull can run: packages installed, site and server built. Plain Node, for a fresh clone has nothing else.
-// Each is done only when it is missing or stale, judged by content, not by time.
+// Installs the dependencies and builds Lull, if either is missing or stale (judged by content, not by time). Plain JavaScript, because a fresh clone has no dependencies yet.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
@@ -10,26 +9,26 @@ import { checkNode } from './node-version.mjs';
 import { archiveSite } from './previous-sites.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-/** Whoever waits longer than this for another's build takes it that the other has died. */
+/** A build lock older than this is assumed to belong to a dead process. */
 const buildMsMax = 180_000;
 const stampPath = join(root, 'dist', 'built.txt');
 const lockPath = join(root, 'node_modules', '.cache', 'lull-build.lock');
 
 /**
- * Installs the packages of package-lock.json when any is missing or another version.
+ * Installs the packages of package-lock.json if any is missing or has another version.
  * @returns {Promise<void>}
- * @throws {Error} whose message is one line for a person
+ * @throws {Error} with a one-line message for the user
  */
 export async function ensureInstalled() {
   checkNode();
   if (await installed()) return;
-  console.error('Installing what Lull needs. This is done once.');
+  console.error('Installing dependencies. This happens only once.');
   const env = { ...process.env, PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD: '1' };
-  // Not `npm ci`: that deletes what is there first.
+  // Not `npm ci`, which deletes node_modules first.
   await run(
     process.platform === 'win32' ? 'npm.cmd' : 'npm',
     ['install', '--no-save', '--include=dev', '--no-audit', '--no-fund', '--loglevel=error'],
-    'npm could not install the packages: is the network there?',
+    'npm could not install the dependencies. Check your network connection.',
     { env, shell: process.platform === 'win32' },
   );
 }
@@ -37,7 +36,7 @@ export async function ensureInstalled() {
 /**
  * Builds dist/site, dist/server and dist/terminal when they are missing or their sources have changed. Packages must be installed.
  * @returns {Promise<void>}
- * @throws {Error} whose message is one line for a person; the build's own words stand above it
+ * @throws {Error} with a one-line message for the user; the build has already printed its own output
  */
 export async function ensureBuilt() {
   const sources = inputsHash(root);
@@ -63,7 +62,7 @@ async function built(sources) {
   return outputs && (await readFile(stampPath, 'utf8').catch(() => '')) === sources;
 }
 
-/** npm writes down what it has put into node_modules: each package of the lock file that is not optional must be in it. */
+/** Whether every non-optional package of the lock file is in npm's record of node_modules. */
 async function installed() {
   const packages = async (/** @type {string} */ path) => {
     const text = await readFile(join(root, path), 'utf8').catch(() => '{}');
@@ -78,7 +77,7 @@ async function installed() {
 }
 
 /**
- * Two commands started together build once.
+ * Ensures that commands started together build only once.
  * @param {() => Promise<void>} work
  */
 async function withLock(work) {
@@ -104,10 +103,10 @@ async function withLock(work) {
 }
 
 /**
- * What it says goes to standard error: standard output belongs to the program that is being prepared.
+ * Runs a command with its output on standard error, because standard output is reserved for results.
  * @param {string} command
  * @param {readonly string[]} args
- * @param {string} failed one line for a person
+ * @param {string} failed A one-line error message for the user.
  * @param {import('node:child_process').SpawnOptions} [options]
  * @returns {Promise<void>}
  */
@@ -120,7 +119,7 @@ function run(command, args, failed, options = {}) {
 }
 
 /**
- * Runs a step of a program's start; what went wrong is said in one line, and ends the program.
+ * Runs a startup step. On failure, prints a one-line message and exits.
  * @template T
  * @param {() => T | Promise<T>} step
  */
@@ -133,14 +132,14 @@ export async function orExit(step) {
   }
 }
 
-/** Both, for a program that runs from here. What went wrong is said in one line, and ends the program. */
+/** Installs and builds as needed. On failure, prints a one-line message and exits. */
 export async function ensureReady() {
   await orExit(ensureInstalled);
   await orExit(ensureBuilt);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  // npm runs "prepare" after every install in a checkout too. Only where it makes a package does it say which.
+  // npm also runs "prepare" after every install in a checkout. It sets npm_package_resolved only when it builds a package.
   const isForNothing = process.env['npm_lifecycle_event'] === 'prepare' && process.env['npm_package_resolved'] === undefined;
   if (!isForNothing) await ensureReady();
 }

@@ -1,4 +1,4 @@
-// Open tabs and running gateways load parts of their own version on demand, so a rebuild keeps the sites it replaces for the server.
+// Archives the site that a rebuild replaces, because open tabs and running gateways load parts of their own version on demand.
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Which files go with a job, and under which names.
+// Tests which files are sent with a job, and under which names.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ async function program(...argv: string[]) {
   return { code, runtime, shared: named(shared), programs: named(programs) };
 }
 
-test('the modules beside a Python file go with it if it imports them, and a shared file wins', async () => {
+test('the modules beside a Python file are sent with it if it imports them, and a shared file wins', async () => {
   await mkdir(join(folder, 'lib'));
   await writeFile(join(folder, 'job.py'), 'import numpy, helpers, settings');
   for (const name of ['settings.py', 'other.py', 'unused.py', 'lib/load.py']) await writeFile(join(folder, name), '');
@@ -38,7 +38,7 @@ test('the modules beside a Python file go with it if it imports them, and a shar
   expect(shared).toEqual({ 'helpers.py': 'helpers.py', 'lib/load.py': 'load.py', 'settings.py': 'other.py' });
 });
 
-test('a shared folder is all its files; each has another name where one is given', async () => {
+test('a shared folder includes all its files, under a new name if one is given', async () => {
   const { shared } = await program(
     'map',
     join(folder, 'job.mjs'),
@@ -57,19 +57,19 @@ test('a shared folder is all its files; each has another name where one is given
   });
 });
 
-test('the program of a command is found as a shell would find it, or where it is said to be', async () => {
+test('the program of a command is found as a shell would find it, or at the path given by --program', async () => {
   expect(await program('run', 'tree -nt {}')).toMatchObject({ runtime: 'wasi', code: 'tree -nt {}', programs: { tree: 'tree.wasm' } });
   expect(await program('run', `${folder}/tree -nt {}`)).toMatchObject({ code: 'tree -nt {}', programs: { tree: 'tree.wasm' } });
   expect(await program('run', 'oak {}', '--program', `oak=${folder}/tree.wasm`)).toMatchObject({ programs: { oak: 'tree.wasm' } });
   await expect(program('run', 'oak {}')).rejects.toThrow(
-    'There is no oak.wasm here or on the PATH. Say where it is: --program oak=path/to/it.wasm',
+    'Cannot find oak.wasm in the working folder or on the PATH. Specify the location: --program oak=path/to/it.wasm',
   );
   expect(await program('run', `tree {} | ${folder}/tree tree | 'oak' > out/{}`, '--program', `oak=${folder}/tree.wasm`)).toMatchObject({
     code: 'tree {} | tree tree | oak > out/{}',
     programs: { tree: 'tree.wasm', oak: 'tree.wasm' },
   });
   await expect(program('run', 'tree {} | oak | elm')).rejects.toThrow(
-    'There is no oak.wasm and no elm.wasm here or on the PATH. Say where it is: --program oak=path/to/it.wasm --program elm=path/to/it.wasm',
+    'Cannot find oak.wasm or elm.wasm in the working folder or on the PATH. Specify the location: --program oak=path/to/it.wasm --program elm=path/to/it.wasm',
   );
   await expect(program('run', `${folder}/linux {}`)).rejects.toThrow('linux is no WebAssembly module.');
 });

@@ -1,4 +1,4 @@
-// What a job runs: a module with its imports, a Python program, or a command line with its programs; and the files that every item reads.
+// Loads a job's program (a module with its imports, a Python file, or a command line with its executables) and its shared files.
 import { readFile } from 'node:fs/promises';
 import { basename, delimiter, join, relative, resolve, sep } from 'node:path';
 import {
@@ -30,15 +30,15 @@ export interface Program {
   readonly places: Places;
 }
 
-/** Where in the files that people wrote. */
+/** Maps positions in the job's code to the user's source files. */
 export interface Places {
-  /** A stack from the sandbox, with those places. */
-  located(stack: string): string;
-  /** Where it was thrown. */
-  innermost(stack: string): string | undefined;
+  /** Rewrites a stack trace from the sandbox. */
+  mapStack(stack: string): string;
+  /** The source location at which the error was thrown. */
+  throwSite(stack: string): string | undefined;
 }
 
-/** @throws UsageError for all that can be known to be wrong before anybody is troubled */
+/** @throws UsageError for every problem that can be detected before submitting */
 export async function programOf(
   command: Pick<StartCommand, 'kind' | 'code' | 'reduce' | 'shared' | 'packages' | 'programs'>,
   files: GivenFiles,
@@ -48,8 +48,9 @@ export async function programOf(
   const shared = await sharedOf(command.shared, files);
   const runtime = command.kind === 'run' ? 'wasi' : (runtimeOfFile(command.code) ?? defaultRuntime);
   if (command.packages.length > 0 && !takesOption(runtime, 'packages'))
-    throw new UsageError('--package is a wheel for Python: lull map job.py --package numpy.whl');
-  if (command.programs.length > 0 && !takesOption(runtime, 'programs')) throw new UsageError('--program is for "lull run".');
+    throw new UsageError('--package works only with Python jobs: lull map job.py --package numpy.whl');
+  if (command.programs.length > 0 && !takesOption(runtime, 'programs'))
+    throw new UsageError('--program works only with compiled programs, as in "lull run".');
   if (!takesSource(runtime)) {
     const { line, programs } = await withPrograms(command.code, command.programs, env['PATH'] ?? '', files);
     return { runtime, code: line, reduce: await reduceIn(command.reduce, runtime), shared, packages: [], programs, places: nowhere };
@@ -81,24 +82,24 @@ async function reduceIn(file: string | undefined, runtime: Runtime): Promise<str
   const { label, extensions } = descriptorOf(reducesIn);
   // A file of the default runtime may have any name.
   if (reducesIn !== defaultRuntime && runtimeOfFile(file) !== reducesIn)
-    throw new UsageError(`The last step of a ${descriptorOf(runtime).label} job is ${label} too: --reduce sum${extensions[0]}`);
+    throw new UsageError(`The reduce step of a ${descriptorOf(runtime).label} job must be ${label} too: --reduce sum${extensions[0]}`);
   return (await readers[reducesIn](file)).code;
 }
 
-const nowhere: Places = { located: (stack) => stack, innermost: () => undefined };
+const nowhere: Places = { mapStack: (stack) => stack, throwSite: () => undefined };
 
-const inModule = ({ located }: Module): Places => ({
-  located,
-  innermost: (stack) => {
+const inModule = ({ mapStack }: Module): Places => ({
+  mapStack,
+  throwSite: (stack) => {
     const [place] = /\bcode:\d+:\d+/.exec(stack) ?? [];
-    return place && located(place);
+    return place && mapStack(place);
   },
 });
 
-/** Python names the innermost place last. */
+/** Python lists the innermost frame last. */
 const inPython = (file: string): Places => ({
-  located: (stack) => stack.replaceAll('File "job.py"', () => `File "${basename(file)}"`),
-  innermost: (stack) => {
+  mapStack: (stack) => stack.replaceAll('File "job.py"', () => `File "${basename(file)}"`),
+  throwSite: (stack) => {
     const line = [...stack.matchAll(/File "job\.py", line (\d+)/g)].at(-1)?.[1];
     return line && `${basename(file)}:${line}`;
   },
@@ -106,7 +107,7 @@ const inPython = (file: string): Places => ({
 
 export const moduleIn = async (file: string): Promise<Module> => moduleOf(file, await textOf(file));
 
-/** Files keep the paths that they have from here, so that a program finds them as it does at home. */
+/** Files keep their paths relative to the working folder, so that a program finds them as it does locally. */
 async function sharedOf(given: readonly string[], files: GivenFiles): Promise<Record<string, File>> {
   const shared: Record<string, File> = {};
   for (const text of given) {
@@ -116,14 +117,14 @@ async function sharedOf(given: readonly string[], files: GivenFiles): Promise<Re
     for (const file of await filesBelow(path)) {
       const under = join(name, relative(path, file)).split(sep).join('/');
       if (Object.hasOwn(shared, under))
-        throw new UsageError(`Two shared files are called ${under}: give one another name, --shared ${file}=other.`);
+        throw new UsageError(`Two shared files are named ${under}. Rename one with --shared ${file}=other.`);
       shared[under] = await files.add(file);
     }
   }
   return shared;
 }
 
-/** The programs that a command line names are found as a shell would, with or without .wasm, unless it was said where they are. */
+/** Finds the programs of a command line as a shell would, with or without .wasm, unless --program gives their paths. */
 async function withPrograms(given: string, said: readonly string[], path: string, files: GivenFiles) {
   const places: Record<string, string> = {};
   for (const text of said) {
@@ -133,18 +134,18 @@ async function withPrograms(given: string, said: readonly string[], path: string
   const missing: string[] = [];
   for (const called of programsIn(given)) {
     if (Object.hasOwn(places, called)) continue;
-    // In the sandbox a program has a name, and no folder.
+    // In the sandbox a program has a name but no folder.
     const name = basename(called);
     const found = await firstOf(called.includes('/') ? [''] : ['', ...path.split(delimiter)], called);
     if (found === undefined) missing.push(called);
     else if (Object.hasOwn(places, name) && resolve(places[name]!) !== resolve(found))
-      throw new UsageError(`Two programs are called ${name}: give one another name, --program other=${found}, and call it by that.`);
+      throw new UsageError(`Two programs are named ${name}. Rename one with --program other=${found}, and use that name in the command.`);
     else places[name] = found;
   }
   if (missing.length > 0) {
-    const files = missing.map((called) => called.replace(/(\.wasm)?$/, '.wasm')).join(' and no ');
+    const files = missing.map((called) => called.replace(/(\.wasm)?$/, '.wasm')).join(' or ');
     const options = missing.map((called) => `--program ${basename(called)}=path/to/it.wasm`).join(' ');
-    throw new UsageError(`There is no ${files} here or on the PATH. Say where it is: ${options}`);
+    throw new UsageError(`Cannot find ${files} in the working folder or on the PATH. Specify the location: ${options}`);
   }
   const line = withProgramNames(given, (called) => (Object.hasOwn(places, called) ? called : basename(called)));
   const bytes = await Promise.all(
@@ -159,7 +160,7 @@ async function withPrograms(given: string, said: readonly string[], path: string
   return { line, programs };
 }
 
-/** @throws UsageError where the line is none */
+/** @throws UsageError if the command line is invalid */
 function programsIn(line: string): Set<string> {
   try {
     return new Set(parseCommandLine(line).commands.map(({ program }) => program));

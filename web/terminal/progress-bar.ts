@@ -1,10 +1,10 @@
-// One line on a terminal that is written anew.
+// A single-line progress bar for a terminal.
 import type { Status } from './status.ts';
 
 const barWidth = 24;
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 
-/** How a job stands, in at most `columns` characters. */
+/** A job's progress in at most `columns` characters. */
 export function progressLine({ state, reason, progress, others }: Status, columns: number): string {
   if (state === 'uploading' && reason !== '') return reason.slice(0, Math.max(0, columns - 1));
   const { items, committed, failed, ratePerSecond, etaSeconds } = progress;
@@ -15,9 +15,9 @@ export function progressLine({ state, reason, progress, others }: Status, column
     ...(ratePerSecond > 0 ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : whole.format(ratePerSecond)}/s`] : []),
     ...(etaSeconds !== null && etaSeconds > 0 ? [`${duration(etaSeconds)} left`] : []),
     ...(others === 0 && progress.running === 0
-      ? ['nobody else is here yet']
+      ? ['no other peers yet']
       : committed === 0 && state === 'queued'
-        ? ['waiting for somebody idle']
+        ? ['waiting for an idle donor']
         : []),
     ...(state === 'paused' ? ['paused'] : []),
     ...(reason === '' ? [] : [reason]),
@@ -31,7 +31,7 @@ export function duration(seconds: number): string {
   return `${Math.floor(seconds / 3_600)} h ${Math.ceil((seconds % 3_600) / 60)} min`;
 }
 
-/** Draws only where somebody sees it. */
+/** Draws nothing unless `isShown`. */
 export class ProgressBar {
   #line = '';
 
@@ -47,7 +47,7 @@ export class ProgressBar {
     this.stream.write(this.#line);
   }
 
-  /** Takes the line away: something else is to be written. */
+  /** Erases the bar, so that other output can be written. */
   clear(): void {
     if (this.#line === '') return;
     this.stream.write('\r\u001B[K');

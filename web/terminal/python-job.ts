@@ -1,4 +1,4 @@
-// What a Python job takes from the user's machine: their own modules, the packages of their environment, and a second opinion.
+// Collects a Python job's local modules and packages, and samples its results for --cross-check.
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { NodeNet } from '../node/connect.ts';
@@ -10,7 +10,7 @@ import { LocalPythonError, type LocalPython } from './local-python.ts';
 export interface PythonImports {
   /** The modules beside the job's file that it imports, directly or not, by their paths in the job. */
   readonly files: Readonly<Record<string, File>>;
-  /** What else it imports, except the standard library. */
+  /** Its other imports, except the standard library. */
   readonly libraries: readonly string[];
 }
 
@@ -30,7 +30,7 @@ export async function pythonImportsOf(
   return { files: Object.fromEntries(added), libraries: imports.map(({ module }) => module) };
 }
 
-/** Never fails for Python's sake: the job may not need these wheels, and is refused with a clear message if it does. */
+/** Ignores failures of the local Python: the job may not need these wheels, and is refused with a clear message if it does. */
 export async function localWheels(
   python: LocalPython | undefined,
   libraries: readonly string[],
@@ -53,7 +53,7 @@ export async function sampleOf(job: Job, count: number): Promise<[index: number,
   const wanted = Array.from({ length: size }, (_, step) => last - Math.floor((last * step) / Math.max(size - 1, 1)));
   const cases: [number, unknown, unknown][] = [];
   for await (const result of job.encodedResults()) {
-    // The next item stands in for one that failed.
+    // The next item replaces one that failed.
     if (result.index < wanted.at(-1)! || 'error' in result) continue;
     const [item] = await job.encodedInputs(result.index, 1);
     cases.push([result.index, item ?? null, result.value ?? null]);

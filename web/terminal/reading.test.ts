@@ -4,7 +4,7 @@ import { unknownInput } from '../text/paired-rows.ts';
 import { ItemReport } from './item-report.ts';
 import { Reading, type ReadingForm } from './reading.ts';
 
-/** What the terminal prints for two items with this input and value. */
+/** What the command line prints for two items with this input and value. */
 async function printed(form: ReadingForm, input: unknown, value: unknown, withFiles = false) {
   const job = {
     inputs: async () => [input, input],

@@ -1,4 +1,4 @@
-// Results as the terminal writes them, read ahead of whoever takes them, so far and no further.
+// Formats a job's results for the command line and the gateway, with bounded read-ahead.
 import { finishedResults } from '../dashboard/job/finished-results.ts';
 import { programOutput } from '../dashboard/view/program-output.ts';
 import { filesIn, readFiles } from '../kernel/lib/files.ts';
@@ -12,7 +12,7 @@ import { inputsWithCells, resultsTable } from '../text/results-table.ts';
 import { typed } from '../text/typed-json.ts';
 import type { Form } from './commands/output-flags.ts';
 
-/** Of what waits to be taken. */
+/** The limit of the read-ahead buffer. */
 const charsMax = 4 * 1024 * 1024;
 
 const inputLost = 'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
@@ -36,34 +36,34 @@ export interface Written {
   readonly bytes: Uint8Array;
 }
 
-/** What programs print need not be text. */
+/** The output of programs may be binary. */
 export type Piece = string | Uint8Array;
 
 export interface Output {
   readonly pieces: readonly Piece[];
   readonly failures: readonly Failure[];
   readonly files: readonly Written[];
-  /** Of successful items; in the form 'logs', of failed ones too. */
+  /** The logs of successful items; in the format 'logs', of failed ones too. */
   readonly logs: readonly ItemLogs[];
-  /** The items that these results are of. */
+  /** The items that this batch covers. */
   readonly ranges: readonly Span[];
-  /** What the output lacks, so far. */
+  /** Notices about what the output lacks so far. */
   readonly omissions?: readonly string[];
   readonly over: boolean;
 }
 
 export interface ReadingOptions extends CsvOptions {
-  /** Of the table that the items are rows of, where we know it. */
+  /** The columns of the input table, if known. */
   readonly columns?: readonly string[] | undefined;
   /** In the order in which items finish. */
   readonly asCompleted?: boolean;
   /** Also collects the files that programs wrote. */
   readonly withFiles?: boolean;
-  /** Once aborted, the reading stops waiting and ends with the results that exist. For input order only. */
+  /** Once aborted, the stream stops waiting and ends with the results that exist. For input order only. */
   readonly stopWaiting?: AbortSignal;
 }
 
-/** 'typed': whole results, with tags for what JSON cannot express. 'encoded': likewise, with Python values left encoded. 'logs': an `ItemLogs` per line, for the items that have any. */
+/** 'typed': full results, with tags for what JSON cannot express. 'encoded': likewise, with Python values left encoded. 'logs': an `ItemLogs` per line, for the items that have any. */
 export type ReadingForm = Form | 'typed' | 'encoded' | 'logs';
 
 export class Reading {
@@ -91,7 +91,7 @@ export class Reading {
     });
   }
 
-  /** Yields whatever has arrived since the last time. Leaving the loop stops the reading. */
+  /** Yields everything that has arrived since the previous batch. Leaving the loop stops the stream. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Output, void> {
     try {
       for (let isOver = false; !isOver;) {
@@ -127,7 +127,7 @@ export class Reading {
     return output;
   }
 
-  /** Nobody takes what is still to come. */
+  /** Discards the results that are still to come. */
   stop(): void {
     this.#isStopped = this.#over = true;
     this.#room();
@@ -148,7 +148,7 @@ export class Reading {
       else if (withFiles) await this.#addFiles(result.index, result.value);
       else if (this.form === 'stdout' && printedOf(result.value)?.files.length) this.#omissions.add(filesNotSaved);
       if ('value' in result || this.form === 'logs') this.#addLogs(result);
-      // Which columns a table has is known when all is.
+      // A table's columns are known only after the last result.
       if (this.form === 'csv') results.push(result);
       else await this.#add(result);
       this.#ranges.add(result.index, next);
@@ -163,7 +163,7 @@ export class Reading {
         return inputs;
       });
       for (const line of resultsTable(rows, outcomes, this.options.columns, this.options)) {
-        // Programs of a shell take the CR for a part of the last cell.
+        // Unix tools would treat the CR as part of the last cell.
         this.#push(line.replace(/\r\n$/, '\n'));
         if (this.#chars >= charsMax) await this.#offer();
       }
@@ -191,7 +191,7 @@ export class Reading {
       if (logs !== undefined) this.#push(await lineOf({ index, logs }));
       return;
     }
-    // A failed item has a line too: otherwise those of all later items would stand beside the wrong inputs.
+    // A failed item has a line too, so that later lines stay aligned with their inputs.
     const isTyped = this.form === 'typed' || this.form === 'encoded';
     const isWhole = this.form === 'full' || isTyped;
     this.#push(await lineOf(isWhole ? result : 'error' in result ? null : result.value, isTyped ? typed : plain));
@@ -256,7 +256,7 @@ async function* inInputOrder(job: Job, stopWaiting = new AbortController().signa
   for await (const result of finishedResults(job, next)) if (result.checked !== 'pending') yield result;
 }
 
-/** What JSON has no word for is written as in the site's downloads; no value at all is null. */
+/** One line of JSON. Types that JSON lacks are written as in the site's downloads, and undefined as null. */
 export async function lineOf(value: unknown, replacer: typeof plain | typeof typed = plain): Promise<string> {
   await readFiles(filesIn(value));
   return `${JSON.stringify(value, replacer) ?? 'null'}\n`;

@@ -1,4 +1,4 @@
-// `lull retry --unreadable`: has items computed again whose results nobody who is online has.
+// Implements `lull retry --unreadable`: recomputes the items whose results no online peer has.
 import type { Job } from '../sdk/types.ts';
 
 const pageItems = 10_000;

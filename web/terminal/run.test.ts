@@ -1,4 +1,4 @@
-// What the terminal submits, and what becomes of a job when nobody can have its results.
+// Tests what the command line submits, and what happens to a job when its results cannot be written.
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-/** Runs a command on a connection; `write` gets each piece of its output. */
+/** Runs a command on a connection; `write` receives each chunk of its output. */
 async function ran(
   argv: readonly string[],
   { net, calls }: FakeNet,
@@ -44,7 +44,7 @@ async function* trickle(): AsyncGenerator<Result> {
   for (let index = 0; index < 3; index++, await nextTurn()) yield valueAt(index, 1);
 }
 
-/** Runs `lull map`, whose output takes so many texts and then fails. */
+/** Runs `lull map` with an output that accepts `takes` writes and then fails. */
 async function mapped(takes: number, failure: OutputError, more: readonly string[] = [], fake = fakeNet(trickle, { state: 'running' })) {
   let written = 0;
   return ran(['map', join(folder, 'job.mjs'), '--range', '0..10', ...more], fake, () => {
@@ -68,13 +68,13 @@ test.each([
   ]);
 });
 
-test('options that do not go together are refused before the site is contacted', async () => {
+test('conflicting options are rejected before the site is contacted', async () => {
   const fake = fakeNet(trickle);
   await expect(ran(['map', join(folder, 'job.mjs'), '--range', '0..3', '--close', '1e-9'], fake)).rejects.toThrow('only if several donors');
   expect(fake.submitted).toEqual([]);
 });
 
-test('lull retry passes its items on', async () => {
+test('lull retry forwards its items', async () => {
   const fake = fakeNet(trickle);
   await ran(['retry', id, '0', '17'], fake);
   await ran(['retry', id], fake);
@@ -84,19 +84,19 @@ test('lull retry passes its items on', async () => {
   ]);
 });
 
-test('Ctrl-C says so if the cancellation has reached nobody', async () => {
+test('Ctrl-C warns if the cancellation reached no donor', async () => {
   const interrupt = new AbortController();
   const fake = fakeNet(trickle, { state: 'running' });
   const argv = ['map', join(folder, 'job.mjs'), '--range', '0..3'];
-  const { exitCode, calls, complaints } = await ran(argv, fake, () => interrupt.abort(exitCodes.calledOff), interrupt.signal);
-  expect([exitCode, calls]).toEqual([exitCodes.calledOff, ['pause', 'cancel']]);
-  expect(complaints).toContain(`Repeat it later with "lull cancel ${id}".`);
+  const { exitCode, calls, complaints } = await ran(argv, fake, () => interrupt.abort(exitCodes.interrupted), interrupt.signal);
+  expect([exitCode, calls]).toEqual([exitCodes.interrupted, ['pause', 'cancel']]);
+  expect(complaints).toContain(`Try again later with "lull cancel ${id}".`);
 });
 
 const full = new OutputError('Standard output cannot be written: no space left on device.', false);
 const gone = new OutputError('Standard output cannot be written: broken pipe.', true);
 
-test('a full disk: the job is kept until others have it, and its id is said with the command that gives the results', async () => {
+test('on a full disk, waits until other peers store the job, and prints the command that fetches its results', async () => {
   let isStored = false;
   const subscribe = (listener: () => void) => {
     void nextTurn()
@@ -107,25 +107,25 @@ test('a full disk: the job is kept until others have it, and its id is said with
   const fake = fakeNet(trickle, { state: 'running', subscribe });
   Object.defineProperty(fake.net.job(id), 'closable', { get: () => isStored });
   const { exitCode, calls, complaints } = await mapped(1, full, [], fake);
-  expect(exitCode).toBe(exitCodes.unwritten);
-  expect(complaints).toBe(`lull: ${full.message} The job is kept: "lull results ${id}" gives its results.\n`);
+  expect(exitCode).toBe(exitCodes.outputFailed);
+  expect(complaints).toBe(`lull: ${full.message} The job is kept: "lull results ${id}" prints its results.\n`);
   expect(isStored).toBe(true);
   expect(calls).not.toContain('cancel');
 });
 
-test('an id that cannot be printed is said all the same', async () => {
+test('reports the job id on standard error if standard output fails', async () => {
   expect((await mapped(0, full, ['--detach'])).complaints).toContain(`"lull results ${id}"`);
 });
 
-test('a reader that had enough, as head has: the job is paused, without a word', async () => {
+test('a broken pipe after some output pauses the job silently', async () => {
   const { exitCode, calls, complaints } = await mapped(1, gone);
-  expect({ exitCode, complaints }).toEqual({ exitCode: exitCodes.nobodyReads, complaints: '' });
+  expect({ exitCode, complaints }).toEqual({ exitCode: exitCodes.brokenPipe, complaints: '' });
   expect(calls.at(-1)).toBe('pause');
 });
 
-test('a reader that was never there is told of, and the job goes on', async () => {
+test('a broken pipe before any output is reported, and the job continues', async () => {
   const { exitCode, calls, complaints } = await mapped(0, gone);
-  expect(exitCode).toBe(exitCodes.unwritten);
+  expect(exitCode).toBe(exitCodes.outputFailed);
   expect(complaints).toContain(`broken pipe. The job is kept: "lull results ${id}"`);
   expect(calls).not.toContain('pause');
 });
@@ -141,10 +141,10 @@ test('a Python reduce step is refused before any result is awaited, unless the j
       fakeNet(trickle, { hasReduce: true, source: async () => ({ runtime: 'python', code: '', reduce: '' }) }),
     ),
   ).rejects.toThrow('Leave out --reduced');
-  expect((await ran([...argv, '--detach'], fakeNet(trickle))).exitCode).toBe(exitCodes.fine);
+  expect((await ran([...argv, '--detach'], fakeNet(trickle))).exitCode).toBe(exitCodes.success);
 });
 
-describe('what programs print and write', () => {
+describe('program output', () => {
   const printed = (index: number, stdout: string | Uint8Array, files: Record<string, string>) =>
     valueAt(index, {
       stdout,
@@ -166,7 +166,7 @@ describe('what programs print and write', () => {
     expect(Buffer.concat(out)).toEqual(Buffer.from('(a,b);\n\xff\0', 'latin1'));
     expect(exitCode).toBe(exitCodes.failed);
     expect(complaints).toContain(`Item 1, other/a.fa: its files are in ${join(folder, 'trees', '1')}`);
-    // A window would obey what strangers write.
+    // A terminal would execute escape sequences from untrusted donors.
     expect(complaints).toContain('lull: Item 2, c.fa: Error: no\uFFFD[2J tree\nlull: 1 item failed.\n');
     expect((await readdir(join(folder, 'trees'), { recursive: true })).toSorted()).toEqual([
       '1',
@@ -190,9 +190,9 @@ describe('what programs print and write', () => {
     expect(await Promise.all(contents)).toEqual(['A', 'B', 'C']);
   });
 
-  test('a path that leads out of the folder is none', async () => {
+  test('a path that escapes the folder is rejected', async () => {
     const { exitCode, complaints } = await ran(argv(), wrote('../../profile'));
-    expect(exitCode).toBe(exitCodes.unwritten);
+    expect(exitCode).toBe(exitCodes.outputFailed);
     expect(complaints).toContain('"../../profile"');
   });
 });

@@ -1,4 +1,4 @@
-// Carries out a command for one job: input in, values out, both at their own pace.
+// Implements the commands that act on one job: submits it, streams its input and results, and handles interruption.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { descriptorOf } from '../api/runtimes.ts';
 import { hasEnded } from '../kernel/lib/job-ends.ts';
@@ -27,7 +27,7 @@ import { calledOff, connectFor, exitCodes, sayTo, type Surroundings } from './su
 import { WrittenFiles, type ItemNames } from './written-files.ts';
 
 const drawEveryMs = 500;
-/** How long cancelling or pausing a job may take before the process exits all the same. */
+/** How long cancelling or pausing a job may take before the process exits anyway. */
 const lastCallMsMax = 5_000;
 /** After a signal: how long donors get to commit their finished items, and how long writing the results may take. */
 const commitMsMax = 2_000;
@@ -41,7 +41,7 @@ export async function run(command: StartCommand | JobCommand, around: Surroundin
     if (!('input' in command)) return await withTerminal(command, around, {}, (terminal) => terminal.ofJob(command));
     const submission = await Promise.race([prepareSubmission(command, around, files), calledOff(around.signal)]);
     if (typeof submission === 'number') return submission;
-    if (submission.first.isEmpty) return exitCodes.fine;
+    if (submission.first.isEmpty) return exitCodes.success;
     // A detached job must outlive this process, which an embedded site does not.
     const options = { embed: !command.detach, local: command.local };
     return await withTerminal(command, around, options, (terminal) => terminal.start(command, submission));
@@ -64,11 +64,11 @@ async function withTerminal(
   }
 }
 
-/** Maps the stack traces in whole results to the user's source files. */
+/** Maps the stack traces in full results to the user's source files. */
 const withPlaces = (piece: Piece, failures: readonly Failure[], { places }: Program): Piece =>
   failures.reduce(
     (text, { stack }) =>
-      typeof text === 'string' ? text.replace(JSON.stringify(stack), () => JSON.stringify(places.located(stack))) : text,
+      typeof text === 'string' ? text.replace(JSON.stringify(stack), () => JSON.stringify(places.mapStack(stack))) : text,
     piece,
   );
 
@@ -82,7 +82,7 @@ const succeedsWithin = (ms: number, work: Promise<unknown>): Promise<boolean> =>
     sleep(ms, false, { ref: false }),
   ]);
 
-/** Resolves when others store the job, or it has ended. */
+/** Resolves when other peers store the job, or it has ended. */
 const untilClosable = (job: Job) =>
   new Promise<void>((resolve) => {
     const check = () => {
@@ -96,14 +96,14 @@ const untilClosable = (job: Job) =>
 
 class Terminal {
   readonly #bar: ProgressBar;
-  /** Once aborted, readings end with the results that exist. */
+  /** Once aborted, result streams end with the results that exist. */
   readonly #waiting = new AbortController();
   #job: Job | undefined;
   #isFeeding = false;
   #hasWritten = false;
   #hasWarnedOfDonors = false;
   #wasClosable = false;
-  /** What a signal has to wait for. */
+  /** The result output that must finish after a signal. */
   #collecting: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -114,7 +114,7 @@ class Terminal {
     this.#bar = new ProgressBar(around.stderr, around.stderr.isTTY && !command.quiet);
   }
 
-  /** One value of all is printed, and nothing else. */
+  /** Only the reduced value is printed. */
   get #reduces(): boolean {
     return 'input' in this.command ? this.command.reduce !== undefined : this.command.reduced;
   }
@@ -142,7 +142,7 @@ class Terminal {
         if (command.detach) {
           await this.#handOver(job, feeding);
           await this.#write(`${job.id}\n`);
-          return exitCodes.fine;
+          return exitCodes.success;
         }
         const [exitCode] = await Promise.all([this.#collect(job, submission), feeding]);
         return job.state !== 'done' || (await this.#crossCheck(job, command, submission)) ? exitCode : exitCodes.failed;
@@ -162,7 +162,7 @@ class Terminal {
             throw new UsageError(`${pythonReduceRefusal} Leave out --reduced, or open the job on the site.`);
           if (command.partial) this.#waiting.abort();
           else if (job.state === 'paused')
-            this.#say(job.reason || `The job is paused: "lull resume ${job.id}" lets it go on, and --partial prints what is finished.`);
+            this.#say(job.reason || `The job is paused: "lull resume ${job.id}" resumes it, and --partial prints the finished results.`);
           return this.#collect(job);
         case 'logs':
           await this.#printLogs(job);
@@ -175,17 +175,17 @@ class Terminal {
           await job[command.kind]();
           break;
         case 'retry':
-          if (command.unreadable) this.#say(`Items that are computed again: ${await retryUnreadable(job)}.`);
+          if (command.unreadable) this.#say(`Items queued for retry: ${await retryUnreadable(job)}.`);
           else await job.retry(command.items);
           break;
         case 'status':
           await this.#write(statusLine(job, this.net));
       }
-      return exitCodes.fine;
+      return exitCodes.success;
     });
   }
 
-  /** False if the user asked for a comparison with their own Python, and it did not succeed. */
+  /** False if --cross-check was requested and did not succeed. */
   async #crossCheck(job: Job, { crossCheck, code: file, argsJson = 'null', quiet }: StartCommand, { python, program }: Submission) {
     if (crossCheck === undefined || this.around.signal.aborted) return true;
     const cases = await sampleOf(job, crossCheck);
@@ -199,32 +199,32 @@ class Terminal {
     return problems.length === 0;
   }
 
-  /** Until the job does without this process. */
+  /** Waits until the job can continue without this process. */
   async #handOver(job: Job, feeding: Promise<void>): Promise<void> {
     await feeding;
     await this.#drawing(job, () => Promise.race([untilClosable(job), this.net.closed.then(() => job.overview())]));
   }
 
-  /** What was computed is not lost with the output. */
-  async #outlive(job: Job, { message, isReaderGone }: OutputError, feeding: Promise<void>): Promise<number> {
-    if (isReaderGone && this.#hasWritten) {
-      // `| head` has all it wants: nobody is to compute the rest for nothing.
+  /** Keeps the job's results available after writing the output has failed. */
+  async #outlive(job: Job, { message, isBrokenPipe }: OutputError, feeding: Promise<void>): Promise<number> {
+    if (isBrokenPipe && this.#hasWritten) {
+      // `| head` has all it needs, so donors should not compute the rest.
       if (this.#isFeeding) await succeedsWithin(lastCallMsMax, job.close());
       await this.#pause(job);
-      return exitCodes.nobodyReads;
+      return exitCodes.brokenPipe;
     }
-    this.#say(`${message} The job is kept: "lull results ${job.id}${this.#reduces ? ' --reduced' : ''}" gives its results.`);
+    this.#say(`${message} The job is kept: "lull results ${job.id}${this.#reduces ? ' --reduced' : ''}" prints its results.`);
     await this.#handOver(job, feeding);
-    return exitCodes.unwritten;
+    return exitCodes.outputFailed;
   }
 
-  /** What arrives after the job has begun is appended to it. */
+  /** Appends the input that arrives after the job has started. */
   async #feed(job: Job, { source }: Submission, parse: JsonParser): Promise<void> {
     const began = performance.now();
     for (let isOver = false; !isOver;) {
       const settled = sleep(gatherMs(performance.now() - began), undefined, { ref: false });
       const { given, isEmpty, last } = await source.take(settled).catch(async (error: unknown) => {
-        // Half an input is no input.
+        // A job must not complete with only part of its input.
         if (!this.around.signal.aborted) await succeedsWithin(lastCallMsMax, job.cancel());
         throw error;
       });
@@ -247,7 +247,7 @@ class Terminal {
     else if (failures > 0) this.#say(`${failures} ${failures === 1 ? 'item' : 'items'} failed.`);
     if (state !== 'done' || failures > 0 || !isComplete) return exitCodes.failed;
     if (this.#reduces) await this.#write(await lineOf(await job.reduced()));
-    return exitCodes.fine;
+    return exitCodes.success;
   }
 
   async #writeResults(job: Job, submission: Submission | undefined) {
@@ -295,7 +295,7 @@ class Terminal {
     }
     const exitCode = signal.reason as number;
     // A command that only reads a job leaves it running.
-    await ('input' in this.command && this.#job ? this.#stopJob(this.#job, exitCode === exitCodes.calledOff) : this.#drain());
+    await ('input' in this.command && this.#job ? this.#stopJob(this.#job, exitCode === exitCodes.interrupted) : this.#drain());
     this.#bar.clear();
     return exitCode;
   }
@@ -318,7 +318,7 @@ class Terminal {
     const isCancelled = await succeedsWithin(lastCallMsMax, job.cancel());
     const isAlone = othersIn(this.net) === 0 && !this.net.groups().some(({ self, reachable }) => !self && reachable);
     if (!isCancelled || (isAlone && this.#wasClosable))
-      this.#say(`No donor has heard that the job is cancelled, so it may still run. Repeat it later with "lull cancel ${job.id}".`);
+      this.#say(`The cancellation reached no donor, so the job may still run. Try again later with "lull cancel ${job.id}".`);
   }
 
   /** A job that has ended stays as it is. */
@@ -350,12 +350,12 @@ class Terminal {
   }
 
   #remedyFor(reason: string, job: Job): string {
-    if (reason === unreadableReason) return ` If they are gone for good, run "lull retry ${job.id} --unreadable".`;
+    if (reason === unreadableReason) return ` If the results are permanently lost, run "lull retry ${job.id} --unreadable".`;
     const isUndelivered = 'detach' in this.command && this.command.detach && !job.closable;
-    return isUndelivered ? ' Nobody else has the job yet: --detach needs a donor or a store ("lull store") with room for it.' : '';
+    return isUndelivered ? ' No other peer has the job yet: --detach needs a donor or a store ("lull store") with enough free space.' : '';
   }
 
-  /** Shows the job's progress, and why it waits, while `work` goes on. */
+  /** Shows the job's progress, and why it waits, while `work` runs. */
   async #drawing<T>(job: Job, work: () => Promise<T>): Promise<T> {
     const stalls = new StallWatch();
     const draw = () => {
@@ -382,7 +382,7 @@ class Terminal {
   async #write(piece: Piece): Promise<void> {
     if (piece === '') return;
     const { stdout } = this.around;
-    // Both may be the same window.
+    // Standard output and the bar may share a terminal.
     if (stdout.isTerminal) this.#bar.clear();
     await stdout.write(stdout.isTerminal ? harmless(typeof piece === 'string' ? piece : Buffer.from(piece).toString()) : piece);
     this.#hasWritten = true;

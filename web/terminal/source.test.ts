@@ -1,4 +1,4 @@
-// Which items become of what stands behind ::: and ::::, or comes through a pipe.
+// Tests the items that result from :::, :::: and standard input.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ async function given(argv: readonly string[], stdin = '') {
   return { batch, source, said };
 }
 
-test('a word that names a file is that file, and any other a text, whatever it looks like', async () => {
+test('an argument that names a file is that file, and any other is a string', async () => {
   const [a, tree] = [join(folder, 'ä 漢字.fa'), join(folder, 'tree')];
   const { batch, source } = await given([':::', a, '-nt', '--full', '0.5', tree, a]);
   expect(batch).toEqual({
@@ -54,7 +54,7 @@ test('several lists are combined, the last one changing fastest, and :::: reads 
   expect(source.nameOf(2)).toBe('y 0.1');
 });
 
-test('without them the lines of standard input are the words', async () => {
+test('without a list, the lines of standard input are the arguments', async () => {
   const b = join(folder, 'b.fa');
   const { batch } = await given([], `${b}\nno file\n`);
   expect(batch).toEqual({ given: { items: [fileNamed('b.fa'), 'no file'] }, isEmpty: false, last: true });

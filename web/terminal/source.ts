@@ -1,4 +1,4 @@
-// Where the items of a job come from: all at once, or run by run from a pipe.
+// Reads a job's items: all together, or in batches from a pipe.
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
@@ -9,10 +9,10 @@ import { asUsage, type GivenFiles } from './given-files.ts';
 import { GatheredLines } from './input.ts';
 import { takenFor, tableIn } from './table-input.ts';
 
-/** A text, or a file. */
+/** A string or a file. */
 type Argument = string | File;
 
-/** Items as they were read. Lines of JSON are parsed later, when it is known how the site takes them. */
+/** Items as they were read. Lines of JSON are parsed later, once it is known which encoding the site supports. */
 export type Given =
   | { readonly range: readonly [first: number, end: number] }
   | { readonly lines: readonly string[]; readonly are: 'json' | 'texts' }
@@ -22,18 +22,18 @@ export type Given =
 export interface Batch {
   readonly given: Given;
   readonly isEmpty: boolean;
-  /** There is no more. */
+  /** The input has ended. */
   readonly last: boolean;
 }
 
 export interface Source {
-  /** What there is when `settled` resolves; sooner where that is all. @throws UsageError */
+  /** Returns the available items once `settled` resolves, or earlier if the input ends. @throws UsageError */
   take(settled: Promise<void>): Promise<Batch>;
-  /** What people call item `index`, where they have a name for it. */
+  /** The user's name for item `index`, if it has one. */
   nameOf(index: number): string | undefined;
 }
 
-/** `stdin`: what '-' is. `say` tells what a table was taken for, `warn` what was left out of it or left as text. */
+/** `stdin` is read for '-'. `report` receives a summary of how a table was parsed, and `warn` what was skipped or left as text. */
 export async function sourceOf(
   input: Input,
   stdin: AsyncIterable<Uint8Array>,
@@ -109,7 +109,7 @@ async function wordsOf(list: Arguments, stdin: AsyncIterable<Uint8Array>): Promi
 const combinations = (lists: readonly (readonly string[])[]): string[][] =>
   lists.reduce<string[][]>((before, words) => before.flatMap((row) => words.map((word) => [...row, word])), [[]]);
 
-/** A word that names a file is that file. Where there are several for an item, they are called 1, 2 and so on. */
+/** An argument that names a file is that file. If an item has several arguments, they are keyed 1, 2 and so on. */
 async function argumentsIn(rows: readonly (readonly string[])[], files: GivenFiles) {
   const known = new Map<string, Argument>();
   const items: (Argument | Record<string, Argument>)[] = [];

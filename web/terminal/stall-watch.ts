@@ -1,4 +1,4 @@
-// Says why a job makes no progress. There is no progress bar to show that when standard error is a file.
+// Detects that a job makes no progress, and reports why. There is no progress bar to show that when standard error is a file.
 import type { Status } from './status.ts';
 
 const stallMs = 10_000;
@@ -8,7 +8,7 @@ export class StallWatch {
   #since = 0;
   #reported = '';
 
-  /** The job's reason, if it has lasted and is not the one that was reported last. */
+  /** The job's reason, if the stall has lasted long enough and the reason differs from the last one reported. */
   check({ state, reason, progress }: Pick<Status, 'state' | 'reason' | 'progress'>, nowMs: number): string | undefined {
     const decided = progress.committed + progress.failed;
     // A finished job has a reason while its results cannot be fetched.

@@ -1,11 +1,11 @@
-// A job's status as the terminal and the gateway report it.
+// A job's status as the command line and the gateway report it.
 import type { Job, Lull } from '../sdk/types.ts';
 
 export interface Status extends Pick<Job, 'name' | 'state' | 'reason' | 'closable' | 'progress'> {
   readonly id: string;
   /** Members of the group besides this process. */
   readonly others: number;
-  /** On the input table; absent if there are none. */
+  /** Notes on the input table; absent if there are none. */
   readonly notes?: readonly string[];
 }
 

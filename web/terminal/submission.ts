@@ -1,4 +1,4 @@
-// Reads what a job needs from the user's files, and finds what is wrong with it before any site is contacted.
+// Reads a job from the user's files, and validates it before any site is contacted.
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { jobSpecProblem } from '../api/job-spec.ts';
@@ -18,12 +18,12 @@ import { sayTo, type Surroundings } from './surroundings.ts';
 
 export const pythonReduceRefusal = 'A Python reduce step cannot run in the terminal.';
 
-/** A job that can begin. */
+/** A validated job that is ready to submit. */
 export interface Submission {
   readonly program: Program;
   /** Without inputs and args, which are parsed when it is known what the site supports. */
   readonly spec: Omit<JobSpec, 'inputs'>;
-  /** The user's own, if the job has a use for it and there is one. */
+  /** The user's own Python, if the job needs it and it is installed. */
   readonly python: LocalPython | undefined;
   readonly source: Source;
   readonly first: Batch;
@@ -34,7 +34,7 @@ export async function prepareSubmission(command: StartCommand, around: Surroundi
   const { stdin, env } = around;
   if ('lines' in command.input && command.input.lines === '-' && stdin.isTTY === true)
     throw new UsageError(
-      `Missing inputs. ${command.kind === 'map' ? 'Name a file, pipe lines in, or give --range' : 'Write them after :::, or pipe lines in'}.`,
+      `Missing inputs. ${command.kind === 'map' ? 'Pass a file, pipe lines in, or use --range' : 'List them after :::, or pipe lines in'}.`,
     );
   const program = await programOf(command, files, env);
   if (descriptorOf(program.runtime).reducesIn !== 'js' && program.reduce !== undefined && !command.detach)
@@ -50,7 +50,7 @@ export async function prepareSubmission(command: StartCommand, around: Surroundi
 
 async function pythonFor({ crossCheck }: StartCommand, { libraries }: Program, files: GivenFiles, around: Surroundings) {
   if (crossCheck === undefined) return libraries?.length ? LocalPython.find(files, around) : undefined;
-  if (libraries === undefined) throw new UsageError('--cross-check is for Python jobs.');
+  if (libraries === undefined) throw new UsageError('--cross-check works only with Python jobs.');
   const python = await LocalPython.find(files, around);
   if (python === undefined) throw new UsageError('--cross-check needs Python 3.9 or later: put python3 on the PATH, or set PYTHON.');
   return python;
@@ -73,7 +73,7 @@ async function specOf({ kind, code: given, options, compare }: StartCommand, pro
 
 export type JsonParser = (json: string) => unknown;
 
-/** `encodedValues`: the site takes exact Python values. */
+/** `encodedValues`: the site supports exact Python values. */
 export const jsonParserFor = ({ runtime }: Program, encodedValues = false): JsonParser =>
   descriptorOf(runtime).values === 'python' && encodedValues ? parseJsonForPython : parseJson;
 

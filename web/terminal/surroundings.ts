@@ -1,4 +1,4 @@
-// What a command has around it, and how it connects to its site.
+// The context that every command receives (streams, environment, signal), the exit codes, and helpers for connecting to a site.
 import type { NodeConnectOptions, NodeNet } from '../node/connect.ts';
 import type { Environment } from '../node/folders.ts';
 import { identityOf } from '../node/identity-file.ts';
@@ -7,14 +7,14 @@ import { harmless } from './item-report.ts';
 import type { Output } from './output.ts';
 
 export const exitCodes = {
-  fine: 0,
+  success: 0,
   failed: 1,
   usage: 2,
   unreachable: 3,
-  unwritten: 4,
+  outputFailed: 4,
   hungUp: 129,
-  calledOff: 130,
-  nobodyReads: 141,
+  interrupted: 130,
+  brokenPipe: 141,
   terminated: 143,
 } as const;
 
@@ -34,7 +34,7 @@ export const sayTo =
   (message: string): void =>
     void stderr.write(`lull: ${harmless(message)}\n`);
 
-/** Resolves with the exit code. */
+/** Resolves with the exit code when a signal arrives. */
 export const calledOff = (signal: AbortSignal): Promise<number> =>
   new Promise((resolve) => {
     const end = () => resolve(signal.reason as number);
@@ -42,7 +42,7 @@ export const calledOff = (signal: AbortSignal): Promise<number> =>
     else signal.addEventListener('abort', end, { once: true });
   });
 
-/** Only a command that says `embed` may start a site of its own. @throws LullError */
+/** Starts an embedded site only if `options.embed` is set. @throws LullError */
 export async function connectFor(
   { url, identityFile, quiet }: OfSite,
   around: Pick<Surroundings, 'connect' | 'stderr' | 'signal'>,
@@ -52,7 +52,7 @@ export async function connectFor(
   return around.connect(url, { identity: await identityOf(identityFile), signal: around.signal, onNotice, embed: false, ...options });
 }
 
-/** Runs `use` until it returns an exit code, or a signal comes. */
+/** Runs `use` until it returns an exit code or a signal arrives. */
 export async function withNet(command: OfSite, around: Surroundings, use: (net: NodeNet) => Promise<number>): Promise<number> {
   const net = await connectFor(command, around);
   try {

@@ -9,17 +9,17 @@ const read = (text: string, ...argv: string[]) => {
   return tableIn('sweep.csv', Buffer.from(text), (input as Extract<typeof input, { table: unknown }>).options);
 };
 
-test('one line tells what a table was taken for', async () => {
+test('summarises in one line how a table was parsed', async () => {
   const german = 'Messung vom Montag\n\nStadt;beta;gamma\nUlm;1,5;2\nJena;0,25;3\n';
   expect(takenFor('sweep.csv', await read(german))).toBe(
-    'sweep.csv has 2 rows; names of columns in row 3; semicolon-separated; decimal commas; numbers: beta, gamma; text: Stadt',
+    'sweep.csv has 2 rows; header in row 3; semicolon-separated; decimal commas; numbers: beta, gamma; text: Stadt',
   );
 });
 
-test('what could mean two things names the option that decides, and with it is certain', async () => {
+test('an ambiguous table fails with the deciding flag, and parses with that flag', async () => {
   const text = 'a;b\n5,678;x\n';
   await expect(read(text)).rejects.toThrow(
-    'sweep.csv: Row 2 has "5,678" in the column "a". Which is the decimal sign? Say so: --decimal . (A point: "5,678" is 5678), or --decimal , (A comma: "5,678" is 5.678).',
+    'sweep.csv: Row 2 has "5,678" in the column "a". Which is the decimal sign? Use --decimal . (A point: "5,678" is 5678), or --decimal , (A comma: "5,678" is 5.678).',
   );
   expect(rowsIn(await read(text, '--decimal', ','))).toEqual([{ a: 5.678, b: 'x' }]);
   expect(rowsIn(await read('1;2\n3;4\n', '--header', 'none', '--separator', ';', '--type', 'column_1=text'))).toEqual([
@@ -28,7 +28,7 @@ test('what could mean two things names the option that decides, and with it is c
   ]);
 });
 
-test('the flags that a question offers are accepted', async () => {
+test('the flags that an ambiguity error suggests are accepted', async () => {
   const text = 'ok n\nyes 1\n';
   await expect(read(text)).rejects.toThrow(/--separator none .* --separator space /);
   expect(rowsIn(await read(text, '--separator', 'none'))).toEqual([{ 'ok n': 'yes 1' }]);

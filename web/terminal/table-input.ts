@@ -1,4 +1,4 @@
-// A table as the terminal reads it: what it was taken for in one line, and what could mean two things as an error that names the option.
+// Parses --table: summarises how the table was read, and turns each ambiguity into an error that names the deciding flag.
 import { separatorNames, type Separator } from '../text/separators.ts';
 import type { ColumnType, TableOptions } from '../text/table-options.ts';
 import { TableError } from '../text/table-rows.ts';
@@ -22,12 +22,12 @@ function asked({ option, sentence, choices }: Question): string {
     return value === 0 ? 'none' : shellQuoted(String(value));
   };
   const flags = choices.map(({ value, words }) => `--${option} ${argument(value)}${words === value ? '' : ` (${words})`}`);
-  return `${sentence} Say so: ${flags.join(', or ')}.`;
+  return `${sentence} Use ${flags.join(', or ')}.`;
 }
 
 const shellQuoted = (word: string) => (/^[\w.,-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`);
 
-/** In one line, whatever the table. */
+/** A one-line summary of how a table was parsed. */
 export function takenFor(name: string, { lines: rows, columns, taken }: Table): string {
   const { encoding, separator, decimal, header, skip, sheet } = taken;
   const named = (type: ColumnType) => {
@@ -39,12 +39,12 @@ export function takenFor(name: string, { lines: rows, columns, taken }: Table): 
   };
   return [
     `${name} has ${rows.length.toLocaleString('en')} ${rows.length === 1 ? 'row' : 'rows'}`,
-    header === 0 ? 'no names of columns' : `names of columns in row ${header}`,
+    header === 0 ? 'no header' : `header in row ${header}`,
     ...(sheet !== undefined ? [`sheet ${sheet}`] : columns.length > 1 ? [`${separatorNames[separator]}-separated`] : []),
     ...(decimal === ',' ? ['decimal commas'] : []),
     ...(encoding === 'utf-8' ? [] : [`encoding ${encoding}`]),
     ...(skip !== 'none' && skip.length > 0
-      ? [`left out: ${skip.length === 1 ? 'row' : 'rows'} ${skip.slice(0, 8).join(', ')}${skip.length > 8 ? ' …' : ''}`]
+      ? [`skipped: ${skip.length === 1 ? 'row' : 'rows'} ${skip.slice(0, 8).join(', ')}${skip.length > 8 ? ' …' : ''}`]
       : []),
     ...named('number'),
     ...named('boolean'),

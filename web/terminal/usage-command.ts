@@ -1,4 +1,4 @@
-// lull usage: the statement of one's own jobs and calls, as a table, CSV or JSON.
+// Implements `lull usage`: prints the usage statement for the user's jobs and calls, as a table, CSV or JSON.
 import { cellOf, columnsOf, notesOf, rowTitles, usageCsv, usageJson } from '../dashboard/usage/columns.ts';
 import { bytes, count } from '../dashboard/view/format.ts';
 import type { Usage } from '../sdk/usage-types.ts';
@@ -12,14 +12,15 @@ export function printUsage(command: UsageCommand, around: Surroundings): Promise
   return withNet(command, around, async (net) => {
     const usage = await net.usage(command.options);
     await around.stdout.write(writers[command.form](usage));
-    if (!usage.complete && command.form === 'csv') around.stderr.write('lull: Some readings could not be fetched.\n');
-    return exitCodes.fine;
+    if (!usage.complete && command.form === 'csv')
+      around.stderr.write('lull: Some usage records could not be fetched, so the figures are incomplete.\n');
+    return exitCodes.success;
   });
 }
 
 export function usageText(usage: Usage): string {
   const { by, rows, total, files = [] } = usage;
-  if (rows.length === 0) return 'Nothing has been counted for this identity.\n';
+  if (rows.length === 0) return 'No usage has been recorded for this identity.\n';
   const columns = columnsOf(usage);
   const amounts = [...rows, { ...total, name: 'Total' }].map((row) => [row.name, ...columns.map((column) => cellOf(column, row))]);
   const byFile = files.map((file) => [file.path, count(file.opened), bytes(file.readBytes), bytes(file.writtenBytes)]);

@@ -9,7 +9,7 @@ import { bundledModule } from '../sdk/remote/bundled-module.ts';
 
 const inNode = (path: string) => fileURLToPath(new URL(`../node/${path}`, import.meta.url));
 
-/** The script of the fallback's hidden page, as a text for Node to serve. */
+/** The script of the browser fallback's hidden page, as a string for Node to serve. */
 const bridgeScript = (): Plugin => ({
   name: 'lull:bridge-script',
   resolveId: (id) => (id === 'virtual:bridge-script' ? `\0${id}` : undefined),
@@ -29,7 +29,7 @@ const entryTypes = (): Plugin => ({
 // valibot is bundled, so that importing the entry loads no other package.
 const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter((name) => name !== 'valibot');
 
-// The command line and the package's entry for Node. Dependencies stay outside; development dependencies are bundled.
+// Builds the command line and the package's Node entry point. Dependencies stay external; development dependencies are bundled.
 export default defineConfig({
   root: fileURLToPath(new URL('../..', import.meta.url)),
   publicDir: false,

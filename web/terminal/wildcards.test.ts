@@ -23,11 +23,11 @@ test.each([
   expect(expandWildcards(`${folder}/${pattern}`, 'win32')).toEqual(at(...names));
 });
 
-test('elsewhere a wildcard that arrives was quoted, and stays', () => {
+test('on other platforms, wildcards are left unchanged', () => {
   expect(expandWildcards(`${folder}/*.fa`, 'linux')).toEqual(at('*.fa'));
 });
 
-test('wildcards count after :::, --files and --shared, but not in the command', () => {
+test('wildcards are expanded after :::, --files and --shared, but not in the command', () => {
   const [pattern, files] = [`${folder}/*.fa`, at('a.fa', 'b.FA')];
   const onWindows = (...argv: string[]) => commandOf(argv, {}, undefined, 'win32');
   expect(onWindows('run', pattern, ':::', pattern, 'why?')).toMatchObject({

@@ -1,4 +1,4 @@
-// The shells of Windows leave wildcards to the program.
+// Expands wildcards on Windows, whose shells leave that to the program.
 import { escapePath, globSync } from 'tinyglobby';
 
 /** On Windows, the sorted paths that `*` and `?` match. A word that matches nothing stays as it is, as in a POSIX shell. */

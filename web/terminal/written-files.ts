@@ -36,7 +36,7 @@ export class WrittenFiles {
   async write({ index, path, bytes }: Written): Promise<void> {
     // The path comes from an untrusted donor.
     if (!isSharedPath(path))
-      throw new OutputError(`Item ${index} has a file that would not be in ${this.folder}: ${JSON.stringify(path)}.`, false);
+      throw new OutputError(`Item ${index} wrote a file whose path is not valid inside ${this.folder}: ${JSON.stringify(path)}.`, false);
     const file = join(await this.#folderOf(index), path);
     if (!(await this.#claim(file)))
       throw new OutputError(
@@ -58,7 +58,7 @@ export class WrittenFiles {
     }
   }
 
-  /** The first that is free of: the item's name, its number, "item-" and its number. */
+  /** The first unused of: the item's name, its index, and its index prefixed with "item-". */
   async #folderOf(index: number): Promise<string> {
     const cached = this.#folders.get(index);
     if (cached !== undefined) return cached;

@@ -1,4 +1,4 @@
-// Runs in the fallback's hidden page: relays between the site's /embed frame and the WebSocket to Node.
+// Runs in the browser fallback's hidden page: relays between the site's /embed frame and the WebSocket to Node.
 import { portVersion, type WindowMessage } from '../../sdk/remote/port-protocol.ts';
 import { messageReader, messageWriter } from '../message-codec.ts';
 
@@ -30,7 +30,7 @@ function bridge({ socketUrl, origin, identity, networkKey }: BridgeOptions): voi
       send({
         t: 'fault',
         id: (data as { id?: number }).id,
-        fault: { code: 'internal', message: `The answer cannot be sent: ${String(error)}` },
+        fault: { code: 'internal', message: `Cannot send the response: ${String(error)}` },
       });
     }
   };

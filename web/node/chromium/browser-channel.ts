@@ -1,4 +1,4 @@
-// The fallback: the site's own kernel in a headless Chromium, reached through a hidden page on this machine.
+// The browser fallback: the site's own kernel in a headless Chromium, reached through a hidden page on this machine.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
@@ -17,9 +17,9 @@ import { messageReader, messageWriter } from '../message-codec.ts';
 const page = '<!doctype html><meta charset="utf-8"><title>Lull</title><script type="module" src="/bridge.js"></script><body>';
 const socketMsMax = 20_000;
 
-/** `cause` says why there is no peer in Node. @throws LullError 'unreachable' without a browser */
+/** `cause` says why the peer cannot run in Node. @throws LullError 'unreachable' without a browser */
 export async function openBrowserChannel(address: SiteAddress, identity: string, cause: string): Promise<Channel> {
-  // Other programs of this machine cannot guess the path.
+  // Other programs on this machine cannot guess the path.
   const path = `/${randomUUID()}`;
   const sockets = new WebSocketServer({ host: '127.0.0.1', port: 0, path, maxPayload: 0 });
   const [host] = await Promise.all([otherSite({ '/': page, '/bridge.js': bridgeScript }), once(sockets, 'listening')]);

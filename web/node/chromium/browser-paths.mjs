@@ -1,4 +1,4 @@
-// Where a Chromium-based browser may be installed.
+// Lists the paths at which a Chromium-based browser may be installed.
 import { posix, win32 } from 'node:path';
 
 /**

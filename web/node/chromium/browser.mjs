@@ -1,4 +1,4 @@
-// Finds a browser to start; on Debian tries to install it; otherwise says in one line what to do.
+// Finds an installed browser. If there is none, installs it on Debian, or fails with instructions.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { browserPaths } from './browser-paths.mjs';
@@ -30,8 +30,8 @@ function firstThatRuns(paths) {
 }
 
 /**
- * Firefox's path, for the tests that want a second browser.
- * @throws {Error} whose message is one line for a person
+ * Firefox's path, for tests that need a second browser.
+ * @throws {Error} with a one-line message for the user
  */
 export function ensureFirefox() {
   const found = findFirefox() ?? (installOnDebian('firefox-esr') ? findFirefox() : undefined);
@@ -41,20 +41,20 @@ export function ensureFirefox() {
 
 /**
  * Chromium's path.
- * @throws {Error} whose message is one line for a person
+ * @throws {Error} with a one-line message for the user
  */
 export function ensureBrowser() {
   const found = findBrowser() ?? (installOnDebian('chromium') ? findBrowser() : undefined);
   if (found !== undefined) return found;
-  throw new Error('Lull needs Chromium for this: install it (Debian: sudo apt-get install -y chromium) or set CHROMIUM to its path.');
+  throw new Error('Chromium was not found: install it (Debian: sudo apt-get install -y chromium) or set CHROMIUM to its path.');
 }
 
-/** @param {string} name of the package */
+/** @param {string} name The Debian package. */
 export function installOnDebian(name) {
   const hasApt = spawnSync('apt-get', ['--version'], { stdio: 'ignore' }).status === 0;
   if (!hasApt || process.getuid?.() !== 0) return false;
-  // Standard output is the program's.
-  console.error(`${name} is missing: installing it with apt-get ...`);
+  // Standard output is reserved for results.
+  console.error(`${name} was not found. Installing it with apt-get...`);
   try {
     execFileSync('apt-get', ['update', '-qq'], { stdio: ['ignore', 2, 2] });
     execFileSync('apt-get', ['install', '-y', '-qq', name], {

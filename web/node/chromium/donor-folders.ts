@@ -1,4 +1,4 @@
-// Profiles of `lull donors`. They outlast the command, because a donor may hold the only copy of a result.
+// Locks the profile folders of `lull donors`. They outlive the command, because a donor may hold the only copy of a result.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { lockFolder } from '../folder-lock.ts';

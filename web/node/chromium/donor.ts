@@ -1,4 +1,4 @@
-// A donor in a headless Chromium of its own.
+// Runs and supervises a donor in a dedicated headless Chromium.
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
@@ -29,7 +29,7 @@ export class Donor {
     this.#supervising = this.#supervise().catch(() => undefined);
   }
 
-  /** Without a `folder`, its identity and data end with it. With a `secret`, it has that identity. @throws LullError 'unreachable' */
+  /** Without a `folder`, the donor's identity and data are temporary. `secret` sets its identity. @throws LullError 'unreachable' */
   static async start(address: SiteAddress, limits: Partial<Limits>, folder?: string, secret?: string): Promise<Donor> {
     let profile: Profile | undefined;
     try {
@@ -40,17 +40,17 @@ export class Donor {
       return new Donor(opened, page, await page.evaluate(() => globalThis.lull.self.name), openTab);
     } catch (error) {
       await profile?.close();
-      throw new LullError('unreachable', `No donor could be started at ${address.origin}: ${firstLineOf(error)}`);
+      throw new LullError('unreachable', `Could not start a donor at ${address.origin}: ${firstLineOf(error)}`);
     }
   }
 
-  /** Makes it keep up with a job whose home is another group. */
+  /** Makes the donor track a job whose home is another group. */
   async follow(job: string): Promise<void> {
     this.#followed.add(job);
     await this.page.evaluate(async (id) => void (await globalThis.lull.find(id)), job);
   }
 
-  /** Stops donating, and waits until others have what long items have reached here. `onWait` is called if that takes a while. */
+  /** Stops donating, and waits until other peers have the checkpoints of unfinished items. Calls `onWait` if that takes a while. */
   async handOver(onWait: () => void): Promise<void> {
     const { page } = this;
     await page.evaluate(() => globalThis.lull.donate(false));
@@ -74,7 +74,7 @@ export class Donor {
     for (;;) {
       await Promise.race([aborted, new Promise((resolve) => this.page.once('crash', resolve).once('close', resolve))]);
       signal.throwIfAborted();
-      console.error(`lull: The browser of donor ${this.name} has crashed. Starting it again.`);
+      console.error(`lull: The browser of donor ${this.name} has crashed. Restarting it.`);
       for (let attempt = 1; !(await this.#relaunch(attempt)); attempt++);
     }
   }
@@ -85,7 +85,7 @@ export class Donor {
       await this.profile.reopen();
       this.page = await this.openTab();
     } catch (error) {
-      console.error(`lull: Donor ${this.name} could not be started, and will be tried again: ${firstLineOf(error)}`);
+      console.error(`lull: Could not restart donor ${this.name}, retrying: ${firstLineOf(error)}`);
       return false;
     }
     // A job may have expired since.

@@ -1,4 +1,4 @@
-// Gives a browser profile an identity the way a person does: by its phrase, on the Settings page.
+// Imports an identity into a browser profile as a user would: by its recovery phrase, on the Settings page.
 import { entropyToMnemonic } from '@scure/bip39';
 import { wordlist } from '@scure/bip39/wordlists/english.js';
 import { bytesOfHex } from '../../kernel/lib/bytes.ts';
@@ -12,6 +12,6 @@ export async function adoptIdentity(profile: Profile, origin: string, secret: st
   const name = (await become.innerText()).replace('Become ', '');
   await become.click();
   await page.getByRole('heading', { level: 1, name: `You are ${name}` }).waitFor();
-  // The next tab must be the one that speaks for the profile.
+  // The next tab must become the profile's leader tab.
   await page.goto('about:blank');
 }

@@ -1,4 +1,4 @@
-// A page of another origin than the site's: another host name (127.0.0.1) and another port.
+// Serves pages from an origin other than the site's: a different host name (127.0.0.1) and port.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
@@ -7,14 +7,14 @@ export interface OtherSite {
   close(): Promise<void>;
 }
 
-/** Whether it has taken the request over. */
+/** Returns whether it handled the request. */
 export type Answering = (request: IncomingMessage, response: ServerResponse) => boolean;
 
-/** Modules can be imported only by a page's own script, not by what a test evaluates in it. */
+/** Only a page's own script can import modules; code that a test evaluates in the page cannot. */
 const blank = `<!doctype html><meta charset="utf-8"><title>Another site</title>
 <script>globalThis.importFrom = (url) => import(url);</script>`;
 
-/** `pages` by path; every other path is an empty page, unless `answering` takes it. */
+/** Serves `pages` by path. Any other path gets an empty page, unless `intercept` handles it. */
 export async function otherSite(pages: Readonly<Record<string, string>> = {}, answering: Answering = () => false): Promise<OtherSite> {
   const answer = (response: ServerResponse, path: string) =>
     response.writeHead(200, { 'Content-Type': path.endsWith('.js') ? 'text/javascript' : 'text/html' }).end(pages[path] ?? blank);

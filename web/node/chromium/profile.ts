@@ -1,5 +1,4 @@
-// A browser profile: one donor, or one submitter. Either a real Chromium of its own, whose process can be killed as a crash would, or a context
-// of one that this program's profiles share.
+// A browser profile for one donor or submitter: either a dedicated Chromium, whose process can be killed to simulate a crash, or a context in a Chromium shared by this process's profiles.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,10 +20,10 @@ export const chromiumArgs = [
   '--no-first-run',
 ];
 
-/** The pages that Chromium keeps ready behind each window's address bar: a third of what a window costs. */
+/** Chromium preloads these pages for each window's address bar. They make up a third of a window's cost. */
 const addressBar = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup'];
 
-/** What Playwright turns off by itself and matters here, said again: the last such switch counts alone. */
+/** Features that Playwright disables and that matter here. Repeated, because only the last --disable-features switch counts. */
 const ofPlaywright = [
   'AimEnabled',
   'AvoidCorsURLLoaderRestartOnRedirect',
@@ -44,38 +43,36 @@ const without = (features: readonly string[]) => `--disable-features=${features.
 const playwrightArgs = [...chromiumArgs, without([...addressBar, ...ofPlaywright])];
 
 /**
- * Playwright turns off the partitioning of storage that people's browsers have, and then Chromium gives embedded pages no storage at all.
- * The last of these switches counts.
+ * Playwright disables the storage partitioning that users' browsers have, and Chromium then gives embedded pages no storage at all. This switch overrides Playwright's, because only the last one counts.
  */
 export const storageForEmbedded = [without(addressBar)];
 
 /**
- * 'own': a process that can be killed, and a folder that the next one finds again. 'shared': storage, locks and channels of its own in a Chromium
- * that others use too, which spares the start of one; killed are its tabs' processes, and its storage is in memory.
+ * 'own': a dedicated process that can be killed, with a folder that survives a restart. 'shared': separate storage, locks and channels in a shared Chromium, which saves a launch; `kill` crashes only its tabs, and its storage is in memory.
  */
 export type BrowserKind = 'own' | 'shared';
 
 export interface ProfileOptions {
-  /** 'own' where nothing is said. */
+  /** Default: 'own'. */
   readonly browser?: BrowserKind;
-  /** A folder that outlasts the browser, in place of a temporary one. For a browser of its own. */
+  /** A persistent profile folder, instead of a temporary one. Only for 'own'. */
   readonly folder?: string | undefined;
   readonly colorScheme?: 'light' | 'dark';
   readonly viewport?: { readonly width: number; readonly height: number };
   readonly extraArgs?: readonly string[];
-  /** The person lets sites keep nothing: "Block all cookies". For a browser of its own. */
+  /** Simulates the setting "Block all cookies". Only for 'own'. */
   readonly forbidsSiteData?: boolean;
-  /** Runs on this processor alone, counted from 0, as on a machine that has no other. Linux only; for a browser of its own. */
+  /** Pins the browser to this processor, counted from 0. Only for 'own', on Linux. */
   readonly processor?: number;
-  /** What starts the browser, in place of the shell: `ip netns exec home`, say. For a browser of its own. */
+  /** A command prefix that launches the browser, such as `ip netns exec home`. Only for 'own'. */
   readonly into?: string;
-  /** SIGINT and the like are the program's to handle; otherwise they end the browser and the program. */
+  /** The caller handles SIGINT, SIGTERM and SIGHUP. Otherwise they end both the browser and this process. */
   readonly leavesSignals?: boolean;
 }
 
 export class Profile {
   private constructor(
-    /** Of a browser of its own. */
+    /** Undefined in a shared browser. */
     private readonly folder: string | undefined,
     private readonly options: ProfileOptions,
     public context: BrowserContext,
@@ -84,7 +81,7 @@ export class Profile {
   static async open(options: ProfileOptions = {}): Promise<Profile> {
     if (options.browser === 'shared') {
       if (options.extraArgs !== undefined || options.processor !== undefined || options.forbidsSiteData !== undefined)
-        throw new Error('arguments, a processor and settings are for a browser of its own');
+        throw new Error('extraArgs, processor and forbidsSiteData cannot be used with a shared browser.');
       return new Profile(undefined, options, await (await sharedBrowser()).newContext(contextOptions(options)));
     }
     const folder = options.folder ?? (await mkdtemp(join(tmpdir(), 'lull-profile-')));
@@ -95,12 +92,12 @@ export class Profile {
     return new Profile(folder, options, await launch(folder, options));
   }
 
-  /** A tab of this profile on `url`, its kernel started. */
+  /** Opens `url` in a tab and waits for its kernel to start. */
   async tab(url: string): Promise<Page> {
     const page = this.context.pages().find((open) => open.url() === 'about:blank') ?? (await this.context.newPage());
     page.on('pageerror', (error) => console.error(`page error: ${error.message}`));
     page.on('console', (message) => {
-      // A server that was killed on purpose is no news.
+      // Tests kill servers on purpose, so refused connections are not worth logging.
       const wanted =
         process.env['VERBOSE'] !== undefined || (message.type() === 'error' && !message.text().includes('ERR_CONNECTION_REFUSED'));
       if (wanted) console.error(`[tab] ${message.text()}`);
@@ -110,7 +107,7 @@ export class Profile {
     return page;
   }
 
-  /** Ends the browser's process at once, as a crash or a power cut would; where the browser is shared, those of the tabs. */
+  /** Kills the browser process, as a crash or a power cut would. In a shared browser, crashes this profile's tabs. */
   async kill(): Promise<void> {
     if (this.folder === undefined) {
       await Promise.all(this.context.pages().map((page) => crash(page)));
@@ -123,13 +120,13 @@ export class Profile {
   }
 
   async processId(): Promise<number> {
-    if (this.folder === undefined) throw new Error('a shared browser is nobody’s own');
+    if (this.folder === undefined) throw new Error('A profile in a shared browser has no process of its own.');
     const session = await this.context.browser()!.newBrowserCDPSession();
     const { processInfo } = await session.send('SystemInfo.getProcessInfo');
     return processInfo.find((info) => info.type === 'browser')!.id;
   }
 
-  /** The same profile, without tabs: in a new process, where it has its own. */
+  /** Reopens the profile without tabs. A dedicated browser gets a new process. */
   async reopen(): Promise<void> {
     if (this.folder === undefined) {
       await Promise.all(this.context.pages().map((page) => page.close()));
@@ -149,7 +146,7 @@ export class Profile {
 async function crash(page: Page): Promise<void> {
   const crashed = new Promise<void>((resolve) => page.once('crash', () => resolve()));
   const devtools = await page.context().newCDPSession(page);
-  // Never answered: the process is gone.
+  // There is no response: the process is gone.
   void devtools.send('Page.crash').catch(() => undefined);
   await crashed;
 }
@@ -160,7 +157,7 @@ const contextOptions = ({ viewport, colorScheme }: ProfileOptions) => ({
   acceptDownloads: true,
 });
 
-/** A program that starts the browser by way of another one. */
+/** Writes a script that launches the browser with the command prefix `into`. */
 async function executableInto(into: string, folder: string): Promise<string> {
   const path = join(folder, 'browser');
   await writeFile(path, `#!/bin/sh\nexec ${into} '${ensureBrowser()}' "$@"\n`, { mode: 0o700 });
@@ -168,7 +165,7 @@ async function executableInto(into: string, folder: string): Promise<string> {
 }
 
 async function launch(folder: string, options: ProfileOptions): Promise<BrowserContext> {
-  // What is started on one processor stays there, and so does all that it starts.
+  // Child processes inherit the CPU affinity.
   const into = options.into ?? (options.processor === undefined ? undefined : `taskset --cpu-list ${options.processor}`);
   const executablePath = into === undefined ? ensureBrowser() : await executableInto(into, folder);
   return launchSandboxed((chromiumSandbox) =>
@@ -185,7 +182,7 @@ async function launch(folder: string, options: ProfileOptions): Promise<BrowserC
 
 let shared: Promise<Browser> | undefined;
 
-/** Started when first asked for. It ends with this program. */
+/** Launched on first use. It exits with this process. */
 async function sharedBrowser(): Promise<Browser> {
   shared ??= launchSandboxed((chromiumSandbox) =>
     chromium.launch({ executablePath: ensureBrowser(), chromiumSandbox, headless: true, args: playwrightArgs }),
@@ -196,7 +193,7 @@ async function sharedBrowser(): Promise<Browser> {
   return sharedBrowser();
 }
 
-/** Starts donating; several donors of one machine are foreign load to each other, so they ignore it. */
+/** Starts donating. Donors on one machine would see each other as foreign load, so they ignore load. */
 export async function donate(page: Page, limits: Partial<Limits> = {}): Promise<void> {
   await page.evaluate((wanted) => globalThis.lull.donate(true, wanted), {
     cores: 1,
@@ -206,7 +203,7 @@ export async function donate(page: Page, limits: Partial<Limits> = {}): Promise<
   });
 }
 
-/** Waits until `page` sees `count` members, itself among them. */
+/** Waits until `page` sees `count` members, including itself. */
 export async function seesMembers(page: Page, count: number, timeout = 20_000): Promise<void> {
   await page.waitForFunction((wanted) => globalThis.lull.peers().length >= wanted, count, { timeout, polling: 100 });
 }

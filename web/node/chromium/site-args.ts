@@ -5,7 +5,7 @@ import type { SiteAddress } from '../site.ts';
 /** Chromium offers the loopback address only to pages that may use a microphone, so they are given a fake one. */
 const offlineArgs = ['--allow-loopback-in-peer-connection', '--use-fake-ui-for-media-stream', '--use-fake-device-for-media-stream'];
 
-/** Chromium's switches for a site: it trusts the certificate that the user trusts, and connects on a machine that is offline. */
+/** Chromium's switches for a site: trust the certificate that the user trusts, and allow WebRTC on an offline machine. */
 export function argsFor({ certificate }: SiteAddress): string[] {
   const args = isOffline() ? offlineArgs : [];
   if (certificate === undefined) return args;

@@ -1,4 +1,4 @@
-// Runs one task in a worker thread of its own.
+// Runs one task in a new worker thread.
 import { Worker } from 'node:worker_threads';
 import { wrap, type Remote } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';

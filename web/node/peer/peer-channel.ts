@@ -5,7 +5,7 @@ import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';
 import { startPeer, type PeerOptions } from './peer.ts';
 
-/** The limits of a frame protect a person's browser from a stranger's page. Here both ends belong to the user. */
+/** Rate limits protect a user's browser from an untrusted embedding page. Here both ends belong to the user. */
 const unlimited = { perSecond: 1e9, burst: 1e9 };
 
 function portPair(): [Port, Port] {

@@ -1,5 +1,4 @@
-// The kernel in Node, on node-datachannel. It submits, reads and stores, and has no sandbox, so it never runs a stranger's code.
-// Importing this module fails where the library's binary does not load.
+// Runs the kernel in Node, on node-datachannel. The peer submits, reads and stores; it has no sandbox, so it never runs untrusted code. Importing this module fails if the library's binary does not load.
 import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
@@ -39,14 +38,14 @@ export interface PeerOptions {
   readonly identity: string;
   /** Default: memory. The peer does not close it. */
   readonly storage?: Storage;
-  /** 'store' keeps the data of every group. */
+  /** A 'store' peer stores the data of every group. */
   readonly role?: 'speaker' | 'store';
 }
 
 export interface Peer {
   readonly lull: Lull;
   readonly kernel: PageKernel;
-  /** Says goodbye to the group. Nothing of the peer keeps the process alive afterwards. */
+  /** Leaves the group gracefully. Afterwards the peer does not keep the process alive. */
   stop(): Promise<void>;
 }
 
@@ -65,7 +64,7 @@ const report: Platform['report'] = (level, message, detail) => {
   if (level === 'bug' || process.env['LULL_DEBUG']) console.error(`lull: ${level}: ${message}`, detail ?? '');
 };
 
-/** `lull.ready` tells when it has joined a group, or why it could not start. */
+/** `lull.ready` resolves when the peer has joined a group, and rejects if it could not start. */
 export async function startPeer({ address, site, identity, storage, role = 'speaker' }: PeerOptions): Promise<Peer> {
   const access = { url: new URL(address.origin), fetch: siteFetch(address) };
   if (address.certificate !== undefined) trustCertificate(access.url.host, address.certificate);
@@ -78,7 +77,7 @@ export async function startPeer({ address, site, identity, storage, role = 'spea
   const [random, clock, erasure] = [browserRandom(), browserClock(null), new ErasureCoder()];
   clock.correct(aheadMs);
   const kernel = new PageKernel(clock, random, codec, () => undefined);
-  // The thread's file names the rewriter's chunk by its hash.
+  // The thread's file imports the rewriter's chunk by its hash, so it serves as the rewriter's version.
   const cached = cachedRewrite(rewrite, join(cacheFolder(process.env), 'stoppable'), () => readFile(threadFile));
   const lull = createLull(
     Object.assign(kernel, { runsCode: false, rewrite: cached, signerOf: signerOfSeed, rates: site.rates, fetch: access.fetch }),

@@ -1,4 +1,4 @@
-// Stoppable forms of programs, cached on disk because rewriting takes seconds to minutes.
+// Caches the stoppable forms of programs on disk, because rewriting takes seconds to minutes.
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

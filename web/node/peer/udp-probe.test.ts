@@ -20,7 +20,7 @@ test('a lost request is sent again', async () => {
   expect(await answersOverUdp([`turn:${address}?transport=udp`])).toBe(true);
 });
 
-test('the answer to another transaction does not count', async () => {
+test('ignores a response to another transaction', async () => {
   expect(await answersOverUdp([`stun:${await server(() => Buffer.alloc(20))}`])).toBe(false);
 });
 

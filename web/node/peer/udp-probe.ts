@@ -1,4 +1,4 @@
-// Finds out whether UDP gets out, by a STUN binding request (RFC 8489) to the servers that the site names.
+// Tests for outbound UDP by sending a STUN binding request (RFC 8489) to the site's ICE servers.
 import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 
@@ -6,7 +6,7 @@ const retransmitMs = 250;
 const probeMsMax = 2_000;
 const bindingRequest = Buffer.from('000100002112a442', 'hex');
 
-/** False if none of `urls` answers, or none of them is for UDP. */
+/** False if none of `urls` responds, or none uses UDP. */
 export function answersOverUdp(urls: readonly string[]): Promise<boolean> {
   const targets = urls.flatMap((url) => {
     const [, host, port = '3478'] = /^(?:stun|turn):([^:?[]+)(?::(\d+))?(?:\?transport=udp)?$/.exec(url) ?? [];

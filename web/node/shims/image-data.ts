@@ -1,4 +1,4 @@
-/** Stands in for the browser's class, so that pictures among the results can be decoded. Injected by the build. */
+/** Replaces the browser's class, so that images in results can be decoded. Injected by the build. */
 export class ImageData {
   readonly colorSpace: string;
 

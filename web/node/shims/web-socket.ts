@@ -10,7 +10,7 @@ export function trustCertificate(host: string, pem: string): void {
 export class WebSocket extends NodeWebSocket {
   constructor(url: string) {
     super(url, { ca: certificates.get(new URL(url).host) });
-    // A browser reports a failed connection by closing it. Here an error that nobody listens for would be thrown.
+    // A browser reports a failed connection by closing it. In Node, an unhandled error event would throw.
     this.on('error', () => undefined);
   }
 }

@@ -4,7 +4,7 @@ import * as native from 'node-datachannel/polyfill';
 // The library's handler of channel errors expects this global, and would otherwise crash the process.
 globalThis.RTCError ??= native.RTCError as unknown as typeof RTCError;
 
-/** PeerJS makes a trial connection with public servers when it loads, so only servers that a site has named are ever used. */
+/** PeerJS opens a test connection with public servers when it loads, so only servers configured by a site are allowed. */
 const allowedUrls = new Set<string>();
 let bindAddress: string | undefined;
 
@@ -16,7 +16,7 @@ export function allowIceServer({ urls }: RTCIceServer): void {
   }
 }
 
-/** The library leaves out the loopback address, which is the only one of a machine that is offline. */
+/** The library omits the loopback address, which is the only address of an offline machine. */
 export function useLoopback(): void {
   bindAddress = '127.0.0.1';
 }
@@ -47,7 +47,7 @@ export class RTCPeerConnection extends native.RTCPeerConnection {
     return channel;
   }
 
-  /** The library forgets the channels that have no id yet, and their callbacks would keep the process alive. */
+  /** The library does not close channels that have no id yet, and their callbacks would keep the process alive. */
   override close(): void {
     for (const channel of this.#channels.splice(0)) if (channel.readyState === 'connecting') channel.close();
     super.close();

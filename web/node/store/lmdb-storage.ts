@@ -1,4 +1,4 @@
-// The Storage port in LMDB. A write is flushed to the disk before it resolves, and one that fails leaves the database as it was.
+// Implements the Storage port with LMDB. Writes are atomic, and are flushed to disk before they resolve.
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ interface Write {
 
 const keyOf = (table: Table, key: string) => Buffer.from(`${table}/${key}`);
 
-/** `onWriteFailure` hears why a write failed. @throws Error if the folder cannot be used, or another process is using it */
+/** `onWriteFailure` receives the reason for a failed write. @throws Error if the folder cannot be used, or another process is using it */
 export function openLmdbStorage(folder: string, onWriteFailure: (message: string) => void = () => undefined): Storage {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const { unlock, holder } = lockFolder(folder);

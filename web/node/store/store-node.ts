@@ -1,4 +1,4 @@
-// A store node: a peer with a database on disk and an identity of its own. Importing this module fails where a binary does not load.
+// A store node: a peer with an on-disk database and its own identity. Importing this module fails if a native binary does not load.
 import { randomBytes } from 'node:crypto';
 import { webDigest } from '../../adapters/web-crypto.ts';
 import { bytesOfHex } from '../../kernel/lib/bytes.ts';
@@ -33,7 +33,7 @@ export class StoreNode {
     try {
       this.#storage = openLmdbStorage(folder, (message) => this.#warnRarely(message));
     } catch (error) {
-      throw badInput(`Cannot keep a store in ${folder}: ${(error as Error).message}.`);
+      throw badInput(`Cannot open a store in ${folder}: ${(error as Error).message}.`);
     }
   }
 
@@ -65,10 +65,10 @@ export class StoreNode {
   async #bindTo({ networkKey }: SiteAddress): Promise<void> {
     const network = networkKey === null ? publicNetwork : await networkIdOf(webDigest.sha256, bytesOfHex(networkKey));
     if ((await this.#getOrSave(networkEntry, network)) !== network)
-      throw badInput('That folder holds the data of another network. Choose another --directory.');
+      throw badInput('The store folder holds the data of another network. Choose another --directory.');
   }
 
-  /** Writes only the first time, so that a restart needs no room on the disk. @throws LullError 'bad-input' */
+  /** Writes only the first time, so that a restart works on a full disk. @throws LullError 'bad-input' */
   async #getOrSave(key: string, value: string): Promise<string> {
     const kept = unwrap(await this.#storage.get('meta', key));
     if (typeof kept === 'string') return kept;

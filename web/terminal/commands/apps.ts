@@ -1,4 +1,4 @@
-// `lull host`, `lull call` and `lull apps`.
+// Defines `lull host`, `lull call` and `lull apps`.
 import { appSettings, restartOptions, type AppSettings, type RestartOptions } from '../../api/app-spec.ts';
 import { parseJson } from '../../kernel/lib/exact-json.ts';
 import { parseInvite } from '../../kernel/lib/invite.ts';
@@ -15,7 +15,7 @@ export interface HostCommand extends OfSite {
   readonly shared: readonly string[];
   readonly programs: readonly string[];
   readonly settings: AppSettings;
-  /** The app of which this is the next version. */
+  /** The id of the app to upgrade. */
   readonly upgrades: string | undefined;
 }
 
@@ -25,19 +25,19 @@ export interface CallCommand extends OfSite {
   readonly credential: string | undefined;
   /** Undefined: each line of standard input. */
   readonly line: string | undefined;
-  /** Lines are texts, even if they look like JSON. */
+  /** Send lines as strings, even if they look like JSON. */
   readonly sendsText: boolean;
-  /** Answers are JSON, even if they are texts. */
+  /** Print responses as JSON, even if they are strings. */
   readonly printsJson: boolean;
 }
 
-/** With the number of words that follow the app. */
+/** The number of arguments that each action takes after the app. */
 const actions = { end: 0, restart: 0, grant: 1, revoke: 1 } as const;
 
 interface OwnerAction {
   readonly action: keyof typeof actions;
   readonly id: string;
-  /** Of a caller. */
+  /** The caller's name, for grant and revoke. */
   readonly name: string;
   readonly restart: RestartOptions;
 }
@@ -49,11 +49,11 @@ export interface AppsCommand extends OfSite {
 
 export type AppCommand = HostCommand | CallCommand | AppsCommand;
 
-/** A link also says which site it is, unless --url does. */
+/** A link also selects the site, unless --url is given. */
 function siteAndIdOf(app: string, invocation: Invocation): OfSite & { readonly id: string } {
   const site = siteOf(invocation);
   const [, origin, id] = /^(?:(https?:\/\/[^/]+)\/apps\/)?([0-9a-f]{64})(?:#.*)?$/.exec(app) ?? [];
-  if (id === undefined) throw new UsageError('An app is named by its id of 64 hex digits, or by the link to its page.');
+  if (id === undefined) throw new UsageError('Missing or invalid app: expected an id of 64 hex digits, or the link to its page.');
   const namesSite =
     origin !== undefined &&
     !invocation.flags.has('url') &&
@@ -64,8 +64,8 @@ function siteAndIdOf(app: string, invocation: Invocation): OfSite & { readonly i
 const host: CommandDefinition<HostCommand> = {
   name: 'host',
   usage: '<module or command>',
-  summary: "Keep an app alive in donors' tabs, and print its id",
-  details: 'A module exports onCall(call, state). A command runs a compiled program that answers each line of its input.',
+  summary: "Host an app in donors' tabs and print its id",
+  details: 'A module must export onCall(call, state). A command runs a compiled program that responds to each line of its input.',
   examples: ['lull host poll.mjs --replicas 5', "lull host 'sqlite3 notes.db'", 'lull host poll.mjs --upgrade $APP'],
   flags: {
     App: {
@@ -73,7 +73,7 @@ const host: CommandDefinition<HostCommand> = {
       '--args <json>': appSettings.args.description,
       ...sharedFlag,
       ...programFlag,
-      '--upgrade <app>': 'Replace the code of that app, which keeps its state.',
+      '--upgrade <app>': 'Replace the code of an existing app, keeping its state.',
     },
     Site: siteFlags,
   },
@@ -81,7 +81,7 @@ const host: CommandDefinition<HostCommand> = {
     const { words, flags } = invocation;
     const [code, more] = words;
     if (code === undefined || more !== undefined)
-      throw new UsageError("Name one module, or one command in quotes: lull host app.mjs, lull host 'sqlite3 notes.db'");
+      throw new UsageError("Expected one module, or one command in quotes: lull host app.mjs, lull host 'sqlite3 notes.db'");
     const [upgraded, args] = [flags.last('upgrade'), flags.json('args')];
     const { id: upgrades, ...site } = upgraded === undefined ? { ...siteOf(invocation), id: undefined } : siteAndIdOf(upgraded, invocation);
     const settings = { ...optionsIn(appSettings, flags), ...(args !== undefined && { args: parseJson(args) }) };
@@ -92,18 +92,22 @@ const host: CommandDefinition<HostCommand> = {
 const call: CommandDefinition<CallCommand> = {
   name: 'call',
   usage: '<app> [line]',
-  summary: 'Call an app and print its answer',
+  summary: 'Call an app and print its response',
   details:
-    'The app is named by its id or link. Without a line, each line of standard input is a call. LULL_CREDENTIAL holds an invitation.',
+    '<app> is an id or a link. Without [line], each line of standard input is a call. If the app is invite-only, set LULL_CREDENTIAL to your credential.',
   examples: ["lull call $APP 'select count(*) from notes'", 'lull call $APP --json < calls.ndjson'],
   flags: {
-    Calls: { '--lines': 'Send each line as a text, even if it is JSON.', '--json': 'Print one line of JSON per call; null if it failed.' },
+    Calls: {
+      '--lines': 'Send each line as a string, even if it is valid JSON.',
+      '--json': 'Print one line of JSON per call; null if it failed.',
+    },
     Site: siteFlags,
   },
   parse(invocation) {
     const { words, flags, env } = invocation;
     const [app, line, more] = words;
-    if (app === undefined || more !== undefined) throw new UsageError("Name the app, and one call in quotes: lull call <app> 'select 1'");
+    if (app === undefined || more !== undefined)
+      throw new UsageError("Expected an app and at most one call, in quotes: lull call <app> 'select 1'");
     const credential = credentialIn(app) ?? (env['LULL_CREDENTIAL'] || undefined);
     return {
       kind: 'call',
@@ -119,21 +123,21 @@ const call: CommandDefinition<CallCommand> = {
 const apps: CommandDefinition<AppsCommand> = {
   name: 'apps',
   usage: '[action app [name]]',
-  summary: 'List apps as lines of JSON, or manage one of yours',
+  summary: 'List apps as JSON Lines, or manage one of your apps',
   details:
-    'The actions are end <app>, restart <app>, grant <app> <name> and revoke <app> <name>. grant prints a credential for the caller. restart is for keepers that are gone for good: it leaves out the calls that only they have.',
+    'The actions are end <app>, restart <app>, grant <app> <name> and revoke <app> <name>. grant prints a credential for the caller. Use restart if keepers are permanently gone: calls that only they have are lost.',
   examples: ['lull apps', 'lull apps grant $APP Ada', 'lull apps end $APP'],
   flags: { Restart: flagHelpOf(restartOptions), Site: siteFlags },
   parse(invocation) {
     const [first, ...rest] = invocation.words;
     const restart = optionsIn(restartOptions, invocation.flags);
     if (first !== 'restart' && Object.keys(restart).length > 0)
-      throw new UsageError('--from-snapshot and --history are for "lull apps restart".');
+      throw new UsageError('--from-snapshot and --history work only with "lull apps restart".');
     if (first === undefined) return { kind: 'apps', ...siteOf(invocation) };
     const [app = '', name = ''] = rest;
     const action = first as OwnerAction['action'];
     if (rest.length - 1 !== actions[action])
-      throw new UsageError('After "lull apps" comes nothing, or: end <app>, restart <app>, grant <app> <name>, revoke <app> <name>.');
+      throw new UsageError('Invalid action for "lull apps". Expected end <app>, restart <app>, grant <app> <name> or revoke <app> <name>.');
     const { id, ...site } = siteAndIdOf(app, invocation);
     return { kind: 'apps', ...site, change: { action, id, name, restart } };
   },

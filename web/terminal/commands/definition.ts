@@ -1,19 +1,19 @@
-// What a command is: its help, its flags, and how its arguments become data.
+// The shape of a command definition (help, flags and parser), and helpers for parsing flags.
 import { valueProblem, type Option, type Options } from '../../api/option.ts';
 import { parseJson } from '../../kernel/lib/exact-json.ts';
 import type { Environment } from '../../node/folders.ts';
 
-/** The arguments are wrong. The message is for the user. */
+/** Invalid arguments or input. The message is shown to the user. */
 export class UsageError extends Error {}
 
-/** Help by usage, such as `{ '--out <folder>': '...' }`. */
+/** Help text keyed by flag syntax, such as `{ '--out <folder>': '...' }`. */
 export type FlagHelp = Readonly<Record<string, string>>;
 
 export interface Invocation {
   /** The positional arguments. */
   readonly words: readonly string[];
   readonly flags: Flags;
-  /** From the first ::: or :::: on. */
+  /** The arguments from the first ::: or :::: onwards. */
   readonly lists: readonly string[];
   readonly env: Environment;
   /** Reports that these flags, if any were given, have no effect. */
@@ -22,12 +22,12 @@ export interface Invocation {
 
 export interface CommandDefinition<Command> {
   readonly name: string;
-  /** What follows the name. */
+  /** The operands in the usage line. */
   readonly usage: string;
   readonly summary: string;
   readonly details?: string;
   readonly examples: readonly string[];
-  /** By heading. */
+  /** Grouped by heading. */
   readonly flags: Readonly<Record<string, FlagHelp>>;
   /** @throws UsageError */
   parse(invocation: Invocation): Command;
@@ -73,7 +73,7 @@ export function integerOf(label: string, text: string, min: number, max = Infini
 /** A plain boolean can also be turned off. */
 const negationOf = ({ flag, schema }: Option) => (schema.type === 'boolean' ? `no-${flagName(flag!.usage)}` : undefined);
 
-/** The flags of a table of web/api. */
+/** The flag help for an option table of web/api. */
 export function flagHelpOf(options: Options): FlagHelp {
   const entries = Object.values(options).flatMap((option): [string, string][] => {
     if ('fields' in option) return Object.entries(flagHelpOf(option.fields));
@@ -81,13 +81,13 @@ export function flagHelpOf(options: Options): FlagHelp {
     const negation = negationOf(option);
     return [
       [option.flag.usage, option.flag.help ?? option.description],
-      ...(negation ? [[`--${negation}`, 'The opposite.'] as [string, string]] : []),
+      ...(negation ? [[`--${negation}`, `The opposite of --${flagName(option.flag.usage)}.`] as [string, string]] : []),
     ];
   });
   return Object.fromEntries(entries);
 }
 
-/** The options of a table of web/api that `flags` set. @throws UsageError */
+/** The values that `flags` set in an option table of web/api. @throws UsageError */
 export function optionsIn(options: Options, flags: Flags): Record<string, unknown> {
   const entries = Object.entries(options).flatMap(([name, option]) => {
     const value = 'fields' in option ? optionsIn(option.fields, flags) : valueIn(option, flags);

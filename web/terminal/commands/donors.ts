@@ -1,4 +1,4 @@
-// `lull donors`.
+// Defines `lull donors`.
 import { donorLimits } from '../../api/donor-limits.ts';
 import { defaultSiteUrl } from '../../node/site.ts';
 import type { Limits } from '../../sdk/types.ts';
@@ -10,23 +10,23 @@ export interface DonorsCommand {
   readonly url: string;
   readonly count: number;
   readonly directory: string | undefined;
-  /** Of each. */
+  /** Per donor. */
   readonly limits: Partial<Limits>;
 }
 
-/** Each is a browser. */
+/** Each donor is a browser process. */
 const donorsMax = 64;
 
 export const donors: CommandDefinition<DonorsCommand> = {
   name: 'donors',
   usage: '[count]',
-  summary: 'Donate this machine in headless browsers, until Ctrl-C',
-  details: 'Starts three donors unless you give a count. Each has its own identity and limits, and one core by default.',
+  summary: 'Run donors on this machine in headless browsers',
+  details: 'Runs until Ctrl-C. The default count is 3. Each donor has its own identity and limits, and one core by default.',
   examples: ['lull donors 1 --cores 8 --memory 4096', 'lull donors 1 --url https://lull.example --share-of-time 50'],
   flags: {
-    'Limits of each donor': flagHelpOf(donorLimits),
+    'Limits per donor': flagHelpOf(donorLimits),
     Site: urlFlag,
-    Data: { '--directory <folder>': 'Where donors keep their identities and data between runs. Default: lull/donors in the data folder.' },
+    Data: { '--directory <folder>': 'Where donors store their identities and data between runs. Default: lull/donors in the data folder.' },
   },
   parse(invocation) {
     const [count = '3', more] = invocation.words;

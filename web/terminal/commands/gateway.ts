@@ -1,13 +1,13 @@
-// `lull gateway`.
+// Defines `lull gateway`.
 import { integerOf, UsageError, type CommandDefinition } from './definition.ts';
 import { identityFlag, localFlag, siteOf, urlFlag, type OfSite } from './site-flags.ts';
 
 export interface GatewayCommand extends OfSite {
   readonly kind: 'gateway';
   readonly host: string;
-  /** 0: any that is free. */
+  /** 0: any free port. */
   readonly port: number;
-  /** Ends when standard input does: whoever started it is gone then. */
+  /** Exit when standard input closes, which means that the parent process is gone. */
   readonly attached: boolean;
   readonly local: boolean;
 }
@@ -15,14 +15,14 @@ export interface GatewayCommand extends OfSite {
 export const gateway: CommandDefinition<GatewayCommand> = {
   name: 'gateway',
   usage: '',
-  summary: 'Start a local HTTP API, for programs in any language',
-  details: 'It writes its address and token to lull/gateway in the settings folder, and describes its routes at /openapi.json.',
+  summary: 'Start a local HTTP API for programs in any language',
+  details: 'The gateway writes its address and token to lull/gateway in the settings folder, and describes its routes at /openapi.json.',
   examples: ['lull gateway --port 8800'],
   flags: {
     Gateway: {
-      '--port <n>': 'Default: any free port.',
-      '--host <address>': 'Default: 127.0.0.1, which only programs of this machine reach.',
-      '--attached': 'Exit when standard input ends.',
+      '--port <n>': 'Port to listen on. Default: any free port.',
+      '--host <address>': 'Address to listen on. Default: 127.0.0.1 (this machine only).',
+      '--attached': 'Exit when standard input closes.',
     },
     Site: { ...urlFlag, ...identityFlag, ...localFlag },
   },

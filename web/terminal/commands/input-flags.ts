@@ -1,33 +1,34 @@
-// Where the items of `lull map` and `lull run` come from.
+// Parses the flags that select the items of `lull map` and `lull run`.
 import { separatorNames, separators } from '../../text/separators.ts';
 import type { ColumnType, TableOptions } from '../../text/table-options.ts';
 import { flagName, integerOf, UsageError, type Flags, type Invocation } from './definition.ts';
 
-/** Arguments for a command: written where they are, or one per line of a file. */
+/** A list of arguments for a command: inline, or one per line of a file. */
 export type Arguments = { readonly words: readonly string[] } | { readonly file: string };
 
 export type Input =
-  /** '-': standard input. 'arguments' are texts, and files where there is one of that name. */
+  /** '-': standard input. With 'arguments', a line that names a file is that file, and any other is a string. */
   | { readonly lines: string; readonly are: 'json' | 'texts' | 'arguments' }
   | { readonly range: readonly [first: number, end: number] }
   /** '-': standard input. */
   | { readonly table: string; readonly options: TableOptions }
   | { readonly files: readonly string[] }
-  /** One of each, in every combination. */
+  /** The Cartesian product of the lists. */
   | { readonly lists: readonly Arguments[] };
 
 export const inputFlags = {
-  '--range <first..end>': 'The integers from first up to, but not including, end.',
-  '--table <file>': 'Each row of a CSV, TSV or .xlsx file; "-" is standard input. Standard error reports how it was read.',
+  '--range <first..end>': 'One item per integer from first up to, but not including, end.',
+  '--table <file>':
+    'One item per row of a CSV, TSV or .xlsx file; "-" reads standard input. Reports how the table was parsed on standard error.',
 };
 
 export const tableFlags = {
-  '--separator <separator>': 'One of , ; | tab, space and none.',
-  '--decimal <sign>': 'The decimal sign: . or ,',
-  '--encoding <name>': 'Such as windows-1252.',
-  '--sheet <name>': 'The sheet of a workbook.',
-  '--header <row>': 'The row with the column names, or none.',
-  '--skip <rows>': 'Rows below the header that are not data, such as 2,3. With none, even empty rows are kept.',
+  '--separator <separator>': 'Column separator: "," ";" "|" tab, space or none.',
+  '--decimal <sign>': 'Decimal separator: "." or ",".',
+  '--encoding <name>': 'Text encoding, such as windows-1252.',
+  '--sheet <name>': 'Worksheet to read from an .xlsx file.',
+  '--header <row>': 'Number of the header row, or "none".',
+  '--skip <rows>': 'Rows to skip below the header, such as 2,3. With "none", even empty rows are kept.',
   '--type <column=type>': 'Read a column as text, number or boolean. Repeatable.',
 };
 
@@ -46,7 +47,7 @@ export function mapInput(given: readonly string[], invocation: Invocation): Inpu
   return other ?? { lines: file ?? '-', are: flags.has('lines') ? 'texts' : 'json' };
 }
 
-/** Each ::: begins a list of its own, and so does each file after ::::. */
+/** Each ::: starts a new list, and so does each file after ::::. */
 export function runInput(invocation: Invocation): Input {
   const other = rangeOrTable(invocation.lists[0], invocation);
   if (invocation.lists.length === 0) return other ?? { lines: '-', are: 'arguments' };
@@ -62,11 +63,11 @@ export function runInput(invocation: Invocation): Input {
   return { lists };
 }
 
-/** `given`: what else there is for input. */
-function rangeOrTable(given: string | undefined, { flags, ignore }: Invocation): Input | undefined {
+/** `otherInput`: the positional input, if there is one. */
+function rangeOrTable(otherInput: string | undefined, { flags, ignore }: Invocation): Input | undefined {
   const [range, table] = [flags.last('range'), flags.last('table')];
-  const [first, second] = [given, range && '--range', table && '--table'].filter((source) => source !== undefined);
-  if (second !== undefined) throw new UsageError(`The items come from ${first} or from ${second}, not from both.`);
+  const [first, second] = [otherInput, range && '--range', table && '--table'].filter((source) => source !== undefined);
+  if (second !== undefined) throw new UsageError(`Cannot read items from both ${first} and ${second}. Use only one.`);
   if (table !== undefined) return { table, options: tableOptions(flags) };
   ignore(Object.keys(tableFlags).map(flagName), 'without --table');
   return range === undefined ? undefined : { range: rangeOf(range) };
@@ -74,7 +75,7 @@ function rangeOrTable(given: string | undefined, { flags, ignore }: Invocation):
 
 function rangeOf(text: string): [number, number] {
   const [, first, end] = /^(-?\d+)\.\.(-?\d+)$/.exec(text) ?? [];
-  if (first === undefined || end === undefined) throw new UsageError(`--range is written as 0..100, not "${text}".`);
+  if (first === undefined || end === undefined) throw new UsageError(`--range must look like 0..100, not "${text}".`);
   return [Number(first), Number(end)];
 }
 
@@ -84,11 +85,11 @@ function tableOptions(flags: Flags): TableOptions {
   );
   const separator = separators.find((each) => each === given || separatorNames[each] === given);
   if (given !== undefined && separator === undefined)
-    throw new UsageError(`--separator must be one of , ; | tab, space and none, not "${given}".`);
-  if (decimal !== undefined && decimal !== '.' && decimal !== ',') throw new UsageError(`--decimal must be . or , and not "${decimal}".`);
+    throw new UsageError(`--separator must be "," ";" "|" tab, space or none, not "${given}".`);
+  if (decimal !== undefined && decimal !== '.' && decimal !== ',') throw new UsageError(`--decimal must be "." or ",", not "${decimal}".`);
   const types = flags.all('type').map((text) => {
     const [, name, kind] = /^(.+)=(number|text|boolean)$/.exec(text) ?? [];
-    if (name === undefined) throw new UsageError(`--type is written as zip=text, size=number or done=boolean, not "${text}".`);
+    if (name === undefined) throw new UsageError(`--type must look like zip=text, size=number or done=boolean, not "${text}".`);
     return [name, kind as ColumnType] as const;
   });
   return {

@@ -1,4 +1,4 @@
-// The commands for jobs that exist.
+// Defines the commands that list, inspect and control existing jobs.
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { integerOf, UsageError, type CommandDefinition, type FlagHelp } from './definition.ts';
 import { outputFlags, outputOf, type OutputOptions } from './output-flags.ts';
@@ -7,7 +7,7 @@ import { siteFlags, siteOf, type OfSite } from './site-flags.ts';
 export interface JobCommand extends OfSite, OutputOptions {
   readonly kind: 'status' | 'results' | 'logs' | 'pause' | 'resume' | 'cancel' | 'retry';
   readonly id: string;
-  /** Only what the job's reduce step makes of all values. */
+  /** Print only the result of the job's reduce step. */
   readonly reduced: boolean;
   /** Prints the results that exist, without waiting for the rest. */
   readonly partial: boolean;
@@ -37,8 +37,8 @@ const ofJob = (
     const { words, flags } = invocation;
     const [id = '', ...items] = words;
     if (!isHex64(id) || (items.length > 0 && kind !== 'retry'))
-      throw new UsageError(`lull ${kind} needs the id of one job, which has 64 hex digits.`);
-    if (items.length > 0 && flags.has('unreadable')) throw new UsageError('Give either items or --unreadable.');
+      throw new UsageError(`lull ${kind} needs exactly one job id (64 hex digits).`);
+    if (items.length > 0 && flags.has('unreadable')) throw new UsageError('--unreadable cannot be used with a list of items.');
     return {
       kind,
       id,
@@ -47,7 +47,7 @@ const ofJob = (
       reduced: flags.has('reduced'),
       partial: flags.has('partial'),
       unreadable: flags.has('unreadable'),
-      items: items.length === 0 ? undefined : items.map((item) => integerOf('An item', item, 0)),
+      items: items.length === 0 ? undefined : items.map((item) => integerOf('An item index', item, 0)),
     };
   },
 });
@@ -57,7 +57,7 @@ const list: CommandDefinition<ListCommand> = {
   usage: '',
   summary: 'List your jobs, newest first',
   examples: ['lull jobs', 'lull jobs --json | jq -r .id'],
-  flags: { Output: { '--json': 'One line of JSON per job, as lull status prints it.' }, Site: siteFlags },
+  flags: { Output: { '--json': 'Print one line of JSON per job, as lull status does.' }, Site: siteFlags },
   parse(invocation) {
     const [word] = invocation.words;
     if (word !== undefined) throw new UsageError(`Unexpected argument "${word}": for one job, use lull status.`);
@@ -76,15 +76,15 @@ export const jobCommands = [
       Output: {
         ...outputFlags,
         '--partial': 'Print the results that exist now, without waiting for the rest.',
-        '--reduced': "Print only what the job's reduce step makes of all values.",
+        '--reduced': "Print only the result of the job's reduce step.",
       },
     },
   ),
-  ofJob('logs', 'Print the warnings and log lines of the finished items'),
+  ofJob('logs', "Print the warnings and logs of a job's finished items"),
   ofJob('pause', 'Pause a job'),
   ofJob('resume', 'Resume a paused job'),
-  ofJob('cancel', 'Cancel a job; its results are lost'),
-  ofJob('retry', 'Run the failed items of a job again, or those listed', ['lull retry $JOB', 'lull retry $JOB 0 17'], {
-    Items: { '--unreadable': 'Instead, the finished items whose results nobody who is online has.' },
+  ofJob('cancel', 'Cancel a job and discard its results'),
+  ofJob('retry', "Retry a job's failed items, or the listed ones", ['lull retry $JOB', 'lull retry $JOB 0 17'], {
+    Items: { '--unreadable': 'Retry the finished items whose results no online peer has, instead of the failed ones.' },
   }),
 ];

@@ -1,30 +1,30 @@
-// How results are written.
+// Parses the flags that select how results are written.
 import { UsageError, type Flags } from './definition.ts';
 
 const forms = ['json', 'full', 'csv', 'stdout'] as const;
-/** Values or whole results, one per line; a table; or what programs print. */
+/** Values or full results, one per line; a table; or the raw output of programs. */
 export type Form = (typeof forms)[number];
 
 export interface OutputOptions {
   readonly form: Form;
   readonly formulaGuard: boolean;
-  /** Where the files go that programs write. */
+  /** The folder for the programs' output files. */
   readonly out: string | undefined;
 }
 
 export const outputFlags = {
-  '--json': 'One value per line.',
-  '--full': 'One result per line: { index, value | error, by, tookMs, logs }.',
-  '--csv': "A table, once all is done: the items' columns, then those of the values.",
-  '--no-formula-guard': 'No apostrophe before text that a spreadsheet would evaluate, such as =A1.',
-  '--stdout': 'Raw output of compiled programs.',
-  '--out <folder>': 'Save the files that programs write into their folder "out", in one folder per item.',
+  '--json': 'Print one JSON value per line.',
+  '--full': 'Print one result per line: { index, value | error, by, tookMs, logs }.',
+  '--csv': "Print a table when the job ends: the items' columns, then the values' columns.",
+  '--no-formula-guard': 'Do not put an apostrophe before text that a spreadsheet would evaluate, such as =A1.',
+  '--stdout': 'Print the raw output of compiled programs.',
+  '--out <folder>': 'Save the files that programs write to their "out" folder, in one subfolder per item.',
 };
 
 /** @throws UsageError */
 export function formOf(flags: Flags, usual: Form): Form {
   const [form = usual, other] = forms.filter((name) => flags.has(name));
-  if (other !== undefined) throw new UsageError(`Give either --${form} or --${other}.`);
+  if (other !== undefined) throw new UsageError(`--${form} cannot be used with --${other}.`);
   return form;
 }
 

@@ -3,24 +3,26 @@ import { defaultIdentityFile } from '../../node/identity-file.ts';
 import { UsageError, type Invocation } from './definition.ts';
 
 export interface OfSite {
-  /** Undefined if the user has named none. */
+  /** Undefined if the user did not specify a site. */
   readonly url: string | undefined;
   readonly identityFile: string;
   readonly quiet: boolean;
 }
 
-export const urlFlag = { '--url <site>': 'The site, or an invite link of a private network. Default: LULL_URL, or http://localhost:8787.' };
+export const urlFlag = {
+  '--url <site>': 'Site URL, or the invite link of a private network. Default: LULL_URL, or http://localhost:8787.',
+};
 export const identityFlag = {
   '--identity <file>': 'Identity key file; created if missing. Default: LULL_IDENTITY, or lull/identity in the settings folder.',
 };
-export const siteFlags = { ...urlFlag, ...identityFlag, '--quiet': 'No progress or job id on standard error.' };
+export const siteFlags = { ...urlFlag, ...identityFlag, '--quiet': 'Do not print progress or the job id on standard error.' };
 export const localFlag = { '--local': "Also compute on this machine's cores. They run only your own jobs." };
 
 /** @throws UsageError */
 export function siteUrlOf(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
-    throw new UsageError(`"${text}" is not the address of a site. It must begin with http:// or https://.`);
+    throw new UsageError(`"${text}" is not a valid site URL. It must start with http:// or https://.`);
   // An invite link names the private network in its fragment.
   return url.origin + (url.hash === '' ? '' : `/${url.hash}`);
 }

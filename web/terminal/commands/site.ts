@@ -1,4 +1,4 @@
-// `lull start` and `lull operator`, which the server carries out.
+// Defines `lull start` and `lull operator`.
 import { UsageError, type CommandDefinition } from './definition.ts';
 import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';
 
@@ -19,10 +19,10 @@ GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
   examples: ['lull start --port 8080', 'lull start --lan', 'lull start --store --quota 50000'],
   flags: {
     Site: {
-      '--port <n>': 'Default: PORT, or 8787.',
+      '--port <n>': 'Port to listen on. Default: PORT, or 8787.',
       '--lan': 'Serve the local network over HTTPS with a self-signed certificate, and print the address as a QR code.',
     },
-    Store: { '--store': "Also keep the public network's jobs, files and results on disk, as lull store does.", ...storeFlags },
+    Store: { '--store': "Also store the public network's jobs, files and results on disk, as lull store does.", ...storeFlags },
   },
   parse({ words, flags, ignore }) {
     if (words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}": lull start takes only options.`);
@@ -32,12 +32,12 @@ GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
   },
 };
 
-/** Only for its help: lull.mjs hands the command to the server. */
+/** Only provides help: lull.mjs passes this command to the server. */
 export const operator: CommandDefinition<never> = {
   name: 'operator',
   usage: '[command]',
   summary: "Manage a site's deny list and reports",
-  details: 'Without a command, it lists them. OPERATOR_DIRECTORY names the folder with the keys and lists.',
+  details: 'Without [command], lists the operator commands. OPERATOR_DIRECTORY sets the folder with the keys and lists.',
   examples: ['lull operator'],
   flags: {},
   parse() {

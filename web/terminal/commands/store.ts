@@ -1,4 +1,4 @@
-// `lull store`, and the flags that it shares with `lull start --store`.
+// Defines `lull store`, and the flags that it shares with `lull start --store`.
 import { defaultSiteUrl } from '../../node/site.ts';
 import { integerOf, UsageError, type CommandDefinition, type Flags } from './definition.ts';
 import { siteOf, urlFlag } from './site-flags.ts';
@@ -17,8 +17,8 @@ export interface StoreCommand extends StoreSettings {
 const quotaMiBDefault = 10_240;
 
 export const storeFlags = {
-  '--directory <folder>': 'Where the data is kept; created if missing. Default: a folder under lull/stores in the data folder.',
-  '--quota <MiB>': `The most to keep of files, inputs and results. Default: ${quotaMiBDefault}.`,
+  '--directory <folder>': 'Where the data is stored; created if missing. Default: a folder under lull/stores in the data folder.',
+  '--quota <MiB>': `Maximum disk space for files, inputs and results. Default: ${quotaMiBDefault}.`,
 };
 
 /** @throws UsageError */
@@ -31,8 +31,9 @@ export function storeSettingsOf(flags: Flags): StoreSettings {
 export const store: CommandDefinition<StoreCommand> = {
   name: 'store',
   usage: '',
-  summary: "Keep a network's jobs, files and results on disk, until Ctrl-C",
-  details: 'With a store, they outlast the time when no tab is open. It computes nothing, and waits for the site if that is down.',
+  summary: "Store a network's jobs, files and results on disk",
+  details:
+    'Runs until Ctrl-C. A store keeps the data available while no tab is open. It computes nothing, and waits for the site if the site is down.',
   examples: ['lull store', 'lull store --url https://lull.example --directory /srv/lull --quota 50000'],
   flags: { Store: storeFlags, Site: urlFlag },
   parse(invocation) {

@@ -1,4 +1,4 @@
-// `lull map` and `lull run`.
+// Defines `lull map` and `lull run`.
 import { jobOptions, type JobSpec } from '../../api/job-spec.ts';
 import { flagHelpOf, optionsIn, UsageError, type CommandDefinition, type Invocation } from './definition.ts';
 import { inputFlags, mapInput, runInput, tableFlags, type Input } from './input-flags.ts';
@@ -10,7 +10,7 @@ export interface StartCommand extends OfSite, OutputOptions {
   readonly kind: 'map' | 'run';
   readonly code: string;
   readonly input: Input;
-  /** Those that need no file. */
+  /** The options that do not require reading a file. */
   readonly options: Partial<Omit<JobSpec, 'code' | 'inputs'>>;
   readonly argsJson: string | undefined;
   readonly reduce: string | undefined;
@@ -21,37 +21,37 @@ export interface StartCommand extends OfSite, OutputOptions {
   readonly packages: readonly string[];
   /** Each a path, or <name>=<path>. */
   readonly programs: readonly string[];
-  /** How many items to compute again with the user's own Python. */
+  /** How many items to recompute with the user's own Python. */
   readonly crossCheck: number | undefined;
   readonly detach: boolean;
   readonly local: boolean;
 }
 
 export const sharedFlag = {
-  '--shared <path>': 'A file or folder that the code may read by that path; <path>=<name> renames it. Repeatable.',
+  '--shared <path>': 'Share a file or folder with the code, under the same path; <path>=<name> renames it. Repeatable.',
 };
 export const programFlag = {
-  '--program <name=file>': 'Where a program is. Default: <name>.wasm in the working folder or on the PATH. Repeatable.',
+  '--program <name=file>': 'Path of a compiled program. Default: <name>.wasm in the working folder or on the PATH. Repeatable.',
 };
 
 const commonFlags = {
   Tables: tableFlags,
   Job: {
     ...sharedFlag,
-    '--package <wheel>': 'A wheel for Python. Repeatable.',
-    '--cross-check <n>': 'Compute n items of a Python job again with your own Python, and fail if a result differs.',
+    '--package <wheel>': 'Install a Python wheel for the job. Repeatable.',
+    '--cross-check <n>': 'Recompute n items of a Python job with your local Python, and fail if a result differs.',
     ...programFlag,
-    '--args <json>': 'task.args for every item.',
-    '--reduce <module>': 'Print only what its default function makes of all values.',
+    '--args <json>': 'Pass this value to every item as task.args.',
+    '--reduce <module>': "Combine all values with the module's default function, and print only its result.",
     ...flagHelpOf(jobOptions),
-    '--compare <module>': 'Its default function says whether two results agree.',
+    '--compare <module>': "Use the module's default function to decide whether two results agree.",
   },
   Output: { ...outputFlags, '--detach': 'Print the job id as soon as donors store the job, and exit.' },
   Site: { ...siteFlags, ...localFlag },
 };
 
-const behaviour = `Results go to standard output in input order. An item that failed or did not finish is null, or prints nothing if it is a program; \
-standard error names it. With no site named and none running, the job is computed on this machine.
+const behaviour = `Results go to standard output in input order. A failed or unfinished item prints null (nothing, for a compiled program), and \
+is reported on standard error. If no site is specified or running, the job runs on this machine.
 
 Ctrl-C prints the finished results and cancels the job. SIGTERM prints them and pauses it.`;
 
@@ -61,7 +61,7 @@ function commonOf(invocation: Invocation, form: Form): Omit<StartCommand, 'kind'
   if (detach) ignore(['local', 'out'], 'with --detach');
   const crossCheck = flags.last('cross-check');
   if (crossCheck !== undefined && !/^[1-9]\d{0,5}$/.test(crossCheck))
-    throw new UsageError('--cross-check takes a number of items, such as 3.');
+    throw new UsageError('--cross-check must be a number of items, such as 3.');
   if (crossCheck !== undefined && detach) throw new UsageError('--cross-check needs the results, so it cannot be used with --detach.');
   return {
     ...siteOf(invocation),
@@ -84,7 +84,7 @@ export const map: CommandDefinition<StartCommand> = {
   usage: '<module> [inputs]',
   summary: 'Run a JavaScript or Python function over many items',
   details: `The module's default function, or run(item, task) of a .py file, is called for each line of JSON in the inputs file or on standard \
-input. What a JavaScript module imports goes with it, TypeScript and npm packages too. So do the modules beside a .py file, and the \
+input. A JavaScript module is bundled with its imports, including TypeScript and npm packages. A .py file is sent with the modules beside it, and the \
 pure-Python packages of your environment (python3, or PYTHON). The default output is --json, or --csv with --table.
 
 ${behaviour}`,
@@ -94,7 +94,11 @@ ${behaviour}`,
     'lull map count.mjs --files data/*.txt',
   ],
   flags: {
-    Input: { '--lines': 'Each line is a text, not JSON.', '--files': 'Each further argument is a file, and an item.', ...inputFlags },
+    Input: {
+      '--lines': 'Read each line as a string, not as JSON.',
+      '--files': 'Treat the inputs as files, one item per file.',
+      ...inputFlags,
+    },
     ...commonFlags,
   },
   parse(invocation) {
@@ -109,7 +113,7 @@ export const run: CommandDefinition<StartCommand> = {
   name: 'run',
   usage: '<command> [::: argument ...] [:::: file]',
   summary: 'Run a program compiled to WebAssembly for each argument',
-  details: `{} in the command is the argument: a file if it names one, otherwise a text. Without {} the argument is the program's standard input. \
+  details: `{} in the command stands for the argument: a file if it names one, otherwise a string. Without {} the argument is the program's standard input. \
 "|", "<", ">" and ">>" work in the command. :::: reads arguments from a file, one per line; so does standard input. With several lists, each \
 combination is an item: {1}, {2}. {name} is a column of --table. The default output is --stdout.
 

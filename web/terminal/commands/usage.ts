@@ -1,4 +1,4 @@
-// `lull usage`.
+// Defines `lull usage`.
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import type { UsageOptions } from '../../sdk/usage-types.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
@@ -14,16 +14,16 @@ export interface UsageCommand extends OfSite {
 export const usage: CommandDefinition<UsageCommand> = {
   name: 'usage',
   usage: '[id]',
-  summary: 'Show what your jobs and calls have used, or one job or app',
+  summary: 'Show the resource usage of your jobs and calls, or of one job or app',
   examples: ['lull usage --by month', 'lull usage $JOB --csv'],
   flags: {
     Statement: {
-      '--by <rows>': 'job, giver, team or month. Default: job, or giver with an id.',
-      '--month <month>': 'Only that month, such as 2026-03.',
-      '--team <link>': 'A team for --by team. Repeatable.',
-      '--files': "With a job's id: also what went through each file.",
-      '--csv': 'Exact figures as CSV.',
-      '--json': 'Exact figures as JSON.',
+      '--by <rows>': 'Group by job, giver (donor), team or month. Default: job, or giver with an id.',
+      '--month <month>': 'Show only this month, such as 2026-03.',
+      '--team <link>': 'Include this team with --by team. Repeatable.',
+      '--files': 'With a job id, also show reads and writes per file.',
+      '--csv': 'Print exact figures as CSV.',
+      '--json': 'Print exact figures as JSON.',
     },
     Site: siteFlags,
   },
@@ -31,7 +31,7 @@ export const usage: CommandDefinition<UsageCommand> = {
     const { words, flags } = invocation;
     const [of, more] = words;
     if (more !== undefined || (of !== undefined && !isHex64(of)))
-      throw new UsageError('lull usage takes the id of one job or app, which has 64 hex digits.');
+      throw new UsageError('lull usage takes at most one job or app id (64 hex digits).');
     const form = formOf(flags, 'stdout');
     const options = {
       of,

@@ -1,4 +1,4 @@
-// What a client checks before it trusts a gateway that it found running.
+// The facts that a client checks before it reuses a running gateway.
 import { createHash } from 'node:crypto';
 import { parseInvite } from '../../kernel/lib/invite.ts';
 

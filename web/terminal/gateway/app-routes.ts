@@ -1,4 +1,4 @@
-// The gateway's routes for apps. The SDK checks what was sent.
+// The gateway's routes for apps. The SDK validates the request bodies.
 import { appMethods } from '../../api/app-methods.ts';
 import type { App, HostOptions } from '../../sdk/app-types.ts';
 import { badInput } from '../../sdk/errors.ts';
@@ -14,15 +14,16 @@ const sentIn = async ({ body }: Exchange) => parseBody(await body().text());
 
 async function codeAndOptionsIn(exchange: Exchange): Promise<[string, HostOptions]> {
   const { code, expiresAt, ...options } = ((await sentIn(exchange)) ?? {}) as { code?: string; expiresAt?: string | Date };
-  if (code === undefined) throw badInput('An app is one object: { "code": "export function onCall(call, state) { ... }" }.');
+  if (code === undefined)
+    throw badInput('The request body must be an object with "code": { "code": "export function onCall(call, state) { ... }" }.');
   return [code, { ...options, ...(expiresAt !== undefined && { expiresAt: new Date(expiresAt) }) }];
 }
 
-/** An app's values may be more than JSON has. */
-const route = ({ answer, ...described }: Route): Route => ({
+/** Encodes the response itself, because an app's values may not be plain JSON. */
+const route = ({ handle, ...described }: Route): Route => ({
   ...described,
-  async answer(exchange) {
-    const line = await lineOf(await answer(exchange), exchange.query['form'] === 'typed' ? typed : undefined);
+  async handle(exchange) {
+    const line = await lineOf(await handle(exchange), exchange.query['form'] === 'typed' ? typed : undefined);
     exchange.write('application/json', line, described.status);
   },
 });
@@ -31,42 +32,45 @@ export const appRoutes: readonly Route[] = [
   route({
     method: 'post',
     path: '/apps',
-    summary: 'Hosts an app: donors keep it alive',
+    summary: 'Hosts an app in the tabs of donors',
     body: json('NewApp'),
     status: 201,
-    answers: json('App'),
-    answer: async (exchange) => (await exchange.net.host(...(await codeAndOptionsIn(exchange)))).find(),
+    responses: json('App'),
+    handle: async (exchange) => (await exchange.net.host(...(await codeAndOptionsIn(exchange)))).find(),
   }),
   route({
     method: 'get',
     path: '/apps',
-    summary: "Your apps and the group's",
-    answers: json(list(schemaOf('App'))),
-    answer: ({ net }) => allApps(net),
+    summary: "Lists your apps and your group's apps",
+    responses: json(list(schemaOf('App'))),
+    handle: ({ net }) => allApps(net),
   }),
   route({
     method: 'get',
     path: '/apps/{id}',
-    summary: 'Who keeps an app, and why it does not answer',
-    answers: json('App'),
-    answer: (exchange) => appOf(exchange).find(),
+    summary: "Returns an app's status, including its keepers and any problem",
+    responses: json('App'),
+    handle: (exchange) => appOf(exchange).find(),
   }),
   route({
     method: 'post',
     path: '/apps/{id}/call',
-    summary: 'Calls it; status 403 if it throws, or the caller is not invited',
-    query: { credential: text('From its owner.'), form: { enum: ['json', 'typed'], default: 'json', description: 'As for results.' } },
-    body: json(anything('Any value; for a compiled program, a text.')),
-    answers: json(anything('What the app answers.')),
-    answer: async (exchange) => appOf(exchange).call(await sentIn(exchange)),
+    summary: 'Calls an app; status 403 if the app throws, or the caller is not invited',
+    query: {
+      credential: text("A credential from the app's owner."),
+      form: { enum: ['json', 'typed'], default: 'json', description: 'See GET /jobs/{id}/results.' },
+    },
+    body: json(anything('Any value; a string for a compiled program.')),
+    responses: json(anything("The app's response.")),
+    handle: async (exchange) => appOf(exchange).call(await sentIn(exchange)),
   }),
   route({
     method: 'post',
     path: '/apps/{id}/upgrade',
-    summary: 'Replaces its code while it runs',
+    summary: "Replaces a running app's code",
     body: json('AppVersion'),
-    answers: json(object({ version: whole(), from: { enum: ['state', 'files'] } }, ['version', 'from'])),
-    answer: async (exchange) => appOf(exchange).upgrade(...(await codeAndOptionsIn(exchange))),
+    responses: json(object({ version: whole(), from: { enum: ['state', 'files'] } }, ['version', 'from'])),
+    handle: async (exchange) => appOf(exchange).upgrade(...(await codeAndOptionsIn(exchange))),
   }),
   ...methodRoutes(appMethods, { path: '/apps/{id}', find: appOf, statusSchema: 'App', statusOf: (app) => app.find() }),
 ];

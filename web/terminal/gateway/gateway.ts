@@ -1,4 +1,4 @@
-// lull gateway: HTTP on this machine, for programs in any language, until a signal comes.
+// Implements `lull gateway`: serves the HTTP API on this machine until interrupted.
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -19,7 +19,7 @@ export async function keepGateway(command: GatewayCommand, around: Surroundings,
   const { host, port, local } = command;
   const { signal } = around;
   const token = randomBytes(24).toString('base64url');
-  // Only at the start: work must not move from a site to this machine unnoticed.
+  // An embedded site is chosen only at startup: work must not silently move from a site to this machine.
   const first = await connectFor(command, around, { embed: true, local });
   const connection = new Reconnecting(first, () => connectFor(command, around, { embed: first.embedded, local }));
   const over = new Promise<void>((resolve) => {
@@ -42,16 +42,16 @@ export async function keepGateway(command: GatewayCommand, around: Surroundings,
     server.listen(port, host);
     await once(server, 'listening').catch((error: NodeJS.ErrnoException) => {
       throw new UsageError(
-        `The gateway cannot listen at ${host}, port ${port}: ${error.code === 'EADDRINUSE' ? 'another program does' : error.message}.`,
+        `The gateway cannot listen on ${host}, port ${port}: ${error.code === 'EADDRINUSE' ? 'the port is already in use' : error.message}.`,
       );
     });
     url = `http://${host.includes(':') ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`;
     line = `LULL_GATEWAY=${url.replace('//', `//lull:${token}@`)}\n`;
     await mkdir(dirname(file), { recursive: true });
-    // Only its owner may read it; a file that is there already would keep its mode.
+    // Only the owner may read the file. An existing file would keep its mode, so it is removed first.
     await rm(file, { force: true });
     await writeFile(file, line, { mode: 0o600 });
-    console.log(`The gateway is at ${url}; ${file} has its address with the token. Ctrl-C ends it.`);
+    console.log(`The gateway is at ${url}; its address and token are in ${file}. Press Ctrl-C to stop.`);
     await over;
   } finally {
     // Another gateway may have written it since.
@@ -64,7 +64,7 @@ export async function keepGateway(command: GatewayCommand, around: Surroundings,
   }
 }
 
-/** A connection that is opened again by the next request after it has ended, as when the fallback's browser dies. */
+/** Reconnects on the next request after the connection has ended, for example when the fallback's browser dies. */
 class Reconnecting {
   #opening: Promise<NodeNet> | undefined;
 

@@ -1,4 +1,4 @@
-// The job that a request asks for: JSON with what the SDK's `submit` takes, or the fields and files of a form, as `curl -F` sends them.
+// Parses a job from a request body: JSON as the SDK's `submit` takes it, or a multipart form as `curl -F` sends it.
 import { descriptorOf, runtimeOfFile, runtimeRegistry, type Runtime } from '../../api/runtimes.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
 import { badInput } from '../../sdk/errors.ts';
@@ -8,15 +8,16 @@ import { linesIn, textIn } from '../../text/lines.ts';
 import { parseJsonForPython } from '../../text/python-json.ts';
 import { parseTyped } from '../../text/typed-json.ts';
 
-/** `encodedValues`: the site takes exact Python values. @throws LullError 'bad-input' for what is no job; what else can be wrong with it, the SDK says */
+/** `encodedValues`: the site supports exact Python values. The SDK validates the options. @throws LullError 'bad-input' for a malformed body */
 export async function jobIn(request: Response, encodedValues = true): Promise<JobSpec> {
   const isForm = request.headers.get('content-type')?.startsWith('multipart/form-data') === true;
   const body = isForm ? await request.formData().catch(unreadableForm) : await request.text();
   const given = typeof body === 'string' ? parseBody(body) : await specOf(body);
   if (typeof given !== 'object' || given === null || Array.isArray(given))
-    throw badInput('A job is one object: { "code": ..., "inputs": [...] }.');
+    throw badInput('The request body must be a job object: { "code": ..., "inputs": [...] }.');
   const { inputs, expiresAt, ...spec } = given as Partial<Record<keyof JobSpec, unknown>>;
-  if (inputs === undefined) throw badInput('A job has inputs: a list, or { "range": [0, 10] }, { "table": ... } and the like.');
+  if (inputs === undefined)
+    throw badInput('Missing "inputs": expected a list, or an object such as { "range": [0, 10] } or { "table": ... }.');
   const { code, runtime } = spec;
   // The SDK refuses a runtime that does not exist.
   const { extensions, values } = descriptorOf(Object.hasOwn(runtimeRegistry, String(runtime)) ? (runtime as Runtime) : undefined);
@@ -29,10 +30,10 @@ export async function jobIn(request: Response, encodedValues = true): Promise<Jo
   } as JobSpec;
 }
 
-/** A value with typed forms, such as those of the Python client, already says what it is. */
+/** JSON with type tags, such as the Python client sends, already specifies its types. */
 const forPython = (json: string): unknown => (json.includes('"$') ? parseTyped(json) : parseJsonForPython(json));
 
-/** The items in `inputs` as Python's json.loads reads them; undefined if it is no list of values. */
+/** The items in `inputs` as Python's json.loads reads them; undefined if it is not a list of values. */
 export function pythonItemsIn(inputs: string): Inputs | undefined {
   const list = inputs.trimStart().startsWith('{') && jsonMembers(inputs).length === 2 ? jsonField(inputs, 'items') : inputs;
   return list?.trimStart().startsWith('[') ? { items: jsonMembers(list).map(forPython) } : undefined;
@@ -63,7 +64,7 @@ function valueOf(text: string, otherwise: string): unknown {
   }
 }
 
-/** Those whose text is meant as it is; that of others is JSON. */
+/** Fields that are taken literally. All others are parsed as JSON. */
 const texts = new Set(['name', 'runtime', 'seed', 'sheet', 'separator', 'encoding', 'decimal']);
 const wordsOrNumbers = new Set(['skip', 'redundancy']);
 const tableOptions = new Set(['sheet', 'separator', 'encoding', 'decimal', 'header', 'skip', 'types']);
@@ -88,7 +89,7 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
       case 'inputs':
         inputs['items'] = (await asText())
           .split(/\r?\n/)
-          .flatMap((line, at) => (line.trim() === '' ? [] : [valueOf(line, `Line ${at + 1} of the inputs is no JSON`)]));
+          .flatMap((line, at) => (line.trim() === '' ? [] : [valueOf(line, `Line ${at + 1} of the inputs is not valid JSON`)]));
         break;
       case 'lines':
         inputs['items'] = typeof value === 'string' ? value.split('\n') : linesIn(new Uint8Array(await value.arrayBuffer()));
@@ -108,7 +109,7 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
         const read =
           texts.has(name) || (typeof value === 'string' && wordsOrNumbers.has(name) && /^[a-z]+$/.test(value))
             ? value
-            : valueOf(await asText(), `The field "${name.slice(0, 40)}" is JSON`);
+            : valueOf(await asText(), `The field "${name.slice(0, 40)}" is not valid JSON`);
         (name === 'range' || tableOptions.has(name) ? inputs : spec)[name] = read;
       }
     }
@@ -121,5 +122,5 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
 
 function fileIn(name: string, value: FormDataEntryValue): File {
   if (typeof value !== 'string') return value;
-  throw badInput(`The field "${name}" is a file: with curl, -F ${name}=@path.`);
+  throw badInput(`The field "${name}" must be a file. With curl, use -F ${name}=@path.`);
 }

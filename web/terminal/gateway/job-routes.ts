@@ -27,7 +27,7 @@ const ofResults = {
     enum: Object.keys(forms),
     default: 'full',
     description:
-      'full: a result a line. json: a value a line, null where the item failed or did not finish. typed: as full, and what JSON has no word for is like {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, with Python values left encoded for lull.py. csv: a table, when all is done. stdout: what programs print.',
+      'full: one result per line. json: one value per line, null if the item failed or did not finish. typed: as full, with tags for types that JSON lacks, such as {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, with Python values left encoded for lull.py. csv: a table, once the job has ended. stdout: the raw output of compiled programs.',
   },
   formulaGuard: {
     enum: ['on', 'off'],
@@ -38,7 +38,7 @@ const ofResults = {
     enum: ['input', 'completed'],
     default: 'input',
     description:
-      'completed: as the items finish; use the form full, typed or encoded to learn which item each result is of. csv is always in input order.',
+      'completed: as the items finish; use the form full, typed or encoded to get the index of each item. csv is always in input order.',
   },
 };
 const results = { 'application/x-ndjson': schemaOf('Result'), 'text/csv': text(), 'application/octet-stream': text() };
@@ -73,7 +73,7 @@ function streamResults(job: Job, exchange: Exchange, onRead?: (items: number) =>
   return exchange.stream(forms[form], pieces());
 }
 
-/** Donors must not go on computing for a client that was killed. */
+/** Cancels the job on disconnect, so that donors do not keep computing for a client that was killed. */
 async function streamAttached(job: Job, exchange: Exchange): Promise<void> {
   // Not `progress.committed`, which may lag behind the results.
   let delivered = 0;
@@ -98,12 +98,12 @@ export const jobRoutes: readonly Route[] = [
   {
     method: 'post',
     path: '/jobs',
-    summary: 'Submits a job; with `form` or `order`, answers with its results as they come',
+    summary: 'Submits a job; with `form` or `order`, streams its results',
     query: ofResults,
     body: { ...json('Job'), 'multipart/form-data': schemaOf('Form') },
     status: 201,
-    answers: { ...json('Status'), ...results },
-    async answer(exchange) {
+    responses: { ...json('Status'), ...results },
+    async handle(exchange) {
       const { net, query } = exchange;
       const job = await net.submit(await jobIn(exchange.body(), net.encodedValues === true));
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));
@@ -113,21 +113,21 @@ export const jobRoutes: readonly Route[] = [
   {
     method: 'get',
     path: '/jobs',
-    summary: 'All jobs of this identity',
-    answers: json(list(schemaOf('Status'))),
-    answer: async ({ net }) => (await net.findJobs()).map((job) => statusOf(job, net)),
+    summary: 'Lists the jobs of this identity',
+    responses: json(list(schemaOf('Status'))),
+    handle: async ({ net }) => (await net.findJobs()).map((job) => statusOf(job, net)),
   },
   {
     method: 'get',
     path: '/jobs/{id}',
-    summary: "A job's status",
-    answers: json('Status'),
-    answer: async ({ net, job }) => statusOf(await job(), net),
+    summary: "Returns a job's status",
+    responses: json('Status'),
+    handle: async ({ net, job }) => statusOf(await job(), net),
   },
   {
     method: 'get',
     path: '/jobs/{id}/results',
-    summary: 'Its results, as they come',
+    summary: "Streams a job's results as they arrive",
     query: {
       ...ofResults,
       attached: {
@@ -136,8 +136,8 @@ export const jobRoutes: readonly Route[] = [
         description: 'on: if this client disconnects, the job is cancelled, or closed if it is open and all results were sent.',
       },
     },
-    answers: results,
-    async answer(exchange) {
+    responses: results,
+    async handle(exchange) {
       const job = await exchange.job();
       if (exchange.query['attached'] !== 'on') return streamResults(job, exchange);
       const streaming = streamAttached(job, exchange);
@@ -148,33 +148,33 @@ export const jobRoutes: readonly Route[] = [
   {
     method: 'get',
     path: '/jobs/{id}/logs',
-    summary: 'The warnings, standard error and log lines of the finished items',
-    answers: { [forms.full]: object({ index: whole(), logs: list(text()) }, ['index', 'logs']) },
-    answer: async ({ job, stream, signal }) =>
+    summary: 'Returns the warnings, standard error and log lines of the finished items',
+    responses: { [forms.full]: object({ index: whole(), logs: list(text()) }, ['index', 'logs']) },
+    handle: async ({ job, stream, signal }) =>
       stream(forms.full, piecesOf(new Reading(await job(), 'logs', { stopWaiting: AbortSignal.abort() }), signal)),
   },
   {
     method: 'get',
     path: '/jobs/{id}/reduced',
-    summary: 'What its reduce step makes of all values, when all is done',
-    answers: json(anything('Any value.')),
-    answer: async ({ job, write }) => write('application/json', (await lineOf(await (await job()).reduced())).trimEnd()),
+    summary: "Returns the result of a job's reduce step, once the job is done",
+    responses: json(anything('Any value.')),
+    handle: async ({ job, write }) => write('application/json', (await lineOf(await (await job()).reduced())).trimEnd()),
   },
   {
     method: 'get',
     path: '/jobs/{id}/inputs',
-    summary: 'Its items, each a line, written as in the form `typed`',
-    query: { form: { enum: ['typed', 'encoded'], default: 'typed', description: 'As for results.' } },
-    answers: { [forms.typed]: anything('An item.') },
-    answer: async ({ job, query, stream }) => stream(forms.typed, inputLines(await job(), query['form'] === 'encoded')),
+    summary: "Returns a job's items, one per line, in the form `typed`",
+    query: { form: { enum: ['typed', 'encoded'], default: 'typed', description: 'See GET /jobs/{id}/results.' } },
+    responses: { [forms.typed]: anything('An item.') },
+    handle: async ({ job, query, stream }) => stream(forms.typed, inputLines(await job(), query['form'] === 'encoded')),
   },
   {
     method: 'post',
     path: '/jobs/{id}/inputs',
-    summary: 'More input for an open job; answers with the index of the first item',
+    summary: 'Appends items to an open job; returns the index of the first new item',
     body: json('Inputs'),
-    answers: json(whole()),
-    async answer(exchange) {
+    responses: json(whole()),
+    async handle(exchange) {
       const body = await exchange.body().text();
       const inputs = inputsOf(parseBody(body));
       const job = await exchange.job();

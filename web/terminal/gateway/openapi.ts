@@ -1,4 +1,4 @@
-// /openapi.json, made of the routes that there are.
+// Generates /openapi.json from the routes.
 import type { Route } from './route.ts';
 import { routes } from './routes.ts';
 import { schemaOf, schemas, type Schema } from './schemas.ts';
@@ -6,7 +6,7 @@ import { schemaOf, schemas, type Schema } from './schemas.ts';
 const contentOf = (types: Readonly<Record<string, Schema>>) =>
   Object.fromEntries(Object.entries(types).map(([type, schema]) => [type, { schema }]));
 
-const operationOf = ({ method, path, summary, query = {}, body, bodyIsOptional, status = 200, answers }: Route) => ({
+const operationOf = ({ method, path, summary, query = {}, body, bodyIsOptional, status = 200, responses }: Route) => ({
   operationId: `${method}${path.replaceAll(/[^a-z]+(\w?)/gi, (_, letter: string) => letter.toUpperCase())}`,
   summary,
   parameters: [
@@ -20,8 +20,8 @@ const operationOf = ({ method, path, summary, query = {}, body, bodyIsOptional, 
   ],
   ...(body && { requestBody: { required: bodyIsOptional !== true, content: contentOf(body) } }),
   responses: {
-    [status]: { description: 'As asked.', content: contentOf(answers) },
-    default: { description: 'What is wrong.', content: contentOf({ 'application/json': schemaOf('Fault') }) },
+    [status]: { description: 'Success.', content: contentOf(responses) },
+    default: { description: 'Error.', content: contentOf({ 'application/json': schemaOf('Fault') }) },
   },
 });
 

@@ -1,4 +1,4 @@
-// What a route is: how a request is answered, and what /openapi.json says of it, side by side.
+// The shape of a route: its handler together with its description for /openapi.json.
 import type { BodySchema, Method } from '../../api/method.ts';
 import type { NodeNet } from '../../node/connect.ts';
 import type { Job } from '../../sdk/types.ts';
@@ -10,7 +10,7 @@ import { schemaOf, type Schema, type SchemaName } from './schemas.ts';
 export interface Exchange {
   readonly net: NodeNet;
   readonly about: About;
-  /** What the path names. */
+  /** The `{id}` path parameter. */
   readonly id: string;
   readonly job: () => Promise<Job>;
   readonly query: Readonly<Record<string, string>>;
@@ -19,22 +19,22 @@ export interface Exchange {
   /** The body as a temporary file, so that it may be larger than memory. */
   readonly upload: () => Promise<Blob>;
   readonly type: string | undefined;
-  /** Of the gateway, with the token. */
+  /** The gateway's URL, including the token. */
   readonly address: string;
-  /** Aborted when the client has gone. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
   /** The gateway finishes `work` before it exits with the program that started it. */
   readonly delayExit: (work: Promise<unknown>) => void;
   readonly header: (name: string, value: string) => void;
-  /** Answers with a text. */
+  /** Sends a complete response. */
   readonly write: (type: string, text: string, status?: number) => void;
-  /** Answers with `pieces`, as fast as the client takes them. */
+  /** Streams `chunks` as the response, with backpressure. */
   readonly stream: (type: string, pieces: AsyncIterable<Piece>) => Promise<void>;
 }
 
 export interface Route {
   readonly method: 'get' | 'post';
-  /** As OpenAPI writes it. */
+  /** In OpenAPI syntax. */
   readonly path: string;
   readonly summary: string;
   readonly query?: Readonly<Record<string, Schema>>;
@@ -43,9 +43,9 @@ export interface Route {
   readonly bodyIsOptional?: boolean;
   readonly status?: number;
   /** By media type. */
-  readonly answers: Readonly<Record<string, Schema>>;
-  /** The answer, as a value for JSON; undefined if it has been written already. */
-  readonly answer: (exchange: Exchange) => Promise<unknown>;
+  readonly responses: Readonly<Record<string, Schema>>;
+  /** Returns the response as a JSON value, or undefined if it has already been written. */
+  readonly handle: (exchange: Exchange) => Promise<unknown>;
 }
 
 export const json = (schema: BodySchema): Record<string, Schema> => ({
@@ -56,7 +56,7 @@ export const json = (schema: BodySchema): Record<string, Schema> => ({
 export interface Resource<Target> {
   readonly path: string;
   readonly find: (exchange: Exchange) => Target | Promise<Target>;
-  /** The answer of a method that returns nothing. */
+  /** The response of a method that returns nothing. */
   readonly statusSchema: SchemaName;
   readonly statusOf: (target: Target, exchange: Exchange) => unknown;
 }
@@ -71,8 +71,8 @@ export function methodRoutes<Target>(methods: Readonly<Record<string, Method>>, 
       path: `${resource.path}/${path}`,
       summary,
       ...(body !== undefined && { body: json(body), bodyIsOptional }),
-      answers: json(returns ?? resource.statusSchema),
-      async answer(exchange) {
+      responses: json(returns ?? resource.statusSchema),
+      async handle(exchange) {
         const text = body === undefined ? '' : await exchange.body().text();
         const args = text === '' ? [] : [parseBody(text)];
         const target = await resource.find(exchange);

@@ -1,4 +1,4 @@
-// Everything that can be asked of a gateway.
+// The list of all gateway routes.
 import { othersIn } from '../status.ts';
 import { appRoutes } from './app-routes.ts';
 import { jobRoutes, nameJob } from './job-routes.ts';
@@ -13,9 +13,9 @@ export const routes: readonly Route[] = [
   {
     method: 'get',
     path: '/',
-    summary: 'Which network this is, and whose jobs',
-    answers: json('Network'),
-    async answer({ net, about }): Promise<Network> {
+    summary: "Returns the gateway's network and identity",
+    responses: json('Network'),
+    async handle({ net, about }): Promise<Network> {
       const { site, self, embedded, encodedValues = false } = net;
       return {
         site,
@@ -34,20 +34,20 @@ export const routes: readonly Route[] = [
   {
     method: 'post',
     path: '/objects',
-    summary: 'Stores what is sent in the network',
-    query: { name: text('For people.') },
+    summary: 'Stores the request body in the network',
+    query: { name: text('A display name.') },
     body: { '*/*': binary },
     status: 201,
-    answers: json('ObjectRef'),
-    answer: async ({ net, query: { name }, upload, type }) =>
+    responses: json('ObjectRef'),
+    handle: async ({ net, query: { name }, upload, type }) =>
       net.put(await upload(), { ...(name !== undefined && { name }), ...(type !== undefined && { type }) }),
   },
   {
     method: 'get',
     path: '/objects/{id}',
-    summary: 'Data of the network, by its id',
-    answers: { 'application/octet-stream': binary },
-    async answer({ net, id, header, stream, signal }) {
+    summary: 'Downloads an object by its id',
+    responses: { 'application/octet-stream': binary },
+    async handle({ net, id, header, stream, signal }) {
       const data = await net.get(id, { signal });
       header('Content-Length', String(data.size));
       await stream(data.type || 'application/octet-stream', data.stream() as unknown as AsyncIterable<Uint8Array>);
@@ -56,25 +56,25 @@ export const routes: readonly Route[] = [
   {
     method: 'get',
     path: '/python-packages/{id}',
-    summary: 'Whether the site can supply the Python package of this name',
-    answers: json({ type: 'boolean' }),
-    answer: async ({ net, id }) => net.hasPythonPackage(id),
+    summary: 'Checks whether the site can supply the named Python package',
+    responses: json({ type: 'boolean' }),
+    handle: async ({ net, id }) => net.hasPythonPackage(id),
   },
   {
     method: 'get',
     path: '/soap',
-    summary: 'What a SOAP client must know, as WSDL',
-    query: { wsdl: text('Some clients add it.') },
-    answers: { 'text/xml': text() },
-    answer: async ({ address, write }) => write('text/xml', wsdl(address)),
+    summary: 'Returns the WSDL document for SOAP clients',
+    query: { wsdl: text('Ignored; some clients add it.') },
+    responses: { 'text/xml': text() },
+    handle: async ({ address, write }) => write('text/xml', wsdl(address)),
   },
   {
     method: 'post',
     path: '/soap',
     summary: 'Runs a job for a SOAP 1.2 client',
     body: { [soapType]: text() },
-    answers: { [soapType]: text() },
-    async answer(exchange) {
+    responses: { [soapType]: text() },
+    async handle(exchange) {
       const answer = await answerSoap(await exchange.body().text(), (spec) => exchange.net.submit(spec));
       if (answer.job !== undefined) nameJob(exchange, answer.job);
       exchange.write(answer.type ?? soapType, answer.text, answer.status);

@@ -1,5 +1,4 @@
-// What goes in and out of the gateway, as JSON Schema for /openapi.json. Requests follow from the tables of web/api; for responses, the
-// SDK's types say which properties there are, so none can be missing.
+// JSON Schemas of the gateway's requests and responses, for /openapi.json. Request schemas are generated from the tables of web/api. Response schemas are checked against the SDK's types, so no property can be missing.
 import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { appSettings, hostOptions, restartOptions, upgradeOptions } from '../../api/app-spec.ts';
@@ -55,30 +54,30 @@ const progress: PropertiesOf<Progress> = {
   running: whole(),
   failed: whole(),
   ratePerSecond: { type: 'number' },
-  etaSeconds: { type: ['number', 'null'], description: 'null while it is not known.' },
+  etaSeconds: { type: ['number', 'null'], description: 'null while unknown.' },
 };
 
 const status: PropertiesOf<Status> = {
-  id: id('The job.'),
+  id: id('The job id.'),
   name: text(),
   state: { enum: ['uploading', 'queued', 'running', 'paused', 'done', 'failed', 'cancelled'] satisfies Status['state'][] },
-  reason: text('Why it is in this state, if there is something to say.'),
-  closable: flag('Others keep it: it goes on without the gateway.'),
+  reason: text('Why the job is in this state; may be empty.'),
+  closable: flag('Other peers store the job, so it continues without the gateway.'),
   progress: object(progress, Object.keys(progress)),
   others: whole('Members of the network besides the gateway.'),
-  notes: list(text(), 'What was left out of the input table or left as text. Absent if nothing was.'),
+  notes: list(text(), 'Notes on what was skipped in the input table or left as text. Absent if there are none.'),
 };
 
 const objectRef: PropertiesOf<ObjectRef & { readonly copies: number }> = {
-  object: text('The id of the data.'),
+  object: text('The object id.'),
   size: whole('In bytes.'),
   name: text(),
   type: text(),
-  copies: whole('How many others had it when it was stored.'),
+  copies: whole('How many other peers had a copy when the object was stored.'),
 };
 
 const data: Schema = {
-  description: 'A text, bytes, a file, or what POST /objects answered.',
+  description: 'A string, bytes, a file, or the response of POST /objects.',
   anyOf: [
     text(),
     object({ $bytes: text('base64') }, ['$bytes']),
@@ -87,7 +86,7 @@ const data: Schema = {
   ],
 };
 
-/** How JSON writes what it has no type for. */
+/** The JSON representations of types that JSON lacks. */
 const inJson = new Map<unknown, Schema>([
   [api.dataSchema, data],
   [api.objectRefSchema, { $ref: '#/components/schemas/ObjectRef' }],
@@ -120,30 +119,34 @@ const inputs: Schema = {
     object(
       { range: { ...list(whole()), minItems: 2, maxItems: 2 } },
       ['range'],
-      'The whole numbers from the first up to, but not including, the second.',
+      'The integers from the first up to, but not including, the second.',
     ),
-    object({ lines: { $ref: '#/components/schemas/ObjectRef' } }, ['lines'], 'Each line of a text.'),
-    object({ chunks: { $ref: '#/components/schemas/ObjectRef' }, bytes: whole() }, ['chunks', 'bytes'], 'Each piece of so many bytes.'),
-    object({ table: data, ...tableOptions }, ['table'], 'Each row of a CSV, TSV or .xlsx, as an object by column.'),
-    object({ files: list(data) }, ['files'], 'Each file.'),
+    object({ lines: { $ref: '#/components/schemas/ObjectRef' } }, ['lines'], 'One item per line of a text.'),
+    object(
+      { chunks: { $ref: '#/components/schemas/ObjectRef' }, bytes: whole() },
+      ['chunks', 'bytes'],
+      'One item per chunk of `bytes` bytes.',
+    ),
+    object({ table: data, ...tableOptions }, ['table'], 'One item per row of a CSV, TSV or .xlsx file, as an object keyed by column.'),
+    object({ files: list(data) }, ['files'], 'One item per file.'),
   ],
 };
 
 const error = object({ message: text(), name: text(), stack: text(), input: anything('The item.') }, ['message', 'name', 'stack', 'input']);
 const result: PropertiesOf<Result> = {
-  index: whole('Of the item, from 0.'),
-  value: anything('What the code returned.'),
+  index: whole("The item's zero-based index."),
+  value: anything('The value that the code returned.'),
   error,
-  by: list(text(), 'Who computed it.'),
+  by: list(text(), 'The donors that computed the result.'),
   checked: text('With redundancy: agreed, trusted, intervals, audited, pending or disputed.'),
   tookMs: { type: 'number' },
-  logs: list(text(), 'What the item wrote.'),
+  logs: list(text(), "The item's log lines."),
 };
 
 const file: Schema = { type: 'string', format: 'binary' };
 const form: Schema = {
   type: 'object',
-  description: 'The same as a form, for curl -F. Fields that are not here are those of Job in JSON.',
+  description: 'A job as a multipart form, for curl -F. Other fields are those of Job, written as JSON.',
   properties: {
     code: { ...file, description: 'A file that ends in .py is Python.' },
     table: file,
@@ -153,7 +156,7 @@ const form: Schema = {
     shared: list(file),
     packages: list(file),
     programs: list(file),
-    seed: text('Taken as written.'),
+    seed: text('Taken literally, not as JSON.'),
   },
   required: ['code'],
 };
@@ -162,56 +165,56 @@ const member: PropertiesOf<MemberStanding> = {
   peer: text(),
   identity: text(),
   name: text(),
-  self: flag('The gateway itself.'),
-  answered: flag('Whether it answered in time.'),
+  self: flag('This member is the gateway itself.'),
+  answered: flag('Whether the member responded in time.'),
   allocated: { type: ['boolean', 'null'] },
   claimed: whole(),
   runs: list({ type: 'object' }),
-  why: text('Why it does nothing for the job.'),
+  why: text('Why the member is not working on the job.'),
 };
 const standing: PropertiesOf<Standing> = {
   members: list(object(member, Object.keys(member))),
   constraints: list(object({ members: whole(), words: text() }, ['members', 'words'])),
-  sentence: text('What keeps members from working on it.'),
+  sentence: text('What prevents members from working on the job.'),
   waiting: whole(),
   claimed: whole(),
   lentItems: whole(),
-  homeGroup: text('The group that coordinates the job, if it is another.'),
+  homeGroup: text('The group that coordinates the job, if it is not this group.'),
   journeys: list({ type: 'object' }),
 };
 
 const network: PropertiesOf<Network> = {
   embedded: { type: 'boolean', description: 'No site was named or running, so the gateway computes on this machine alone.' },
   network: { type: ['string', 'null'], description: 'SHA-256 of "gateway " and the key of its private network; null for the public one.' },
-  attached: { type: 'boolean', description: 'It exits with the program that started it.' },
+  attached: { type: 'boolean', description: 'The gateway exits with the program that started it.' },
   encodedValues: { type: 'boolean', description: 'The site supports the form `encoded`.' },
   attachedResults: { type: 'boolean', description: 'Results can be read with `attached=on`.' },
   site: text(),
-  identity: id('Whose jobs these are.'),
-  name: text('Two words for the identity.'),
+  identity: id('The identity that submits jobs.'),
+  name: text("The identity's two-word name."),
   others: whole('Members of the network besides the gateway.'),
 };
 
 const settings = propertiesOf(appSettings) as PropertiesOf<typeof appSettings>;
 const appCode = { ...converted(api.code.schema), description: 'A module that exports onCall; with programs, a command line.' };
 const app: PropertiesOf<AppInfo> = {
-  id: id('The app.'),
+  id: id('The app id.'),
   ...settings,
-  owner: id('Who hosts it.'),
-  ended: flag('Its owner has ended it.'),
-  asleep: flag('The next call wakes it.'),
-  members: list(text(), 'The tabs that keep it; the first one answers.'),
+  owner: id("The owner's identity."),
+  ended: flag('The owner has ended the app.'),
+  asleep: flag('The app is asleep; the next call wakes it.'),
+  members: list(text(), "The app's keepers; the first is the primary."),
   runtime: { enum: ['js', 'wasi'] },
   version: whole(),
   history: whole(),
-  code: id('The object with its code.'),
+  code: id("The object that holds the app's code."),
   codeHash: text(),
   createdAt: { type: 'number', description: 'In ms since 1970.' },
   expiresAt: { type: 'number', description: 'In ms since 1970.' },
-  callers: list(text(), 'The names of those who are invited.'),
-  here: flag('False: a gateway keeps no apps.'),
-  problem: text('Why it does not answer; empty if all is well.'),
-  warning: text('What its owner should know although it answers; empty if nothing.'),
+  callers: list(text(), 'The names of the invited callers.'),
+  here: flag('Always false: a gateway is never a keeper.'),
+  problem: text('Why the app does not respond; empty if it is healthy.'),
+  warning: text('A warning for the owner of an app that still responds; empty if there is none.'),
 };
 
 export const schemas = {
@@ -240,5 +243,5 @@ export const schemas = {
     Object.keys(standing).filter((name) => name !== 'journeys' && name !== 'homeGroup'),
   ),
   Network: object(network, Object.keys(network)),
-  Fault: object({ code: text('For programs.'), message: text('One sentence for people.') }, ['code', 'message']),
+  Fault: object({ code: text('A machine-readable error code.'), message: text('A human-readable message.') }, ['code', 'message']),
 } satisfies Record<string, Schema>;

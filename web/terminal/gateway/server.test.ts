@@ -1,4 +1,4 @@
-// The gateway over real HTTP, with a stand-in for its connection: who may ask, and whether all is as /openapi.json says.
+// Tests the gateway over real HTTP with a fake connection: authentication, and conformance to /openapi.json.
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import Ajv from 'ajv/dist/2020.js';
@@ -122,7 +122,7 @@ const post = (path: string, body?: string, headers: Record<string, string> = {})
   ask(path, { method: 'POST', headers, ...(body !== undefined && { body }) });
 
 describe('/openapi.json', () => {
-  /** A body for each that takes one, as its schema has it. */
+  /** A schema-valid body for each route that takes one. */
   const bodies: Readonly<Record<string, unknown>> = {
     '/jobs': { code: 'export default (n) => n', inputs: { range: [0, 2] }, limits: { itemMs: 1 }, shared: { 'a.txt': 'a' } },
     '/jobs/{id}/inputs': [1, { $bytes: '' }],
@@ -139,7 +139,7 @@ describe('/openapi.json', () => {
     '/apps/{id}/revoke': 'Guest',
   };
 
-  test('all that it lists is there, takes what it says and answers what it says', async () => {
+  test('every listed route exists, and matches its request and response schemas', async () => {
     const description = (await (await fetch(`${url}/openapi.json`)).json()) as ReturnType<typeof openApi>;
     const ajv = new Ajv({ strictSchema: true, allowUnionTypes: true, strictTypes: false, formats: { binary: true, 'date-time': true } });
     ajv.addKeyword('components').addSchema({ $id: 'all', components: description.components });
@@ -171,8 +171,8 @@ describe('/openapi.json', () => {
   });
 });
 
-describe('who may ask', () => {
-  test('a program with the token, in either form', async () => {
+describe('authentication', () => {
+  test('accepts the token by Basic or Bearer authentication', async () => {
     expect((await fetch(`${url}/jobs`, { headers: { Authorization: `Basic ${btoa(`lull:${token}`)}` } })).status).toBe(200);
     const without = await fetch(`${url}/jobs`);
     expect([without.status, await without.json()]).toEqual([401, { code: 'unauthorised', message: expect.stringContaining('token') }]);
@@ -180,14 +180,14 @@ describe('who may ask', () => {
     expect((await ask('/jobs', { headers: { Authorization: 'Bearer secrets' } })).status).toBe(401);
   });
 
-  test('no page, whose browser would send the token by itself once the person has opened an address with it', async () => {
+  test('rejects web pages, since a browser resends a token that it has seen in a URL', async () => {
     const from: readonly Record<string, string>[] = [
       { Origin: 'https://other.example' },
       { Origin: 'null' },
       { 'Sec-Fetch-Site': 'cross-site' },
     ];
     for (const headers of from) {
-      // What a page may send anywhere without being asked back.
+      // A page may send this anywhere without a CORS preflight.
       const answer = await post('/jobs', '{}', { ...headers, 'Content-Type': 'text/plain' });
       expect([answer.status, await answer.json()]).toEqual([403, { code: 'refused', message: expect.stringContaining('/sdk.js') }]);
     }
@@ -195,7 +195,7 @@ describe('who may ask', () => {
 });
 
 describe('requests', () => {
-  test('what is sent arrives whole, with its type', async () => {
+  test('an upload arrives complete, with its media type', async () => {
     await post('/objects?name=a.txt', 'abc', { 'Content-Type': 'text/plain' });
     expect(stored).toEqual(['abc', { name: 'a.txt', type: 'text/plain' }]);
     await post(`/jobs/${id}/retry`);
@@ -204,12 +204,12 @@ describe('requests', () => {
   });
 
   test.each([
-    ['/jobs?form=xml', 400, 'bad-input', 'form is one of full, json, typed, encoded, csv, stdout.'],
-    ['/jobs?from=1', 400, 'bad-input', 'There is no "from" here: after "?" come form, formulaGuard and order.'],
-    ['/job', 404, 'not-found', 'There is no POST /job: /openapi.json lists what there is.'],
-    [`/jobs/${id}`, 404, 'not-found', `There is no POST /jobs/${id}: there is GET.`],
+    ['/jobs?form=xml', 400, 'bad-input', 'form must be one of full, json, typed, encoded, csv, stdout.'],
+    ['/jobs?from=1', 400, 'bad-input', 'Unknown query parameter "from": this route takes only form, formulaGuard and order.'],
+    ['/job', 404, 'not-found', 'No route for POST /job: see /openapi.json.'],
+    [`/jobs/${id}`, 404, 'not-found', `No route for POST /jobs/${id}: use GET.`],
     [`/jobs/${id}/priority`, 400, 'bad-input', expect.stringContaining('The request body is not valid JSON')],
-  ])('%s is refused with a sentence and a code', async (path, wanted, code, message) => {
+  ])('%s is rejected with a message and a code', async (path, wanted, code, message) => {
     const answer = await post(path, 'high');
     expect([answer.status, await answer.json()]).toEqual([wanted, { code, message }]);
   });
@@ -221,7 +221,7 @@ describe('SOAP', () => {
     readEnvelope(await response.text()).body[0]!.children[0]!.children[0]?.text,
   ];
 
-  test('a mandatory header block is refused, unless it is meant for somebody else', async () => {
+  test('a mandatory header block is refused, unless it is meant for another role', async () => {
     const block = (more: string) => soapCall(`<t:Transaction xmlns:t="urn:t" env:mustUnderstand="true" ${more}/>`);
     expect(await faultOf(await post('/soap', block('')))).toEqual([500, 'env:MustUnderstand']);
     expect((await post('/soap', block('env:role="urn:proxy"'))).status).toBe(200);
@@ -241,13 +241,13 @@ describe('results', () => {
   const fault = { code: 'job-ended', message: 'The code cannot be loaded.' };
   beforeAll(() => void Object.assign(net.job(id)!, { state: 'failed', reason: fault.message }));
 
-  test('a job that gives none is an error', async () => {
+  test('a job that fails before its first result gets an error status', async () => {
     results = [];
     const answer = await ask(`/jobs/${id}/results`);
     expect([answer.status, await answer.json()]).toEqual([409, fault]);
   });
 
-  test('where there are some, the last line says why there are no more, and the answer is cut off', async () => {
+  test('a failure after some results adds an error line and aborts the response', async () => {
     results = complete.slice(0, 1);
     const answer = await post('/jobs?form=full', '{ "inputs": [1] }');
     expect([answer.status, answer.headers.get('lull-job')]).toEqual([200, id]);

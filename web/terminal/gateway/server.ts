@@ -1,4 +1,4 @@
-// The gateway's HTTP: who may ask, what is wrong with a request, and results as they come. The routes are in routes.ts.
+// The gateway's HTTP server: authentication, query validation, error responses and streaming. The routes are in routes.ts.
 import { timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import express, { type Express, type Request, type Response } from 'express';
@@ -17,7 +17,7 @@ interface Fault {
   readonly message: string;
 }
 
-/** HTTP's word for each code; for all others it is 500. */
+/** The HTTP status for each error code. Default: 500. */
 const statuses: Readonly<Record<string, number>> = {
   'bad-input': 400,
   unauthorised: 401,
@@ -33,7 +33,7 @@ const statuses: Readonly<Record<string, number>> = {
   storage: 507,
 };
 
-/** Until then a failure is told by the status of the answer; who waits for its headers is not kept longer. */
+/** Headers are held back this long, so that an early failure can set the status without keeping a client waiting. */
 const headersMsMax = 10_000;
 
 interface Around {
@@ -62,20 +62,17 @@ export function gatewayServer({ token, url, ...context }: Around): Express {
     const there = others.map(({ method }) => method.toUpperCase()).join(' and ');
     tell(
       response,
-      new LullError(
-        'not-found',
-        `There is no ${request.method} ${request.path}: ${there === '' ? '/openapi.json lists what there is' : `there is ${there}`}.`,
-      ),
+      new LullError('not-found', `No route for ${request.method} ${request.path}: ${there === '' ? 'see /openapi.json' : `use ${there}`}.`),
     );
   });
   return app;
 }
 
-/** Pages have the SDK, and the person's consent for it; here a page of any site would act as a program of this machine. */
+/** Rejects browser requests, even with the token. Pages must use the SDK, which needs the user's consent; here any site could act as a local program. */
 function refusal({ headers }: Request, token: string): Fault | undefined {
   const from = headers['sec-fetch-site'];
   if (headers.origin !== undefined || (from !== undefined && from !== 'none'))
-    return new LullError('refused', "Pages cannot use the gateway: they import the site's /sdk.js.");
+    return new LullError('refused', "Web pages cannot use the gateway. Import the site's /sdk.js instead.");
   const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? [];
   const said =
     scheme.toLowerCase() === 'basic'
@@ -87,7 +84,7 @@ function refusal({ headers }: Request, token: string): Fault | undefined {
   if (wanted.length === got.length && timingSafeEqual(wanted, got)) return undefined;
   return {
     code: 'unauthorised',
-    message: 'The token is missing or wrong: the gateway wrote it, with its address, into the file that it named when it started.',
+    message: 'The token is missing or invalid. It is in the file whose path the gateway printed at startup.',
   };
 }
 
@@ -106,7 +103,7 @@ async function answer(
   const type = request.headers['content-type'];
   const files = new GivenFiles();
   try {
-    const value = await route.answer({
+    const value = await route.handle({
       net,
       about: around.about,
       delayExit: around.delayExit,
@@ -135,16 +132,16 @@ function checkedQuery({ query: known = {} }: Route, given: Request['query']): Re
     const names = Object.keys(known);
     if (schema === undefined)
       throw badInput(
-        `There is no "${name.slice(0, 40)}" here: after "?" ${names.length === 0 ? 'comes nothing' : `come ${new Intl.ListFormat('en-GB').format(names)}`}.`,
+        `Unknown query parameter "${name.slice(0, 40)}": this route takes ${names.length === 0 ? 'none' : `only ${new Intl.ListFormat('en-GB').format(names)}`}.`,
       );
     const values = schema['enum'] as readonly string[] | undefined;
     if (typeof value !== 'string' || values?.includes(value) === false)
-      throw badInput(`${name} is ${values === undefined ? 'one text' : `one of ${values.join(', ')}`}.`);
+      throw badInput(`${name} must be ${values === undefined ? 'a single string' : `one of ${values.join(', ')}`}.`);
   }
   return given as Readonly<Record<string, string>>;
 }
 
-/** Writes as fast as the client reads, until the end or until the client has gone. */
+/** Writes with backpressure, until the end or until the client disconnects. */
 async function send(type: string, pieces: AsyncIterable<Piece>, response: Response, gone: AbortSignal): Promise<void> {
   response.setHeader('Content-Type', type);
   const waited = setTimeout(() => response.flushHeaders(), headersMsMax);
@@ -162,9 +159,9 @@ async function send(type: string, pieces: AsyncIterable<Piece>, response: Respon
 function fail(response: Response, error: unknown): void {
   const fault = error instanceof LullError ? error : { code: 'internal', message: error instanceof Error ? error.message : String(error) };
   if (!response.headersSent) return tell(response, fault);
-  // Part of the results is on its way. What follows says why there are no more, and that the answer is cut off says it to any HTTP client.
+  // Some results are already sent. A last line gives the reason, and the aborted response signals failure to any HTTP client.
   const lastLine = response.getHeader('content-type') === 'application/x-ndjson' ? `${JSON.stringify(wordsOf(fault))}\n` : '';
-  // Destroying it at once would discard the results that are still buffered.
+  // Destroying the response immediately would discard the results that are still buffered.
   response.write(lastLine, () => response.destroy());
 }
 

@@ -1,4 +1,4 @@
-// The gateway for SOAP 1.2 clients: one operation, `map`, as wsdl.ts describes it. Data goes by reference.
+// The gateway's SOAP 1.2 endpoint: one operation, `map`, described in wsdl.ts. Files are passed by reference.
 import {
   child,
   envelope,
@@ -15,7 +15,7 @@ import { lineOf } from '../reading.ts';
 import { serviceNamespace } from './wsdl.ts';
 
 export interface SoapAnswer {
-  /** HTTP's. */
+  /** The HTTP status. */
   readonly status: number;
   readonly text: string;
   readonly job?: string;
@@ -28,10 +28,10 @@ const soap11Namespace = 'http://schemas.xmlsoap.org/soap/envelope/';
 /** The roles that the gateway plays. A header block without one is for the ultimate receiver. */
 const roles = ['', `${soapNamespace}/role/next`, `${soapNamespace}/role/ultimateReceiver`];
 
-/** Faults that are the network's, not the caller's. */
+/** Error codes for which the network is at fault, not the caller. */
 const ours = new Set(['unreachable', 'too-late', 'overloaded', 'storage', 'internal']);
 
-/** Answers an envelope with an envelope. */
+/** Handles a request envelope and returns the response envelope. */
 export async function answerSoap(text: string, submit: (spec: JobSpec) => Promise<Job>): Promise<SoapAnswer> {
   try {
     const { header, body } = readEnvelope(text);
@@ -77,7 +77,7 @@ function versionMismatch({ namespace, message }: VersionMismatchError): SoapAnsw
 
 function jobOf([call]: readonly XmlElement[]): JobSpec {
   if (call?.name !== 'map' || call.namespace !== serviceNamespace)
-    throw new Error(`There is one operation, map in ${serviceNamespace}, not "${call?.name ?? ''}".`);
+    throw new Error(`Unknown operation "${call?.name ?? ''}": the only operation is map in ${serviceNamespace}.`);
   const textOf = (name: string) => child(call, name)?.text;
   const runtime = textOf('runtime');
   const seed = textOf('seed');

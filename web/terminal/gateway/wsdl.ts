@@ -1,7 +1,7 @@
-/** Of elements of the service. */
+/** The XML namespace of the service's elements. */
 export const serviceNamespace = 'urn:lull:gateway:1';
 
-/** What a SOAP 1.2 client needs to know of the gateway at `url`. */
+/** The WSDL document of the gateway at `url`. */
 export const wsdl = (url: string) => `<?xml version="1.0"?>
 <definitions name="Lull" targetNamespace="${serviceNamespace}" xmlns="http://schemas.xmlsoap.org/wsdl/" xmlns:l="${serviceNamespace}"
   xmlns:xs="http://www.w3.org/2001/XMLSchema" xmlns:soap="http://schemas.xmlsoap.org/wsdl/soap12/">
@@ -15,7 +15,7 @@ export const wsdl = (url: string) => `<?xml version="1.0"?>
           <xs:annotation><xs:documentation>JSON</xs:documentation></xs:annotation>
         </xs:element>
         <xs:element name="shared" minOccurs="0" maxOccurs="unbounded">
-          <xs:annotation><xs:documentation>A file that every item may read: what POST /objects answered, by its id.</xs:documentation></xs:annotation>
+          <xs:annotation><xs:documentation>A file that every item may read: the object id returned by POST /objects.</xs:documentation></xs:annotation>
           <xs:complexType><xs:attribute name="path" type="xs:string" use="required"/><xs:attribute name="object" type="xs:string" use="required"/></xs:complexType>
         </xs:element>
         <xs:element name="seed" type="xs:string" minOccurs="0"/>

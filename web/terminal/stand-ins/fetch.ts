@@ -1,12 +1,11 @@
-// Bundled into jobs whose packages load WebAssembly (assets.ts): the parts of a Worker that such loaders expect. They are the job's own
-// code and read only its shared files, so they reach nothing that a job could not reach anyway.
+// Shims for the Worker APIs that WebAssembly loaders expect, bundled into jobs that need them (assets.ts). They run as the job's own code and read only its shared files, so they give a job no extra access.
 
 /** Provided by worker/engines/js.ts. */
 type ReadSharedFile = (path: string) => Promise<Uint8Array<ArrayBuffer>> | undefined;
 
 const base = new URL(import.meta.url);
 
-/** Packages compute the folder of their files in many ways, a CDN among them, so those files are found by name alone. */
+/** Packages compute the location of their files in many ways, including CDN URLs, so those files are found by name alone. */
 async function read(address: unknown): Promise<Uint8Array<ArrayBuffer>> {
   const url = new URL(address instanceof Request ? address.url : String(address), base);
   const readShared = Reflect.get(globalThis, Symbol.for('lull.readSharedFile')) as ReadSharedFile | undefined;

@@ -1,5 +1,4 @@
-// Bundled into jobs that start a package's own Worker, as DuckDB does. A job has one thread, so the script runs in it, with a global scope
-// that differs from the job's only in its messages. Only scripts that were bundled with the job can be started.
+// A Worker shim, bundled into jobs that start a package's own Worker, as DuckDB does. A job has one thread, so the script runs on it, with a global scope that differs from the job's only in messaging. Only scripts bundled with the job can be started.
 
 type Listener = (event: object) => void;
 type Scope = Record<PropertyKey, unknown>;

@@ -1,4 +1,4 @@
-// A connection with one job whose results are given, for the tests of the terminal and the gateway.
+// A fake connection with one job and preset results, for tests of the command line and the gateway.
 import type { NodeNet } from '../../node/connect.ts';
 import type { Job, JobSpec, Result } from '../../sdk/types.ts';
 
