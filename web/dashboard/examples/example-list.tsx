@@ -1,7 +1,7 @@
 import { sdkExamples } from 'virtual:sdk-examples';
 import { CopyButton } from '../data/copy-button.tsx';
 
-/** As the text names the site. */
+/** The origin that the examples use. It is replaced by this site's. */
 const named = 'https://lull.example';
 
 export function ExampleList() {

@@ -3,10 +3,10 @@ import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
 import { Skeleton } from '../pieces/pieces.tsx';
 import { Heading } from '../shell/router.tsx';
 
-// Text that few ask for: it comes when it is asked for.
+// Few visitors open this page, so the examples are loaded lazily.
 const ExampleList = lazy(() => import('./example-list.tsx').then((module) => ({ default: module.ExampleList })));
 
-/** The SDK by its examples, each with this site's address in it. */
+/** The SDK examples, with this site's address filled in. */
 export function ExamplesPage() {
   return (
     <>
@@ -15,8 +15,8 @@ export function ExamplesPage() {
           <JobsCrumb />
           <Heading title="Examples">Use the network from your own code</Heading>
           <p className="mute">
-            Any page, notebook or terminal may import <a href="/sdk.js">sdk.js</a> of this site (<a href="/sdk.d.ts">its types</a>). Each of
-            these runs as it stands.
+            Any page, notebook or terminal can import this site’s <a href="/sdk.js">sdk.js</a> (<a href="/sdk.d.ts">types</a>). Each example
+            runs unchanged.
           </p>
         </div>
       </div>

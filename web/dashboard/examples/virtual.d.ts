@@ -1,10 +1,10 @@
-/** Made by sdk/remote/sdk-plugin.ts from docs/sdk.md. */
+/** Generated from docs/sdk.md by sdk/remote/sdk-plugin.ts. */
 declare module 'virtual:sdk-examples' {
   export interface SdkExample {
-    /** The heading it stands under. */
+    /** The heading of the example's section. */
     readonly title: string;
     readonly language: 'html' | 'js' | 'sh';
-    /** With the site as `https://lull.example`. */
+    /** Uses `https://lull.example` as the site's origin. */
     readonly code: string;
   }
   export const sdkExamples: readonly SdkExample[];

@@ -1,3 +1,4 @@
+// The buttons at the top of a job's page: pause, resume, cancel, download, and the "More" menu.
 import { useEffect, useRef, useState } from 'react';
 import { takesOption } from '../../api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
@@ -40,7 +41,7 @@ export function Actions({ job, mine }: { job: Job; mine: boolean }) {
             type="button"
             className="btn ghost"
             disabled={busy || !handed}
-            title="Ends the job for good. Its results are not kept: download them first, or pause it"
+            title="Ends the job permanently and deletes its results. Download them first, or pause the job instead."
             onClick={() => run(() => job.cancel())}
           >
             Cancel
@@ -70,27 +71,27 @@ export function Actions({ job, mine }: { job: Job; mine: boolean }) {
 
 const said: Readonly<Record<DownloadKind, string>> = {
   csv: 'a table for spreadsheets, R and pandas',
-  json: 'JSON, with all that came',
-  ndjson: 'JSON, one result a line',
+  json: 'JSON, with all fields',
+  ndjson: 'JSON, one result per line',
   zip: 'text and files in a ZIP',
 };
 const kinds = ['csv', 'json', 'ndjson', 'zip'] as const;
 
-/** Those with a button of their own. */
+/** The formats that have their own button. */
 const mainKinds = (usual: DownloadKind): readonly DownloadKind[] => (usual === 'zip' ? ['zip'] : ['csv', 'json']);
 const otherKinds = (usual: DownloadKind) => kinds.filter((kind) => !mainKinds(usual).includes(kind));
 
-/** A table comes back as a table, and what programs print and write as text and files. */
+/** ZIP for the output of programs, CSV for jobs over a table, otherwise JSON. */
 const usualKind = (manifest: JobManifest | undefined): DownloadKind =>
   takesOption(manifest?.runtime, 'programs') ? 'zip' : columnsOf(manifest) !== undefined ? 'csv' : 'json';
 
 const priorities = [
   [10, 'before my other jobs'],
-  [0, 'in their order'],
+  [0, 'in submission order'],
   [-10, 'after my other jobs'],
 ] as const;
 
-/** What is wanted less often, behind one button. */
+/** The less common actions. */
 function More({
   job,
   mine,
@@ -101,7 +102,7 @@ function More({
 }: {
   job: Job;
   mine: boolean;
-  /** What the first button beside it downloads. */
+  /** The job's default download format. */
   usual: DownloadKind;
   nothing: boolean;
   busy: boolean;
@@ -149,12 +150,12 @@ function More({
               disabled={asked === 'refused'}
               onChange={(event) => void telling.set(job.id, event.target.checked).then(setAsked)}
             />{' '}
-            {asked === 'refused' ? 'This browser does not let the page notify you' : 'Tell me when it is done'}
+            {asked === 'refused' ? 'Notifications are blocked in this browser' : 'Notify me when the job ends'}
           </label>
         ) : null}
         {mine && !hasEnded(job) ? (
           <label className="menu-item">
-            It goes{' '}
+            Run{' '}
             <select value={String(priority)} onChange={(event) => run(() => job.setPriority(Number(event.target.value)))}>
               {priorities.some(([value]) => value === priority) ? null : <option value={String(priority)}>with priority {priority}</option>}
               {priorities.map(([value, words]) => (

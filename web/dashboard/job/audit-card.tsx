@@ -3,7 +3,7 @@ import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { wrongMaxOf } from '../../kernel/protocol/job-manifest.ts';
 import { count, plural } from '../view/format.ts';
 
-/** How far the audit of a job is, and what it has found. */
+/** The progress and findings of a job's audit. */
 export function AuditCard({ summary: { audit, manifest, committed, failed } }: { readonly summary: JobSummary }) {
   if (audit === undefined) return null;
   const { pending, failedSamples, mismatch, abandoned } = audit;
@@ -16,8 +16,8 @@ export function AuditCard({ summary: { audit, manifest, committed, failed } }: {
       </p>
       {mismatch === undefined || abandoned ? null : (
         <p className="sm">
-          Item {count(mismatch)} gave another result there, so others recompute its donor’s items, and a larger sample follows. Nobody is
-          blamed: the function may be flaky.
+          Item {count(mismatch)} gave a different result in the audit, so others recompute its donor’s items, and a larger sample follows.
+          No donor is penalised: the function may be flaky.
         </p>
       )}
     </section>

@@ -14,7 +14,7 @@ interface Props {
   readonly own: string | undefined;
 }
 
-/** How a job's results are checked, what that has cost, and what it has found. */
+/** The checking method of a job, its cost and its findings. */
 export function ChecksCard({ job, manifest, overview: { checks, caught = [], nearlyEqual = 0 }, own }: Props) {
   if (checks === undefined) return null;
   const isDone = job.state === 'done';
@@ -29,24 +29,26 @@ export function ChecksCard({ job, manifest, overview: { checks, caught = [], nea
       </p>
       {checks.faults.slice(0, faultsShownMax).map(({ item, interval, intervals, by, foundBy }) => (
         <p key={`${item} ${interval} ${foundBy}`} className="sm">
-          Item {count(item)}: {name(foundBy)} repeated interval {interval} of {intervals} and reached another state than {name(by)}.
+          Item {count(item)}: {name(foundBy)} repeated interval {interval} of {intervals} and reached a different state from {name(by)}.
         </p>
       ))}
       {caught.map(({ identity, items: theirs }) => (
         <p key={identity} className="sm">
-          {name(identity)} gave other answers than everybody else and {isDone ? 'got' : 'gets'} no more of this job.
-          {theirs > 0 ? ` Others ${isDone ? 'have redone' : 'redo'} what only they had computed: ${plural(theirs, 'item')}.` : ''}
+          {name(identity)} returned results that other donors contradicted, and {isDone ? 'was' : 'is'} excluded from this job.
+          {theirs > 0
+            ? ` Others ${isDone ? 'have recomputed' : 'are recomputing'} that donor’s unconfirmed work: ${plural(theirs, 'item')}.`
+            : ''}
         </p>
       ))}
       {nearlyEqual > 0 ? (
         <p className="sm">
-          In {plural(nearlyEqual, 'part')} the answers differ only in the last digits, as browsers do. Nobody is blamed for that. {again}{' '}
-          with a tolerance, or for one engine only, to avoid the extra work.
+          In {plural(nearlyEqual, 'part')} the results differ only in the last digits, which is normal between browsers. No donor is
+          penalised. {again} with a tolerance, or for one engine only, to avoid the extra work.
         </p>
       ) : null}
       {checks.problem === '' ? null : (
         <p className="sm">
-          The function that compares results has failed: <code>{checks.problem}</code>. {again} to change it.
+          The comparison function failed: <code>{checks.problem}</code>. {again} to change it.
         </p>
       )}
     </section>
@@ -54,7 +56,7 @@ export function ChecksCard({ job, manifest, overview: { checks, caught = [], nea
 }
 
 function methodWords({ redundancy }: JobManifest, intervals: number): string {
-  if (redundancy === 'adaptive') return 'Two donors have to agree until they have a good record; after that, spot checks.';
-  if (redundancy !== 'intervals') return `${redundancy} donors have to agree on every result.`;
-  return `Other donors have repeated ${plural(intervals, 'interval')}, drawn by chance. That finds a machine that keeps making errors, but a single fault as rarely as 1 time in ${intervalsMax}.`;
+  if (redundancy === 'adaptive') return 'Two donors must agree until they have a good record; spot checks follow.';
+  if (redundancy !== 'intervals') return `${redundancy} donors must agree on every result.`;
+  return `Other donors have repeated ${plural(intervals, 'interval')}, chosen at random. This detects a machine that keeps making errors, but a single fault as rarely as 1 time in ${intervalsMax}.`;
 }

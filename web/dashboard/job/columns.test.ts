@@ -5,8 +5,8 @@ import { ColumnLoader, type Loaded } from './use-columns.ts';
 
 const ok = (index: number, value: unknown, tookMs = 1): Result => ({ index, value, by: [], tookMs });
 
-describe('results as columns', () => {
-  it('takes the numbers of a value, whatever its form', () => {
+describe('numeric columns', () => {
+  it('extracts the numbers from values of any shape', () => {
     expect(numbersIn(3)).toEqual([['', 3]]);
     expect(numbersIn(true)).toEqual([['', 1]]);
     expect(numbersIn({ a: 1, b: 'x', c: 2 })).toEqual([
@@ -29,7 +29,7 @@ describe('results as columns', () => {
     expect(columns.keys).toEqual(['n']);
   });
 
-  it('gives points in order of the items, failed ones without a value', () => {
+  it('returns points in item order, with no value for failed items', () => {
     const columns = new Columns();
     columns.add([ok(2, 20), { index: 1, error: { name: '', message: '', stack: '', input: 0 }, by: [], tookMs: 3 }, ok(0, 5)]);
     const [x, [y]] = columns.points(itemKey, ['']);
@@ -37,7 +37,7 @@ describe('results as columns', () => {
     expect([...y!]).toEqual([5, Number.NaN, 20]);
   });
 
-  it('gives one column over another, those of the input too', () => {
+  it('plots one column against another, including input columns', () => {
     const columns = new Columns();
     columns.add([ok(0, { size: 7 }), ok(1, { size: 5 }), ok(2, 'none')], [{ dose: 3 }, { dose: 1 }, { dose: 2 }]);
     const [x, [size, took]] = columns.points('dose', ['size', tookKey]);
@@ -55,11 +55,11 @@ describe('results as columns', () => {
   });
 });
 
-describe('reading results into columns', () => {
+describe('loading results into columns', () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => void vi.useRealTimers());
 
-  it('goes on as more is decided, stops when nobody looks, and begins anew when items are run anew', async () => {
+  it('follows new results, stops when disabled, and restarts when items are recomputed', async () => {
     let last: Loaded | undefined;
     let reads = 0;
     const loader = new ColumnLoader(
@@ -87,7 +87,7 @@ describe('reading results into columns', () => {
     expect(last!.columns.size).toBe(300);
   });
 
-  it('asks again for what could not be had', async () => {
+  it('retries unavailable results', async () => {
     let there = false;
     let last: Loaded | undefined;
     const loader = new ColumnLoader(
@@ -106,7 +106,7 @@ describe('reading results into columns', () => {
   });
 });
 
-it('draws first what was computed, not a column of the input that came back', () => {
+it('plots a computed column by default, not an echoed input column', () => {
   const columns = new Columns();
   columns.add([{ index: 0, value: { id: 7, peak: 3 }, by: [], tookMs: 1 }], [{ id: 7, dose: 2 }]);
   expect(columns.firstComputed).toBe('peak');

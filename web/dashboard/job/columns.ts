@@ -1,15 +1,15 @@
-// Results as columns of numbers: what plots, histograms and sorting need, and no value kept beyond that.
+// Stores the numbers in results as typed columns, for plots, histograms and sorting. The values themselves are not retained.
 import type { Result } from '../../sdk/types.ts';
 import { isRow } from '../../text/results-table.ts';
 
-/** Results kept at most: about 40 bytes each and 8 more a column. */
+/** The maximum number of results. Each takes about 40 bytes, plus 8 per column. */
 export const columnsMax = 200_000;
 const keysMax = 16;
-/** Columns beside those of the values, under names that no value has: the item's number, and the time that it took. */
+/** Keys of the built-in columns, item index and duration. The leading space keeps them apart from keys of values. */
 export const itemKey = ' item';
 export const tookKey = ' took';
 
-/** Numbers that a value holds, by name: the value itself is ''. */
+/** The numbers in a value, by key. A plain number has the key ''. */
 export function numbersIn(value: unknown): readonly (readonly [key: string, value: number])[] {
   if (typeof value === 'number') return [['', value]];
   if (typeof value === 'boolean') return [['', value ? 1 : 0]];
@@ -23,13 +23,13 @@ export function numbersIn(value: unknown): readonly (readonly [key: string, valu
 
 export class Columns {
   size = 0;
-  /** The first column that a result has and its input has not: what people want to see drawn. */
+  /** The first column that is in a result but not in its input: the default to plot. */
   firstComputed: string | undefined;
   readonly #index = new Uint32Array(columnsMax);
   readonly #took = new Float32Array(columnsMax);
   readonly #by = new Map<string, Float64Array>();
 
-  /** Adds results that are not in yet, with their inputs where those are to be drawn too; answers how many fitted. */
+  /** Adds new results, and their inputs if those should be plottable. Returns how many fitted. */
   add(results: readonly Result[], inputs: readonly unknown[] = []): number {
     let taken = 0;
     for (const [i, result] of results.entries()) {
@@ -39,7 +39,7 @@ export class Columns {
       this.#index[row] = result.index;
       this.#took[row] = result.tookMs;
       if ('error' in result) continue;
-      // The result's own number comes later, so that it counts where both have one.
+      // The result's numbers come last, so they win if the input has the same key.
       const given = isRow(inputs[i]) ? numbersIn(inputs[i]) : [];
       for (const [key, value] of [...given, ...numbersIn(result.value)]) {
         let column = this.#by.get(key);
@@ -55,7 +55,7 @@ export class Columns {
     return taken;
   }
 
-  /** Names of the columns of values, in order of appearance. */
+  /** The keys of the value columns, in order of appearance. */
   get keys(): readonly string[] {
     return [...this.#by.keys()];
   }
@@ -68,14 +68,14 @@ export class Columns {
     return this.#index.subarray(0, this.size);
   }
 
-  /** Ms for `tookKey`; NaN where a result has no such number. Empty where there is no such column. */
+  /** NaN where a result lacks the number, and empty for an unknown key. `tookKey` is in ms. */
   column(key: string): Uint32Array | Float32Array | Float64Array {
     if (key === itemKey) return this.index();
     if (key === tookKey) return this.#took.subarray(0, this.size);
     return this.#by.get(key)?.subarray(0, this.size) ?? new Float64Array(0);
   }
 
-  /** Items in the order of a column; those without a number come last either way. */
+  /** Item indices sorted by a column. Items without a number come last in both directions. */
   order(key: string, descending: boolean): Uint32Array {
     const values = this.column(key);
     const index = this.index();
@@ -88,7 +88,7 @@ export class Columns {
     return rows.map((row) => index[row]!);
   }
 
-  /** Columns `ys` over column `x`, in the order of that: what lines and points are drawn from. */
+  /** The columns `x` and `ys`, sorted by `x`, for plotting. */
   points(x: string, ys: readonly string[]): readonly [x: Float64Array, ys: readonly Float64Array[]] {
     const over = this.column(x);
     const rows = Uint32Array.from({ length: over.length }, (_, i) => i)

@@ -1,7 +1,7 @@
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { useCommand, useDeps } from '../shell/deps.ts';
 
-/** One's own job, also while one uses the machine: until it has ended, or one takes it back. */
+/** Computes the user's own job even while the machine is in use, until the job ends or the user undoes this. */
 export function ComputeAnyway({ job, label = 'Compute anyway' }: { job: string; label?: string }) {
   const { donor } = useDeps();
   const { run, busy, problem } = useCommand();
@@ -15,13 +15,13 @@ export function ComputeAnyway({ job, label = 'Compute anyway' }: { job: string; 
   );
 }
 
-/** Says that it is so, with the way back. */
+/** Reports that "Compute anyway" is on, with a button to turn it off. */
 export function ComputedAnyway({ name }: { name: string }) {
   const { donor } = useDeps();
   const { run, busy, problem } = useCommand();
   return (
     <>
-      This tab computes {name} until it has ended, also while you use the machine.{' '}
+      This tab computes {name} until it ends, even while you use the machine.{' '}
       <button type="button" className="link" disabled={busy} onClick={() => run(() => donor.anyway(null))}>
         Only while I am away
       </button>

@@ -20,17 +20,17 @@ describe('decided items', () => {
     expect(itemsIn(decidedRanges(spans))).toBe(15);
   });
 
-  it('are rows of a list, however far apart they lie', () => {
+  it('map to consecutive rows despite gaps', () => {
     const rows = decidedRows(decidedRanges(spans));
     expect(rows.count).toBe(15);
     expect([0, 9, 10, 11, 12, 14].map((row) => rows.itemAt(row))).toEqual([0, 9, 10, 11, 30, 32]);
     expect(decidedRows([]).count).toBe(0);
   });
 
-  it('lists the first failed ones', () => expect(failedRanges(spans, 1)).toEqual([[10, 11]]));
+  it('yield the first failed ranges', () => expect(failedRanges(spans, 1)).toEqual([[10, 11]]));
 });
 
-describe('what was not seen yet', () => {
+describe('unseen ranges', () => {
   const ranges = fc.array(fc.tuple(fc.nat(60), fc.integer({ min: 1, max: 9 })), { maxLength: 8 }).map((parts) => {
     let at = 0;
     return parts.map(([gap, length]): [number, number] => {
@@ -42,7 +42,7 @@ describe('what was not seen yet', () => {
   const members = (list: readonly (readonly [number, number])[]) =>
     new Set(list.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i)));
 
-  it('is exactly what is there less what was seen', () => {
+  it('equal the set difference', () => {
     fc.assert(
       fc.property(ranges, ranges, (all, seen) => {
         const left = unseen(all, seen);

@@ -1,4 +1,4 @@
-// Which items have a result, and where a page of them lies.
+// Range arithmetic over a job's decided (committed or failed) items.
 import type { Span } from '../../sdk/types.ts';
 
 type Range = readonly [first: number, end: number];
@@ -8,7 +8,7 @@ export const decidedRanges = (spans: readonly Span[]): Range[] =>
 
 export const itemsIn = (ranges: readonly Range[]) => ranges.reduce((sum, [first, end]) => sum + end - first, 0);
 
-/** Rows of a list over the decided items: row r is item `itemAt(r)`. */
+/** The decided items as a list: row r is item `itemAt(r)`. */
 export interface DecidedRows {
   readonly count: number;
   itemAt(row: number): number;
@@ -46,7 +46,7 @@ export function failedRanges(spans: readonly Span[], size: number): Range[] {
   return found;
 }
 
-/** Parts of `ranges` that `seen` does not cover yet; both ascend. */
+/** The parts of `ranges` that `seen` does not cover. Both must be sorted. */
 export function unseen(ranges: readonly Range[], seen: readonly Range[]): Range[] {
   const left: Range[] = [];
   let i = 0;

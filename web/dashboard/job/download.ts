@@ -1,10 +1,10 @@
+// Downloads a job's results or logs as a file.
 import type { Job, Result } from '../../sdk/types.ts';
 import { pairedRows } from '../../text/paired-rows.ts';
 import { inputsWithCells, resultsTable } from '../../text/results-table.ts';
 import { csvPieces, fileNameOf, jsonPieces, ndjsonPieces } from '../view/export.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../view/result-files.ts';
 import { save } from '../view/save.ts';
-import { zipPieces } from '../view/zip.ts';
 import { plural } from '../view/format.ts';
 import { finishedResults } from './finished-results.ts';
 
@@ -22,10 +22,7 @@ async function tablePieces(job: Job, results: readonly Result[], columns: readon
   return resultsTable(rows, outcomes, columns);
 }
 
-/**
- * With `reduce` a job's JSON carries the answer of its reduce step, which then runs in this tab: for one's own jobs. `columns`: of the
- * table that the job runs over; a CSV then has them first.
- */
+/** Saves the finished results. With `reduce` (for the user's own jobs), the JSON includes the value of the reduce step, which runs in this tab. `columns` are those of the input table; a CSV lists them first. */
 export async function downloadResults(job: Job, kind: DownloadKind, reduce: boolean, columns?: readonly string[]): Promise<void> {
   const { committed, failed } = job.progress;
   const results: Result[] = [];
@@ -45,9 +42,10 @@ async function saveResults(job: Job, results: Result[], kind: DownloadKind, redu
     case 'ndjson':
       return save(new Blob([...ndjsonPieces(results)], { type: 'application/x-ndjson' }), fileNameOf(job.name, 'ndjson'));
     case 'zip': {
+      const { zipChunks } = await import('../view/zip.ts');
       const files = results.flatMap((result) => zippedFiles(result, job.progress.items));
       return save(
-        new Blob(zipPieces([...files, ...checksFile(results), ...logsFile(results)]), { type: 'application/zip' }),
+        new Blob(zipChunks([...files, ...checksFile(results), ...logsFile(results)]), { type: 'application/zip' }),
         fileNameOf(job.name, 'zip'),
       );
     }

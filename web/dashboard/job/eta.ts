@@ -1,4 +1,4 @@
-// How long a job still takes, and how sure that is.
+// Estimates a job's remaining time, with a range.
 import { timeLeft } from '../view/format.ts';
 
 export interface Left {
@@ -7,14 +7,11 @@ export interface Left {
   readonly toSeconds: number;
 }
 
-/** Below so many seconds of watching nothing is known of how much the rate varies. */
+/** With fewer samples, the variation of the rate is unknown. */
 const watchedSecondsMin = 8;
 const blocks = 6;
 
-/**
- * From items per second, one figure a second, the newest last: the mean of the last minute, and the second slowest and second fastest of six
- * stretches of it. null where nothing is done, or it has not been watched for long enough.
- */
+/** `rates` are items per second, one sample per second, newest last. The estimate uses the mean of the last minute, and the range the second slowest and second fastest of its six windows. null if there is no progress or too few samples. */
 export function timeLeftOf(itemsLeft: number, rates: readonly number[]): Left | null {
   const recent = rates.slice(-60);
   if (itemsLeft <= 0 || recent.length < watchedSecondsMin) return null;
@@ -35,7 +32,7 @@ export function timeLeftOf(itemsLeft: number, rates: readonly number[]): Left | 
 
 const meanOf = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
 
-/** 'about 6 min left, 4 to 9'; without the ends where they say nothing new. */
+/** For example 'about 6 min, 4 to 9 min'. A narrow range is omitted. */
 export function leftInWords(left: Left | null, etaSeconds: number | null): string {
   if (left === null) return timeLeft(etaSeconds);
   const likely = timeLeft(left.likelySeconds);

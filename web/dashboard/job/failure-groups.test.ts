@@ -8,8 +8,8 @@ const failed = (index: number, message: string, name = 'Error', stack = ''): Fai
   tookMs: 0,
 });
 
-describe('failures by cause', () => {
-  it('are one where only numbers and quoted words differ', () => {
+describe('failure groups', () => {
+  it('merge errors that differ only in numbers and quoted text', () => {
     const groups = failureGroups([
       failed(4, 'No field "a" in line 17.'),
       failed(5, 'Out of range'),
@@ -20,12 +20,12 @@ describe('failures by cause', () => {
       ['Out of range', [5]],
     ]);
   });
-  it('are two where the kind or the line of the code differs', () => {
+  it('separate errors of a different name or line', () => {
     expect(failureGroups([failed(0, 'x', 'TypeError'), failed(1, 'x', 'RangeError')])).toHaveLength(2);
     expect(failureGroups([failed(0, 'x', 'Error', 'at run (task:3:5)'), failed(1, 'x', 'Error', 'at run (task:8:5)')])).toHaveLength(2);
     expect(failureGroups([failed(0, 'x', 'Error', 'at run (task:3:5)'), failed(1, 'x', 'Error', 'at run (task:3:9)')])).toHaveLength(1);
   });
-  it('come by their number, then by their first item', () => {
+  it('are sorted by size, then by first item', () => {
     expect(failureGroups([failed(8, 'b'), failed(3, 'a'), failed(1, 'c'), failed(9, 'b')]).map(({ message }) => message)).toEqual([
       'b',
       'c',

@@ -1,4 +1,4 @@
-// Failed items put together by what went wrong.
+// Groups failed items by cause.
 import type { Result } from '../../sdk/types.ts';
 
 export type Failed = Extract<Result, { error: unknown }>;
@@ -6,13 +6,13 @@ export type Failed = Extract<Result, { error: unknown }>;
 export interface FailureGroup {
   readonly key: string;
   readonly name: string;
-  /** Of the first of them, as it came. */
+  /** The unmodified message of the first item. */
   readonly message: string;
   readonly stack: string;
   readonly items: readonly Failed[];
 }
 
-/** What differs from item to item in a message of the same kind: numbers, and what stands in quotes. */
+/** The grouping key. It ignores numbers and quoted text, which vary between items with the same cause. */
 export function causeOf({ error }: Failed): string {
   const place = /\bat [^\n]*:(\d+):\d+/.exec(error.stack)?.[1] ?? '';
   const message = error.message
@@ -22,7 +22,7 @@ export function causeOf({ error }: Failed): string {
   return `${error.name}/${place}/${message}`;
 }
 
-/** Largest first; of equals, the one with the earliest item. */
+/** Largest group first; ties go to the group with the earliest item. */
 export function failureGroups(failed: readonly Failed[]): FailureGroup[] {
   const groups = new Map<string, Failed[]>();
   for (const each of failed) {

@@ -6,12 +6,12 @@ import { count, plural, short } from '../view/format.ts';
 import { failedRanges, itemsIn } from './decided.ts';
 import { failureGroups, type Failed, type FailureGroup } from './failure-groups.ts';
 
-/** Failed items looked at for what they have in common. */
+/** The maximum number of failed items that are fetched for grouping. */
 const lookedAtMax = 1_000;
 const inputsShown = 5;
 const perRead = 200;
 
-/** Items that failed for good, by what went wrong; each cause with the inputs that met it, and a second try of those alone. */
+/** Permanently failed items, grouped by cause. Each group shows its inputs and can be retried separately. */
 export function Failures({ job, overview, mine }: { job: Job; overview: Overview; mine: boolean }) {
   const { failed } = job.progress;
   const found = useFailed(job, failedRanges(overview.spans, lookedAtMax));
@@ -23,11 +23,11 @@ export function Failures({ job, overview, mine }: { job: Job; overview: Overview
     <section className="card stack" aria-label="Failed items">
       <div className="between">
         <h2>
-          {plural(failed, 'item')} failed{reasonsIn(failed, groups.length)}, after several tries
+          {plural(failed, 'item')} failed{reasonsIn(failed, groups.length)}, after several attempts
         </h2>
         {mayRetry ? (
           <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => job.retry())}>
-            Try failed items again
+            Retry failed items
           </button>
         ) : null}
       </div>
@@ -43,13 +43,13 @@ export function Failures({ job, overview, mine }: { job: Job; overview: Overview
         ))}
       </ul>
       {failed > found.length && found.length >= lookedAtMax ? (
-        <p className="mute sm">The first {count(lookedAtMax)} were looked at; the download lists them all.</p>
+        <p className="mute sm">The first {count(lookedAtMax)} are shown; the download lists them all.</p>
       ) : null}
     </section>
   );
 }
 
-/** Nothing while they are being looked at. */
+/** Empty while the failures are loading. */
 const reasonsIn = (failed: number, reasons: number) =>
   failed === 1 || reasons === 0 ? '' : reasons === 1 ? ', all for one reason' : `, for ${plural(reasons, 'reason')}`;
 
@@ -69,7 +69,7 @@ function Group({
           <b>{plural(items.length, 'item')}</b> <span className="wrong">{name}:</span> {short(message, 160)}
         </summary>
         <div className="failure-inputs">
-          <span className="mute sm">{items.length > inputsShown ? `The first ${inputsShown} inputs` : 'Given'}</span>
+          <span className="mute sm">{items.length > inputsShown ? `The first ${inputsShown} inputs` : 'Inputs'}</span>
           <ul>
             {items.slice(0, inputsShown).map(({ index, error }) => (
               <li key={index} className="sm">
@@ -82,7 +82,7 @@ function Group({
       </details>
       {onRetry === null ? null : (
         <button type="button" className="btn ghost small" disabled={busy} onClick={onRetry}>
-          Try these again
+          Retry these items
         </button>
       )}
     </li>

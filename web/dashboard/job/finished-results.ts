@@ -1,7 +1,7 @@
 import type { Job, Result } from '../../sdk/types.ts';
 import { decidedRanges, itemsIn } from './decided.ts';
 
-/** The most results that the SDK returns per call. */
+/** The maximum number of results that the SDK returns per call. */
 const pageItems = 2_000;
 
 /** The results that exist now, from item `from` on, in input order. Does not wait for unfinished items. */

@@ -3,8 +3,8 @@ import { rateLines, samplesMax, stacked, withSample, type History } from './hist
 
 const at = (seconds: number, items: Record<string, number>) => ({ atMs: seconds * 1_000, items: new Map(Object.entries(items)) });
 
-describe('who ran what over time', () => {
-  it('takes a moment a second and stays bounded, over the whole time', () => {
+describe('throughput history', () => {
+  it('samples once a second and stays bounded while covering the entire time', () => {
     let history: History = [];
     for (let i = 0; i < 2_000; i++) history = withSample(history, at(i / 2, { ann: i }));
     expect(history.length).toBeLessThanOrEqual(samplesMax);
@@ -12,7 +12,7 @@ describe('who ran what over time', () => {
     expect(history.at(-1)!.atMs).toBeGreaterThan(990_000);
   });
 
-  it('gives the rates of those who ran most, and of the others together', () => {
+  it('gives the rates of the top donors, and of the rest combined', () => {
     const history = [at(0, { ann: 0 }), at(2, { ann: 10, bob: 2, cid: 1 }), at(4, { ann: 20, bob: 4, cid: 3 })];
     const { seconds, lines } = rateLines(history, 1);
     expect(seconds).toEqual([-2, 0]);
@@ -27,7 +27,7 @@ describe('who ran what over time', () => {
     expect(rateLines(history.slice(0, 1), 3).lines).toEqual([]);
   });
 
-  it('takes a total that fell, after a retry, for no work', () => {
+  it('treats a total that fell after a retry as zero work', () => {
     expect(rateLines([at(0, { ann: 10 }), at(1, { ann: 4 })], 2).lines[0]!.rates).toEqual([0]);
   });
 });

@@ -1,4 +1,4 @@
-// Who ran how much when, as far as this tab saw it: totals by identity at moments, in bounded memory.
+// Samples each donor's item total over time, as seen by this tab, in bounded memory.
 
 export interface Sample {
   readonly atMs: number;
@@ -10,7 +10,7 @@ export type History = readonly Sample[];
 export const samplesMax = 240;
 const apartMsMin = 900;
 
-/** One more moment. When full, every second one of the older is dropped: the line keeps its whole length and loses detail. */
+/** Appends a sample. A full history drops every second sample, so it keeps its time span and loses resolution. */
 export function withSample(history: History, sample: Sample): History {
   const last = history.at(-1);
   if (last !== undefined && sample.atMs - last.atMs < apartMsMin) return history;
@@ -21,11 +21,11 @@ export function withSample(history: History, sample: Sample): History {
 export interface RateLines {
   /** Seconds before the newest sample: ascending, 0 last. */
   readonly seconds: readonly number[];
-  /** Items per second of each, most items first; '' are all others together. */
+  /** Items per second by donor, highest total first. The identity '' sums all other donors. */
   readonly lines: readonly { readonly identity: string; readonly rates: readonly number[] }[];
 }
 
-/** Rates between neighbouring samples of the `most` who ran most, and of the rest together. */
+/** Rates between consecutive samples, for the top `namedMax` donors and for the rest combined. */
 export function rateLines(history: History, most: number): RateLines {
   const last = history.at(-1);
   if (last === undefined || history.length < 2) return { seconds: [], lines: [] };
@@ -47,7 +47,7 @@ export function rateLines(history: History, most: number): RateLines {
   };
 }
 
-/** Each line on top of those before it, for areas: the last is the whole. */
+/** Cumulative sums for a stacked area chart; the last line is the total. */
 export function stacked(lines: RateLines['lines']): number[][] {
   const sums: number[][] = [];
   for (const { rates } of lines) sums.push(rates.map((rate, i) => rate + (sums.at(-1)?.[i] ?? 0)));

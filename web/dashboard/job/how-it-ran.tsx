@@ -13,11 +13,11 @@ function byWhom({ contributors }: Overview): string {
   return names.length === 0 ? '' : `by ${names.length === 1 ? names[0]! : `${names.slice(0, -1).join(', ')} and ${names.at(-1)!}`}`;
 }
 
-/** How an ended job came about: seldom asked, so one line says it until it is opened. */
+/** The item grid and donors of a finished job. Rarely needed, so collapsed by default. */
 export const HowItRan = ({ overview, children }: { overview: Overview; children: ReactNode }) => (
   <details className="card fold">
     <summary>
-      How it ran <span className="mute">{byWhom(overview)}</span>
+      Run details <span className="mute">{byWhom(overview)}</span>
     </summary>
     <div className="job-middle bare">{children}</div>
   </details>

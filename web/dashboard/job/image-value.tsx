@@ -5,7 +5,7 @@ import { imageTypeOf } from '../view/result-files.ts';
 import { tileOf } from '../view/result-shapes.ts';
 import { BitmapFigure } from '../view/drawn.tsx';
 
-/** A value that is a picture, shown: encoded bytes in an image element, where nothing in them can run, or a tile. Nothing for other values. */
+/** Renders a result that is a picture or a tile, and nothing otherwise. Encoded bytes go into an `img` element, where they cannot run code. */
 export function ImageValue({ value, name }: { value: unknown; name: string }) {
   const [url, setUrl] = useState('');
   const data = isFile(value) ? fileBytes(value) : ArrayBuffer.isView(value) ? bytesIn(value) : undefined;
@@ -14,10 +14,10 @@ export function ImageValue({ value, name }: { value: unknown; name: string }) {
   useEffect(() => {
     if (bytes === null || type === null) return undefined;
     const made = URL.createObjectURL(new Blob([bytes], { type }));
-    // oxlint-disable-next-line react/set-state-in-effect -- the address is a resource of the browser, to be let go with the element
+    // oxlint-disable-next-line react/set-state-in-effect -- the object URL must be revoked together with the element
     setUrl(made);
     return () => URL.revokeObjectURL(made);
-    // oxlint-disable-next-line react/exhaustive-deps -- `bytes` is a copy of `value`, made anew each time
+    // oxlint-disable-next-line react/exhaustive-deps -- `bytes` is a copy of `value`, recreated on every render
   }, [value, type]);
   if (isPicture(value)) return <BitmapFigure title="" width={value.width} height={value.height} rgba={value.data} />;
   const tile = tileOf(value);

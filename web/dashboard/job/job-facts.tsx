@@ -5,7 +5,7 @@ import { PeerName } from '../pieces/pieces.tsx';
 import { duration, plural } from '../view/format.ts';
 import { when } from '../view/when.ts';
 
-/** When the job came, how long it took and how much it was: what tells it apart from others of its name. */
+/** Submission time, duration and size, which distinguish jobs of the same name. */
 export function JobFacts({ job, summary, mine }: { job: Job; summary: JobSummary | undefined; mine: boolean }) {
   const now = useWall();
   const endedAt = summary?.endedAt ?? null;
@@ -25,7 +25,7 @@ export function JobFacts({ job, summary, mine }: { job: Job; summary: JobSummary
           submitted by <PeerName identity={job.submitter} />
         </span>
       )}
-      {!mine && job.open ? <span>open: takes more input</span> : null}
+      {!mine && job.open ? <span>open: accepts more input</span> : null}
     </p>
   );
 }

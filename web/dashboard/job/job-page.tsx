@@ -1,3 +1,4 @@
+// The page of one job. Its cards are in the subfolders.
 import { useMemo } from 'react';
 import { hasEnded } from '../../kernel/lib/job-ends.ts';
 import { isChecked, isVoted } from '../../kernel/protocol/job-manifest.ts';
@@ -69,14 +70,12 @@ function MissingJob({ id, sentence }: { id: string; sentence: string }) {
     <>
       <div>
         <JobsCrumb />
-        <Heading title="Job">
-          {denied !== undefined ? 'This job is denied' : isId ? 'This job is not to be found' : 'This is not the address of a job'}
-        </Heading>
+        <Heading title="Job">{denied !== undefined ? 'This job is denied' : isId ? 'Job not found' : 'Invalid job address'}</Heading>
       </div>
       <div className="card">
         <Empty title={denied ?? (isId ? sentence : 'Part of the address may have been lost when it was copied.')}>
           <p className="mute sm">
-            {isId && denied === undefined ? `If its keepers are away, it comes back with them. ${elsewhereWords(network)} ` : ''}
+            {isId && denied === undefined ? `If the job’s holders are offline, it returns when they do. ${elsewhereWords(network)} ` : ''}
             <Link to="/jobs">See your jobs.</Link>
           </p>
         </Empty>
@@ -103,14 +102,14 @@ function FoundJob({ job }: { job: Job }) {
     job.state === 'uploading'
       ? null
       : shownState({ state: job.state, ...job.progress }, idle ? false : job.progress.running > 0 ? true : null);
-  // Where nobody works on it a claim that is known of has been given back, or its tab is gone.
+  // If no donor is working on the job, any remaining claim has been released or its tab has closed.
   const spans = useMemo(
     () => (idle ? (overview?.spans ?? []).map((span) => (span.state === 'claimed' ? unclaimed(span) : span)) : (overview?.spans ?? [])),
     [overview, idle],
   );
   const tiles = picture === null || overview === null ? null : { overview, size: picture };
   const whole = job.state === 'done';
-  // Checks replace results that were shown, so these are read again when somebody is caught or an audit fails, and at the end.
+  // Checks can replace results, so they are refetched when a donor is caught, when an audit fails, and at the end.
   const reading =
     manifest === undefined || !isChecked(manifest) ? '' : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
   const order = (

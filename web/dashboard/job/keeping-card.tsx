@@ -11,7 +11,7 @@ import { Link } from '../shell/router.tsx';
 import { keptWords } from './keeping.ts';
 
 const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
-/** How well the results are kept, and until when: what a submitter who comes back days later wants to know. */
+/** The expiry date and replication health of a job's results. */
 export function KeepingCard({ job, mine }: { job: Job; mine: boolean }) {
   const { keeping } = useDeps();
   const expires = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest.expires ?? null);
@@ -23,28 +23,28 @@ export function KeepingCard({ job, mine }: { job: Job; mine: boolean }) {
   const weakest = value?.weakest ?? null;
   const standing = weakest === null ? null : standingOf(weakest, { whole: false, some: weakest.heldHereBytes > 0 }, weakest.repairing);
   return (
-    <section className="card keeping" aria-label="How the results are kept">
+    <section className="card keeping" aria-label="Result storage">
       <div>
-        <h2>Kept {expires > now ? `until ${dayOf.format(expires)}` : 'no longer'}</h2>
+        <h2>{expires > now ? `Stored until ${dayOf.format(expires)}` : 'Expired'}</h2>
         <p className="sm mute">
           {expires <= now
-            ? 'The results have expired, and are deleted within a day wherever they are.'
+            ? 'The results have expired and will be deleted everywhere within a day.'
             : `The results expire ${expiresIn(expires - now)}.${mine ? ' Download what you want to keep.' : ''}`}
         </p>
         {mine ? <ComeBack /> : null}
       </div>
       <div>
         <h2>Health</h2>
-        {problem === '' ? null : <p className="sm wrong">It could not be asked just now: {problem}</p>}
+        {problem === '' ? null : <p className="sm wrong">The health check failed: {problem}</p>}
         {value === null || standing === null || weakest === null ? (
-          <p className="sm mute">It is being asked who keeps the results.</p>
+          <p className="sm mute">Checking where the results are stored …</p>
         ) : (
           <>
             <p className="sm">{keptWords(value)}</p>
             <p className="sm keeping-weakest">
               <Cells health={weakest} />
               <span>
-                {value.objects === 1 ? '' : 'The weakest: '}
+                {value.objects === 1 ? '' : 'Weakest object: '}
                 <span className={standing.tone === 'tide' ? undefined : standing.tone === 'dusk' ? 'waits' : 'wrong'}>
                   {standing.sentence}
                 </span>
@@ -63,12 +63,12 @@ export function KeepingCard({ job, mine }: { job: Job; mine: boolean }) {
   );
 }
 
-/** Whoever comes back finds the job by the identity that this browser keeps, or does not. */
+/** Warns if this browser may lose the identity by which a returning user finds the job. */
 function ComeBack() {
   const words = returnWords(useDurability());
   return words === '' ? null : (
     <p className="sm mute">
-      {words} <Link to="/settings">Take your identity along</Link>: with it any browser finds the job, for as long as somebody keeps it.
+      {words} <Link to="/settings">Export your identity</Link> to find the job from any browser, for as long as the job is stored.
     </p>
   );
 }

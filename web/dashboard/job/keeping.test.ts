@@ -7,9 +7,9 @@ const idOf = (n: number) => n.toString(16).padStart(64, '0');
 const whole: ObjectHealth = { k: 2, n: 6, held: 6, online: 6, lossEstimate: 0.01, heldHereBytes: 0, repairing: false };
 const healthy = (online: number, held = online): ObjectHealth => ({ ...whole, held, online, lossEstimate: 1 / (held + 1) });
 
-/** A kernel whose job has `objects` result objects of one item each; those that `lookup` does not know are nowhere. */
+/** A fake kernel whose job has `objects` result objects of one item each. Objects unknown to `lookup` are missing. */
 function kernelWith(objects: number, lookup: (n: number) => ObjectHealth, pageMax = 1_000) {
-  const looked: number[] = [];
+  const checked: number[] = [];
   const bus = testBus({
     'ledger decisions query': ({ from, max }: { from: number; max: number }) => ({
       spans: Array.from({ length: Math.max(0, Math.min(max, pageMax, objects - from)) }, (_, i) => ({
@@ -19,56 +19,56 @@ function kernelWith(objects: number, lookup: (n: number) => ObjectHealth, pageMa
     }),
     'blocks objects lookup': ({ id }: { id: string }) => {
       const n = Number.parseInt(id, 16);
-      looked.push(n);
+      checked.push(n);
       return { copies: 1, ...lookup(n) };
     },
   });
-  return { bus: () => bus, looked };
+  return { bus: () => bus, checked };
 }
 
-describe('the results of a job', () => {
-  it('are looked at one by one, and the weakest is named', async () => {
+describe('result health', () => {
+  it('checks each object and reports the weakest', async () => {
     const { bus } = kernelWith(40, (n) => (n === 17 ? healthy(3) : whole));
-    expect(await keepingSource(bus).of(job)).toMatchObject({ objects: 40, looked: 40, unreadable: 0, short: 1, weakest: { online: 3 } });
+    expect(await keepingSource(bus).of(job)).toMatchObject({ objects: 40, checked: 40, unreadable: 0, short: 1, weakest: { online: 3 } });
   });
 
-  it('are thousands at times: some are looked at, from the first to the last, the same each time', async () => {
-    const { bus, looked } = kernelWith(5_000, () => whole);
-    expect(await keepingSource(bus).of(job)).toMatchObject({ objects: 5_000, looked: lookedMax });
-    const first = looked.splice(0);
+  it('checks an even, stable sample of thousands of objects', async () => {
+    const { bus, checked } = kernelWith(5_000, () => whole);
+    expect(await keepingSource(bus).of(job)).toMatchObject({ objects: 5_000, checked: lookedMax });
+    const first = checked.splice(0);
     await keepingSource(bus).of(job);
-    expect(looked).toEqual(first);
+    expect(checked).toEqual(first);
     expect([first[0], first.at(-1)! > 4_900, new Set(first).size]).toEqual([0, true, lookedMax]);
   });
 
-  it('of which nobody here has a manifest cannot be read', async () => {
+  it('counts objects without a manifest as unreadable', async () => {
     const { bus } = kernelWith(2, () => {
       throw new Error('nobody has it');
     });
     expect(await keepingSource(bus).of(job)).toMatchObject({ objects: 2, unreadable: 2, weakest: { held: 0, online: 0 } });
   });
 
-  it('that nobody had are asked of everybody a few at a time, until somebody has them', async () => {
+  it('retries missing objects a few at a time until they are found', async () => {
     let back = false;
-    const { bus, looked } = kernelWith(20, (n) => {
+    const { bus, checked } = kernelWith(20, (n) => {
       if (n < 10 && !back) throw new Error('nobody has it');
       return whole;
     });
     const source = keepingSource(bus);
     expect((await source.of(job)).unreadable).toBe(10);
-    expect(looked.splice(0)).toHaveLength(20);
+    expect(checked.splice(0)).toHaveLength(20);
     expect((await source.of(job)).unreadable).toBe(10);
-    expect(looked.splice(0)).toHaveLength(14);
+    expect(checked.splice(0)).toHaveLength(14);
     back = true;
     for (const left of [6, 2, 0, 0]) expect((await source.of(job)).unreadable).toBe(left);
   });
 
-  it('may not be there yet', async () => {
+  it('handles a job without results', async () => {
     expect(await keepingSource(kernelWith(0, () => whole).bus).of(job)).toEqual(keptOf(0, []));
   });
 });
 
-test('the weakest has the least to spare, and of two alike the likelier loss', () => {
+test('the weakest object has the fewest spare slices; ties go to the likelier loss', () => {
   const fragile = { ...healthy(4), lossEstimate: 0.5 };
   expect(keptOf(3, [whole, healthy(4, 6), fragile]).weakest).toBe(fragile);
   expect(
@@ -79,29 +79,29 @@ test('the weakest has the least to spare, and of two alike the likelier loss', (
   ).toBe(1);
 });
 
-test('spread takes all where there are few', () => {
+test('a sample of a short list is the entire list', () => {
   expect(spread([1, 2, 3], 5)).toEqual([1, 2, 3]);
   expect(spread([0, 1, 2, 3, 4, 5], 3)).toEqual([0, 2, 4]);
 });
 
 test.each([
-  [keptOf(1, [whole]), '1 object holds the results, and all are well kept.'],
+  [keptOf(1, [whole]), '1 object holds the results, and all are fully replicated.'],
   [
     keptOf(
       40,
       Array.from({ length: 40 }, () => whole),
     ),
-    '40 objects hold the results, and all are well kept.',
+    '40 objects hold the results, and all are fully replicated.',
   ],
-  [keptOf(2, [{ ...whole, k: 1, n: 1, held: 1, online: 1 }]), '2 objects hold the results, and all of the 1 looked at can be read.'],
-  [keptOf(2, [whole, healthy(5)]), '2 objects hold the results, and all can be read; one waits for more people to keep it.'],
-  [keptOf(3, [whole, healthy(5), healthy(4)]), '3 objects hold the results, and all can be read; 2 wait for more people to keep them.'],
-  [keptOf(2, [whole, healthy(1)]), '2 objects hold the results; 1 cannot be read just now, until more of those who keep it come back.'],
+  [keptOf(2, [{ ...whole, k: 1, n: 1, held: 1, online: 1 }]), '2 objects hold the results, and all of the 1 checked can be read.'],
+  [keptOf(2, [whole, healthy(5)]), '2 objects hold the results, and all can be read; 1 needs more holders.'],
+  [keptOf(3, [whole, healthy(5), healthy(4)]), '3 objects hold the results, and all can be read; 2 need more holders.'],
+  [keptOf(2, [whole, healthy(1)]), '2 objects hold the results; 1 cannot be read until more holders come back online.'],
   [
     keptOf(900, [healthy(1), healthy(0), whole]),
-    '900 objects hold the results; 2 of the 3 looked at cannot be read just now, until more of those who keep them come back.',
+    '900 objects hold the results; 2 of the 3 checked cannot be read until more holders come back online.',
   ],
-  [keptOf(900, [whole]), '900 objects hold the results, and all of the 1 looked at are well kept.'],
-])('%#: in words', (kept, words) => {
+  [keptOf(900, [whole]), '900 objects hold the results, and all of the 1 checked are fully replicated.'],
+])('formats summary %#', (kept, words) => {
   expect(keptWords(kept)).toBe(words);
 });

@@ -1,4 +1,4 @@
-// How well the results of a job are kept while their submitter is away: the health of the objects that hold them.
+// Measures how safely a job's results are stored, from the health of the objects that hold them.
 import { forgetOldest } from '../../kernel/lib/forget-oldest.ts';
 import { jobId, type ObjectId } from '../../kernel/lib/ids.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
@@ -9,7 +9,7 @@ import { count, plural } from '../view/format.ts';
 
 export interface ObjectHealth extends Health {
   readonly lossEstimate: number;
-  /** Of it, in this browser. */
+  /** Bytes of the object stored in this browser. */
   readonly heldHereBytes: number;
   readonly repairing: boolean;
 }
@@ -17,34 +17,34 @@ export interface ObjectHealth extends Health {
 export interface Kept {
   /** Objects that hold results. */
   readonly objects: number;
-  /** Of these, how many were looked at: all, or a fair choice where there are very many. */
-  readonly looked: number;
-  /** Of those looked at: fewer slices answer than it takes to read. */
+  /** How many objects were checked: all, or an even sample if there are many. */
+  readonly checked: number;
+  /** Checked objects with too few slices online to be read. */
   readonly unreadable: number;
-  /** Of those looked at: some of the slices there should be do not answer. */
+  /** Checked objects with some slices offline. */
   readonly short: number;
-  /** The one that has the least to spare; null where there is none. */
+  /** The object with the fewest spare slices; null if there are no objects. */
   readonly weakest: ObjectHealth | null;
 }
 
 export interface KeepingSource {
-  /** Rejects with a sentence. */
+  /** Rejects with a user-facing message. */
   of(job: string): Promise<Kept>;
 }
 
 const spansPerAsk = 1_000;
-/** An object whose manifest is not here is asked for in the network: not thousands at a time, and not for a look alone. */
+/** Looking up an object without a local manifest queries the network, so only a sample is checked. */
 export const lookedMax = 128;
 const lookedAtOnce = 8;
-/** What nobody had is asked of everybody again: so many a look, while the rest counts as gone. */
+/** Retrying a missing object queries every peer, so each poll retries only a few. The rest count as gone. */
 const againMax = 4;
 const missingMax = 4 * lookedMax;
 const breath = () => new Promise<void>((resolve) => setTimeout(resolve));
 
-/** Nobody who is here has its manifest. */
+/** The health of an object whose manifest no online peer has. */
 const gone: ObjectHealth = { k: 1, n: 1, held: 0, online: 0, lossEstimate: 1, heldHereBytes: 0, repairing: false };
 
-/** `bus` is the kernel's of the moment: it is another one when this tab takes the profile's store over. */
+/** `bus` returns the current kernel's bus, which changes when this tab takes over the profile's store. */
 export function keepingSource(bus: () => Bus): KeepingSource {
   const resultsOf = async (text: string): Promise<ObjectId[]> => {
     const job = jobId(text);
@@ -57,11 +57,11 @@ export function keepingSource(bus: () => Bus): KeepingSource {
       const end = spans.at(-1)?.range[1];
       if (spans.length < spansPerAsk || end === undefined) return [...results];
       from = end;
-      // Between two of these the page may draw.
+      // Let the page render between requests.
       await breath();
     }
   };
-  /** Objects whose manifest nobody had, the longest not asked for first. */
+  /** Objects whose manifest was not found, least recently requested first. */
   const missing = new Set<ObjectId>();
   const look = async (id: ObjectId, again: ReadonlySet<ObjectId>): Promise<ObjectHealth> => {
     if (missing.has(id) && !again.has(id)) return gone;
@@ -86,7 +86,7 @@ export function keepingSource(bus: () => Bus): KeepingSource {
   };
 }
 
-/** At most `max` of them, as far apart as they go: the same ones each time, so that what is said does not jump. */
+/** Up to `max` evenly spaced elements. Deterministic, so that the summary is stable between polls. */
 export function spread<T>(all: readonly T[], max: number): readonly T[] {
   return all.length <= max ? all : Array.from({ length: max }, (_, i) => all[Math.floor((i * all.length) / max)]!);
 }
@@ -96,23 +96,22 @@ export function keptOf(objects: number, health: readonly ObjectHealth[]): Kept {
   const weakest = health.toSorted((a, b) => spare(a) - spare(b) || b.lossEstimate - a.lossEstimate)[0] ?? null;
   return {
     objects,
-    looked: health.length,
+    checked: health.length,
     unreadable: health.filter((each) => spare(each) < 0).length,
     short: health.filter(({ n, online }) => online < n).length,
     weakest,
   };
 }
 
-/** The whole of it in a sentence; the weakest has cells and a sentence of its own. */
-export function keptWords({ objects, looked, unreadable, short, weakest }: Kept): string {
+/** Summarises all objects in a sentence. The weakest object is described separately. */
+export function keptWords({ objects, checked, unreadable, short, weakest }: Kept): string {
   const all = `${plural(objects, 'object')} ${objects === 1 ? 'holds' : 'hold'} the results`;
-  const among = looked < objects ? ` of the ${count(looked)} looked at` : '';
-  if (unreadable > 0)
-    return `${all}; ${count(unreadable)}${among} cannot be read just now, until more of those who keep ${unreadable === 1 ? 'it' : 'them'} come back.`;
+  const among = checked < objects ? ` of the ${count(checked)} checked` : '';
+  if (unreadable > 0) return `${all}; ${count(unreadable)}${among} cannot be read until more holders come back online.`;
   if (short > 0) {
-    const waiting = short === 1 ? 'one waits for more people to keep it' : `${count(short)} wait for more people to keep them`;
+    const waiting = short === 1 ? '1 needs more holders' : `${count(short)} need more holders`;
     return `${all}, and all${among} can be read; ${waiting}.`;
   }
-  // As many slices as there can be may still be as few as it takes to read: where only one person keeps anything.
-  return `${all}, and all${among} ${weakest !== null && weakest.online <= weakest.k ? 'can be read' : 'are well kept'}.`;
+  // With a single holder, an object can have all possible slices and still none to spare.
+  return `${all}, and all${among} ${weakest !== null && weakest.online <= weakest.k ? 'can be read' : 'are fully replicated'}.`;
 }

@@ -18,7 +18,7 @@ const linesMax = 5_000;
 const shownMax = 500;
 const perRead = 500;
 
-/** What the code wrote with task.log and console. Read when asked for: the lines travel with the results. */
+/** The output of `task.log` and `console`. Logs are stored with the results, so they are only fetched when the card is opened. */
 export function LogsCard({ job, overview }: { job: Job; overview: Overview | null }) {
   const [lines, setLines] = useState<readonly Line[] | null>(null);
   const [busy, setBusy] = useState(false);
@@ -62,9 +62,9 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
       <div className="stack">
         {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
         {lines === null && !busy ? (
-          <p className="mute sm">Logs come with the results: there are none yet.</p>
+          <p className="mute sm">No logs yet: they arrive with the results.</p>
         ) : lines === null || lines.length === 0 ? (
-          <Empty title={busy ? 'Reading …' : 'No item wrote anything.'} />
+          <Empty title={busy ? 'Loading …' : 'No item logged anything.'} />
         ) : (
           <>
             <FilterField
@@ -74,9 +74,9 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
               found={shown.length}
               all={lines.length}
               noun="line"
-              more={lines.length >= linesMax ? ', the first' : ''}
+              more={lines.length >= linesMax ? ' (truncated)' : ''}
             />
-            {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- what scrolls must be reached with the keyboard */}
+            {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be reachable by keyboard */}
             <ol className="log-lines" tabIndex={0} aria-label="Log lines">
               {shown.slice(0, shownMax).map(({ index, text }, i) => (
                 <li key={i}>
@@ -99,7 +99,7 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
         {lines === null || hasEnded(job) ? null : (
           <div>
             <button type="button" className="btn ghost small" disabled={busy} onClick={() => void read()}>
-              Read again
+              Refresh
             </button>
           </div>
         )}

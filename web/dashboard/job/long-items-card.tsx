@@ -8,12 +8,12 @@ const shownMax = 8;
 
 const computedMs = ({ stretches }: Journey) => stretches.reduce((sum, { ms }) => sum + ms, 0);
 
-/** Unfinished items with a checkpoint, the longest first: who has computed them, and what a donor that vanishes would take along. */
+/** The longest unfinished items that have a checkpoint: their donors so far, and the work at risk if the current donor vanishes. */
 export function LongItemsCard({ job, standing, mayMove }: { job: Job; standing: Standing | null; mayMove: boolean }) {
   const { run, busy, problem } = useCommand();
   const journeys = (standing?.journeys ?? []).toSorted((a, b) => computedMs(b) - computedMs(a));
   if (journeys.length === 0) return null;
-  // In the order of the items, so that rows do not swap under the pointer.
+  // Sorted by index, so that rows do not swap under the pointer.
   const shown = journeys.slice(0, shownMax).toSorted((a, b) => a.item - b.item);
   const move = async (item: number) => {
     if (!(await job.move(item))) throw new Error(`Item ${item} was not moved: it has just ended, or its donor has left.`);
@@ -32,7 +32,7 @@ export function LongItemsCard({ job, standing, mayMove }: { job: Job; standing: 
               type="button"
               className="btn ghost small"
               aria-label={`Move item ${journey.item}`}
-              title="To the fastest donor with a free core, if there is one. No work is lost."
+              title="Moves the item to the fastest donor with a free core, if there is one. No work is lost."
               disabled={busy || journey.now.moving}
               onClick={() => run(() => move(journey.item))}
             >

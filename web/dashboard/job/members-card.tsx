@@ -2,17 +2,17 @@ import type { MemberStanding, Standing } from '../../sdk/types.ts';
 import { PeerName, Pill, Skeleton, type Tone } from '../pieces/pieces.tsx';
 import { doingOf, queueSentence } from './standing-words.ts';
 
-/** How the job stands in the group now: what every member says that it does of it, and why it does nothing. */
+/** What each member of the group reports doing for the job, or why it is idle. */
 export function MembersCard({ standing, own, paused }: { standing: Standing | null; own: string | undefined; paused: boolean }) {
   return (
-    <section className="card stack" aria-label="Members and this job">
-      <h2>Who works on it now, and who does not</h2>
+    <section className="card stack" aria-label="Member activity">
+      <h2>Member activity</h2>
       {standing === null ? (
         <Skeleton lines={4} />
       ) : (
         <>
           <p className="sm">
-            {paused ? 'It is paused: nobody begins a part of it. ' : null}
+            {paused ? 'The job is paused: no new parts start. ' : null}
             {queueSentence(standing)}
             {paused || standing.sentence === '' ? null : <span className="mute"> {standing.sentence}</span>}
           </p>
@@ -21,8 +21,8 @@ export function MembersCard({ standing, own, paused }: { standing: Standing | nu
               <thead>
                 <tr>
                   <th scope="col">Member</th>
-                  <th scope="col">Doing</th>
-                  <th scope="col" className="wide" title="Whether the job may use it, as the member says whose turn it is to decide that">
+                  <th scope="col">Activity</th>
+                  <th scope="col" className="wide" title="Whether the steward has allocated this member to the job">
                     Allocated
                   </th>
                 </tr>

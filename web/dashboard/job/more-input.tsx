@@ -8,7 +8,7 @@ import { sentenceOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { bytes, plural } from '../view/format.ts';
 
-/** What the submitter of an open job does with it: append, and at last close. */
+/** Lets the submitter of an open job append input and close the job. */
 export function MoreInput({ job }: { job: Job }) {
   const { lull, objects, trials } = useDeps();
   const [draft, setDraft] = useState(emptyInput);
@@ -30,14 +30,14 @@ export function MoreInput({ job }: { job: Job }) {
     try {
       const ready = await storedInputs(
         lull,
-        { look: (object) => objects.reference(object), generate: (body) => trials.generate(body, job.args) },
+        { lookUp: (object) => objects.reference(object), generate: (body) => trials.generate(body, job.args) },
         inputs,
         expires === undefined ? undefined : new Date(expires),
         (doneBytes, allBytes) => setStep({ kind: 'uploading', doneBytes, allBytes }),
       );
       setStep({ kind: 'handing-over' });
       await job.append(ready);
-      // The kind stays: whoever appends numbers will append numbers again. So does what was written meanwhile.
+      // Keep the input type for the next append, and any edits made in the meantime.
       setDraft((now) => (now === draft ? { ...emptyInput, kind: now.kind } : now));
       const items = 'items' in ready ? ready.items.length : itemCount(draft);
       setAppended(`${items === null ? 'File' : plural(items, 'item')} appended.`);
@@ -50,12 +50,12 @@ export function MoreInput({ job }: { job: Job }) {
   return (
     <section className="card stack" aria-label="More input">
       <div className="between">
-        <h2>Open: takes more input</h2>
+        <h2>Open: accepts more input</h2>
         <button type="button" className="btn ghost small" disabled={closing.busy || under} onClick={() => closing.run(() => job.close())}>
           Close job
         </button>
       </div>
-      <p className="mute sm">The job waits for what you append here, and ends when you have closed it and all its items are done.</p>
+      <p className="mute sm">Append input here. The job ends once you have closed it and all its items are done.</p>
       <form
         className="append"
         noValidate

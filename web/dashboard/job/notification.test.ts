@@ -11,7 +11,7 @@ class Refused {
   close = () => undefined;
 }
 
-test('a click leads to the page, and the notification goes', async () => {
+test('a click opens the page and closes the notification', async () => {
   const shown = Object.assign(new EventTarget(), { close: vi.fn<() => void>() });
   const go = vi.fn<() => void>();
   const host: NotifyingHost = {
@@ -25,14 +25,14 @@ test('a click leads to the page, and the notification goes', async () => {
   expect([go.mock.calls.length, shown.close.mock.calls.length]).toEqual([1, 1]);
 });
 
-test('where a page may show none, as on Android, the service worker does', async () => {
+test('falls back to the service worker, as on Android', async () => {
   const showNotification = vi.fn<ServiceWorkerRegistration['showNotification']>(() => Promise.resolve());
   const host: NotifyingHost = { Notification: Refused, registration: () => Promise.resolve({ showNotification }) };
   expect(await notify(told, () => undefined, host)).toBe(true);
   expect(showNotification.mock.calls[0]).toMatchObject(['Squares is done', { body: '3 results.', data: { path: '/jobs/1' } }]);
 });
 
-test('where there is no service worker either, nothing is shown and nothing is thrown', async () => {
+test('shows nothing and does not throw without a service worker', async () => {
   for (const registration of [() => Promise.resolve(undefined), () => Promise.reject(new Error('SecurityError'))])
     expect(await notify(told, () => undefined, { Notification: Refused, registration })).toBe(false);
 });

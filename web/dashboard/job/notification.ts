@@ -1,10 +1,10 @@
-// Shows a notification that leads to a page of the site when it is clicked.
+// Shows a browser notification that opens a page of the site when clicked.
 import { serviceWorkers } from '../../adapters/site-data.ts';
 
 export interface Told {
   readonly title: string;
   readonly body: string;
-  /** Of the site; of two with the same one the later takes the place of the earlier. */
+  /** A path on this site. A notification replaces an earlier one with the same path. */
   readonly path: string;
 }
 
@@ -18,7 +18,7 @@ const hostOf = (): NotifyingHost => ({
   registration: () => serviceWorkers()?.getRegistration() ?? Promise.resolve(undefined),
 });
 
-/** Answers whether it is shown. Never rejects. */
+/** Resolves to whether the notification was shown. Never rejects. */
 export async function notify({ title, body, path }: Told, onClick: () => void, host: NotifyingHost = hostOf()): Promise<boolean> {
   const options = { body, icon: '/icons/lull.svg', tag: path };
   try {
@@ -29,7 +29,7 @@ export async function notify({ title, body, path }: Told, onClick: () => void, h
     });
     return true;
   } catch {
-    // On Android a page may not: there only the service worker shows any, and hears of the click (worker/service-worker.ts).
+    // On Android only the service worker can show notifications, and it receives the click (worker/service-worker.ts).
   }
   try {
     const registration = await host.registration();

@@ -1,4 +1,4 @@
-// Tells the person when a job of theirs has ended, where they asked for it and the browser lets the page.
+// Notifies the user when a job ends, if they opted in and the browser permits it.
 import { serviceWorkers, tabTexts } from '../../adapters/site-data.ts';
 import type { SnapshotStore } from '../snapshots.ts';
 import { plural } from '../view/format.ts';
@@ -20,7 +20,7 @@ const save = () => {
   try {
     tabTexts()?.setItem(key, JSON.stringify([...wanted].slice(-64)));
   } catch {
-    // It is remembered for as long as the page lives.
+    // Without storage, the choice lasts until the page closes.
   }
 };
 
@@ -29,7 +29,7 @@ export type Asked = 'on' | 'off' | 'refused' | 'impossible';
 export const telling = {
   of: (job: string): Asked =>
     typeof Notification === 'undefined' ? 'impossible' : wanted.has(job) ? 'on' : Notification.permission === 'denied' ? 'refused' : 'off',
-  /** Asks the person through the browser, once. */
+  /** Turning notifications on requests the browser's permission. */
   async set(job: string, on: boolean): Promise<Asked> {
     if (!on) wanted.delete(job);
     else if (typeof Notification !== 'undefined' && (await Notification.requestPermission()) === 'granted') wanted.add(job);
@@ -40,9 +40,9 @@ export const telling = {
 
 const words: Record<string, string> = { done: 'is done', failed: 'has failed', cancelled: 'was cancelled' };
 
-/** Watches until cancelled. A click on what it shows brings the page of the job. */
+/** Returns a function that unsubscribes. Clicking a notification opens the job's page. */
 export function tellWhenDone(snapshots: SnapshotStore, go: (path: string) => void): () => void {
-  // Clicked where the service worker showed it.
+  // Clicks on notifications that the service worker showed.
   serviceWorkers()?.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
     if (typeof data === 'object' && data !== null && 'go' in data && typeof data.go === 'string') go(data.go);
   });

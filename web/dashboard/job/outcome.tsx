@@ -1,3 +1,4 @@
+// Runs a job's reduce step and renders its value. Also detects jobs whose results are tiles of a picture.
 import { useEffect, useState } from 'react';
 import type { Job, Overview } from '../../sdk/types.ts';
 import { Bar, BarChart, Empty, Skeleton } from '../pieces/pieces.tsx';
@@ -13,14 +14,14 @@ type Reduced =
   | { readonly kind: 'there'; readonly value: unknown }
   | { readonly kind: 'wrong'; readonly sentence: string };
 
-/** The size of the picture that the job's tiles make; null where its results are something else, or none has come. */
+/** The size of the tiled picture; null if the results are not tiles, or none has arrived. */
 export function usePictureSize(job: Job, overview: Overview | null): { width: number; height: number } | null {
   const size = pictureSize(job.args);
   const tiles = useIsPicture(job, overview, size !== null);
   return tiles ? size : null;
 }
 
-/** Whether the first result that came is a tile. */
+/** Whether the first available result is a tile. */
 function useIsPicture(job: Job, overview: Overview | null, possible: boolean): boolean {
   const [is, setIs] = useState<boolean | null>(null);
   const first = decidedRanges(overview?.spans ?? [])[0]?.[0];
@@ -42,9 +43,8 @@ function useIsPicture(job: Job, overview: Overview | null, possible: boolean): b
 
 const begun: Reduced = { kind: 'working', read: 0, of: 0 };
 
-/** What the job was for, where it has a reduce step. */
 export function ReducedCard({ job, mine }: { job: Job; mine: boolean }) {
-  // The step runs in this tab: somebody else's code needs a yes first, even in the sandbox.
+  // The step runs in this tab, so another user's code needs consent first, even in the sandbox.
   const [agreed, agree] = useState(mine);
   const [reduced, setReduced] = useState<Reduced>(begun);
   const [round, again] = useState(0);
@@ -61,12 +61,10 @@ export function ReducedCard({ job, mine }: { job: Job; mine: boolean }) {
   }, [job, round, agreed]);
   return (
     <section className="card stack" aria-label="Reduced result">
-      <h2>All together</h2>
+      <h2>Reduced result</h2>
       {!agreed ? (
         <>
-          <p className="mute">
-            A last step makes one answer of all results. It is the submitter's code, and it would run in the sandbox of this tab.
-          </p>
+          <p className="mute">The reduce step combines all results into one value. It runs the submitter’s code in this tab’s sandbox.</p>
           <div>
             <button type="button" className="btn ghost small" onClick={() => agree(true)}>
               Run the reduce step here
@@ -98,13 +96,13 @@ export function ReducedCard({ job, mine }: { job: Job; mine: boolean }) {
   );
 }
 
-/** What is being waited for: the results on their way here, then the step itself. */
+/** Shows the progress of fetching the results, then of the step itself. */
 function Working({ read, of, items }: { read: number; of: number; items: number }) {
   const all = of > 0 && read === of;
   return (
     <>
       <p className="mute sm">
-        {all ? 'The reduce step runs in this tab …' : `Fetching the results, ${count(read)} of ${count(of || items)} …`}
+        {all ? 'The reduce step is running in this tab …' : `Fetching the results, ${count(read)} of ${count(of || items)} …`}
       </p>
       <Bar label="Results fetched" value={of === 0 ? 0 : read / of} shares={[{ tone: 'tide', share: of === 0 ? 0 : read / of }]} />
       <Skeleton lines={5} label="The result of the reduce step" />
@@ -116,7 +114,7 @@ function ReducedValue({ value }: { value: unknown }) {
   const summary = summaryOf(value);
   if (summary === null)
     return value === undefined ? (
-      <Empty title="The reduce step answered with nothing." />
+      <Empty title="The reduce step returned no value." />
     ) : (
       <pre className="reduced" tabIndex={0}>
         {pretty(value)}

@@ -7,13 +7,13 @@ import { colourOf, Plot } from '../view/drawn.tsx';
 import { rate, ticking } from '../view/format.ts';
 import { rateLines, stacked, withSample, type History } from './history.ts';
 
-/** Of the jobs looked at in this tab: leaving the page and coming back goes on with the line. */
+/** Histories of the jobs viewed in this tab, so that a chart survives navigating away and back. */
 const histories = createStore<ReadonlyMap<string, History>>(() => new Map());
 const jobsMax = 16;
 export const peersNamed = 5;
 const noHistory: History = [];
 
-/** Grows with each overview. */
+/** Adds a sample for each new overview. */
 export function useHistory(job: string, overview: Overview | null): History {
   useEffect(() => {
     if (overview === null) return;
@@ -26,13 +26,13 @@ export function useHistory(job: string, overview: Overview | null): History {
   return useStore(histories, (all) => all.get(job) ?? noHistory);
 }
 
-/** Items per second, one area on the other for each who ran most. */
+/** Items per second, as stacked areas for the top donors. */
 export function OverTime({ history, ended }: { history: History; ended: boolean }) {
   const { seconds, lines } = rateLines(history, peersNamed);
   if (seconds.length < 3)
     return (
       <p className="spark-empty mute sm">
-        {ended ? 'This tab saw too little of the job to draw a line.' : 'A line appears here after a few seconds of work.'}
+        {ended ? 'This tab saw too little of the job to draw a chart.' : 'A chart appears here after a few seconds of work.'}
       </p>
     );
   const sums = stacked(lines);
@@ -42,13 +42,13 @@ export function OverTime({ history, ended }: { history: History; ended: boolean 
     <Plot
       label={`Items per second over ${ticking(-(seconds[0] ?? 0) * 1_000)}, at most ${rate(Math.max(...top))}: ${lines.map(({ identity, rates }) => `${name(identity)} ${rate(rates.at(-1) ?? 0)} ${ended ? 'at the end' : 'now'}`).join(', ')}`}
       x={seconds}
-      // The largest sum first: each next area is drawn over it.
+      // Largest sum first, so that each smaller area is drawn on top.
       series={sums.map((y, i) => ({ name: name(lines[i]!.identity), y, colour: colourOf(i), kind: 'area' as const })).toReversed()}
       xLabel={ended ? 'before the end' : 'ago'}
       yLabel="items per second"
       height={150}
       zero
-      sayX={(x) => (x === 0 ? (ended ? 'the end' : 'now') : ticking(-x * 1_000))}
+      formatX={(x) => (x === 0 ? (ended ? 'the end' : 'now') : ticking(-x * 1_000))}
     />
   );
 }

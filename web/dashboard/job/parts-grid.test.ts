@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { layoutOf } from './parts-grid.tsx';
 
-describe('the grid of parts', () => {
-  it('is as large as fits, whatever the number of items and the width', () => {
+describe('the parts grid', () => {
+  it('uses the largest cells that fit, for any item count and width', () => {
     for (const width of [320, 640, 1_100])
       for (const items of [1, 10, 96, 1_000, 43_200, 1_000_000]) {
         const { columns, cell, cells, height } = layoutOf(items, width);

@@ -25,7 +25,7 @@ interface Layout {
   readonly height: number;
 }
 
-/** As large as all cells fit the room; below the least size a cell stands for several items. */
+/** Picks the largest cell size that fits. At the minimum size, a cell covers several items. */
 export function layoutOf(items: number, width: number): Layout {
   const fit = (cell: number) => {
     const columns = Math.max(1, Math.floor((width + gap) / (cell + gap)));
@@ -39,10 +39,7 @@ export function layoutOf(items: number, width: number): Layout {
   return { columns, cell, cells, height: used * (cell + gap) - gap };
 }
 
-/**
- * Every item of the job, in order: one a cell while they are few, runs of them when they are many. A cell is looked at with the pointer or
- * the arrow keys, and opened by a click or Enter where it stands for more than one item.
- */
+/** A grid of all items in order, one per cell or, in large jobs, a range per cell. The pointer or arrow keys select a cell; a click or Enter zooms into a cell of several items. */
 export const PartsGrid = memo(function PartsGrid({ items, spans }: { items: number; spans: readonly Span[] }) {
   const host = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
@@ -102,7 +99,7 @@ export const PartsGrid = memo(function PartsGrid({ items, spans }: { items: numb
           className="parts-canvas"
           role="img"
           tabIndex={0}
-          aria-label={`${plural(cells.length, 'cell')}: ${said.join(', ')}. Arrow keys look at one.`}
+          aria-label={`${plural(cells.length, 'cell')}: ${said.join(', ')}. Arrow keys select a cell.`}
           onPointerMove={(event) => setAt(placeOf(event))}
           onPointerLeave={() => setAt(null)}
           onClick={(event) => open(placeOf(event as unknown as PointerEvent))}
@@ -113,7 +110,7 @@ export const PartsGrid = memo(function PartsGrid({ items, spans }: { items: numb
         <span className="mute" aria-live="polite">
           {shown === undefined
             ? cells.length < end - first
-              ? `Each cell stands for about ${plural((end - first) / cells.length, 'item')}.`
+              ? `Each cell covers about ${plural((end - first) / cells.length, 'item')}.`
               : ''
             : cellWords(shown, first)}
         </span>
@@ -130,7 +127,7 @@ export const PartsGrid = memo(function PartsGrid({ items, spans }: { items: numb
 const cellWords = ({ range, state, by }: Cell, first: number) =>
   `${itemsText([first + range[0], first + range[1]])} · ${words[state]}${by === '' ? '' : ` · ${nameOf(by)}`}`;
 
-/** Spans of [first, end), counted from there. */
+/** The spans within [first, end), relative to `first`. */
 function shifted(spans: readonly Span[], first: number, end: number): readonly Span[] {
   if (first === 0) return spans;
   return spans.flatMap(({ range, state, by }) =>
@@ -172,7 +169,7 @@ function paint(
       context.roundRect(x, y, cell, cell, round);
       context.fill();
     } else context.fillRect(x, y, cell, cell);
-    // Told apart without colour too: what runs has a bright core, what failed a cut.
+    // States also differ without colour: a running cell has a bright centre, a failed one a slash.
     if (state === 'claimed') {
       context.fillStyle = panel;
       const core = Math.max(2, cell / 4);

@@ -8,25 +8,25 @@ import { save } from '../view/save.ts';
 import { joined } from './use-columns.ts';
 
 const tilesPerRead = 16;
-/** Tiles that could not be had are asked for again after so long, also when the job is done. */
+/** Unavailable tiles are retried after this delay, even when the job is done. */
 const againMs = 3_000;
 
-/** Tiles painted into one picture as they are decided; each is fetched once. */
+/** Paints tiles into one picture as they are decided. Each tile is fetched once. */
 export function Picture({ job, overview, width, height }: { job: Job; overview: Overview; width: number; height: number }) {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const painted = useRef<{ ranges: (readonly [number, number])[]; busy: boolean; wanted: boolean; latest: Overview }>({
+  const painted = useRef<{ ranges: (readonly [number, number])[]; busy: boolean; mounted: boolean; latest: Overview }>({
     ranges: [],
     busy: false,
-    wanted: true,
+    mounted: true,
     latest: overview,
   });
   const [tiles, setTiles] = useState(0);
   const [again, paintAgain] = useReducer((n: number) => n + 1, 0);
   useEffect(() => {
     const state = painted.current;
-    state.wanted = true;
+    state.mounted = true;
     return () => {
-      state.wanted = false;
+      state.mounted = false;
     };
   }, []);
   useEffect(() => {
@@ -34,17 +34,17 @@ export function Picture({ job, overview, width, height }: { job: Job; overview: 
     state.latest = overview;
     if (state.busy) return;
     const paintRange = async (first: number, end: number) => {
-      for (let at = first; at < end && state.wanted; at += tilesPerRead) {
+      for (let at = first; at < end && state.mounted; at += tilesPerRead) {
         const stop = Math.min(end, at + tilesPerRead);
         const results = await job.peek(at, stop - at);
         const context = canvas.current?.getContext('2d');
         if (context === null || context === undefined) return;
         for (const result of results) {
           const tile = 'error' in result ? null : tileOf(result.value);
-          // Not built over the tile's own buffer: ImageData wants its exact type, and a tile may be a view.
+          // Copied, because ImageData needs a Uint8ClampedArray and a tile may be another view.
           if (tile !== null) context.putImageData(new ImageData(new Uint8ClampedArray(tile.rgba), tile.width, tile.height), tile.x, tile.y);
         }
-        // What could not be had now stays unseen and is asked for again.
+        // An incomplete range stays unseen, so it is retried.
         if (results.length === stop - at) state.ranges = joined([...state.ranges, [at, stop]]);
         setTiles(itemsIn(state.ranges));
       }
@@ -52,21 +52,21 @@ export function Picture({ job, overview, width, height }: { job: Job; overview: 
     const paint = async () => {
       state.busy = true;
       try {
-        // While tiles are fetched newer overviews come: the last of them is painted too.
-        for (let done: Overview | null = null; done !== state.latest && state.wanted;) {
+        // Newer overviews can arrive during a fetch; continue until the latest is painted.
+        for (let done: Overview | null = null; done !== state.latest && state.mounted;) {
           const current: Overview = state.latest;
           for (const [first, end] of unseen(decidedRanges(current.spans), state.ranges)) await paintRange(first, end);
           done = current;
         }
       } catch {
-        // The keepers are away: it is tried again.
+        // The holders are offline; the timer below retries.
       } finally {
         state.busy = false;
       }
     };
     let timer: ReturnType<typeof setTimeout> | undefined;
     void paint().then(() => {
-      if (state.wanted && unseen(decidedRanges(state.latest.spans), state.ranges).length > 0) timer = setTimeout(paintAgain, againMs);
+      if (state.mounted && unseen(decidedRanges(state.latest.spans), state.ranges).length > 0) timer = setTimeout(paintAgain, againMs);
     });
     return () => clearTimeout(timer);
   }, [job, overview, again]);

@@ -6,15 +6,15 @@ import { useSnapshot } from '../shell/deps.ts';
 import { count, percent, plural } from '../view/format.ts';
 import { leftInWords, timeLeftOf } from './eta.ts';
 
-/** `idle`: nobody works on it, whatever claims are known of. */
+/** `idle`: no donor is working on the job, whatever claims are on record. */
 export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview: Overview | null; mine: boolean; idle: boolean }) {
   const { items, committed, failed, etaSeconds } = job.progress;
   const rates = useSnapshot((snapshot) => snapshot.jobRates[job.id]);
-  // Whoever still holds a part of an ended job is stopping.
+  // A donor that still holds a part of an ended job is stopping.
   const running = hasEnded(job) || idle ? 0 : job.progress.running;
   const of = (n: number) => (items === 0 ? 0 : n / items);
   const claimants = new Set(overview?.spans.filter(({ state }) => state === 'claimed').map(({ by }) => by));
-  // Donors in other groups are not known by name, and a count without them would mislead.
+  // Donors in other groups are anonymous here, and a count without them would mislead.
   const runners = claimants.has('') ? 0 : claimants.size;
   // Most items of a shard wait for a core or for their delivery.
   const isSharded = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.sharding !== undefined);
@@ -24,7 +24,7 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
   const waits = goesOn && job.open && committed + failed >= items;
   const isStalled = !waits && isStallReason(job.reason);
   const left = waits
-    ? 'waits for more input'
+    ? 'waiting for more input'
     : goesOn && !idle && !isStalled && committed > 0
       ? leftInWords(timeLeftOf(items - committed - failed, rates?.values ?? []), etaSeconds)
       : '';
@@ -85,11 +85,11 @@ const meanwhile = {
   audited: 'You can close this tab, but the job ends only once you are back: this browser has to audit the results.',
   paused: 'You can close this tab. The job waits until you resume it.',
   stalled: 'You can close this tab. The job continues when it can, and its results then wait for you.',
-  idle: 'You can close this tab. The job waits for somebody, and its results then wait for you.',
-  '': 'You can close this tab. The job goes on, and its results wait for you.',
+  idle: 'You can close this tab. The job waits for a donor, and its results then wait for you.',
+  '': 'You can close this tab. The job continues, and its results wait for you.',
 } as const;
 
-/** Whether the tab may be closed. Beside the legend, where its coming and going moves nothing. */
+/** Whether the tab can be closed. Placed beside the legend, so that it causes no layout shift. */
 const Closing = ({ closable, rest }: { closable: boolean; rest: keyof typeof meanwhile }) =>
   closable ? (
     <span className="sm">
@@ -99,6 +99,6 @@ const Closing = ({ closable, rest }: { closable: boolean; rest: keyof typeof mea
   ) : (
     <span className="sm waits">
       <i className="dot dusk" />
-      Only this tab keeps the job so far: leave it open until a donor has stored it.
+      The job is stored only in this tab so far: keep the tab open until a donor has a copy.
     </span>
   );

@@ -14,7 +14,7 @@ import { useColumns, type Loaded } from './use-columns.ts';
 const tabs = ['Table', 'Plot', 'Histogram', 'JSON'] as const;
 type Tab = (typeof tabs)[number];
 
-/** What came, in four ways to look at it; more comes in while one looks. */
+/** The results as a table, plot, histogram or JSON, updated as more arrive. */
 export function ResultsCard({ job, overview }: { job: Job; overview: Overview | null }) {
   const [tab, setTab] = useState<Tab>('Table');
   const [sorting, setSorting] = useState<Sorting>({ key: null, descending: false });
@@ -29,7 +29,7 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
   const { columns, version } = loaded;
   const order = useMemo(
     () => (sorting.key === null || !columns.has(sorting.key) ? null : columns.order(sorting.key, sorting.descending)),
-    // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` says when
+    // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
     [columns, version, sorting],
   );
   return (
@@ -74,7 +74,7 @@ function Tabs({ tab, onTab }: { tab: Tab; onTab: (tab: Tab) => void }) {
     event.preventDefault();
   };
   return (
-    <div ref={list} className="tabs" role="tablist" aria-label="How to look at the results" onKeyDown={keyDown}>
+    <div ref={list} className="tabs" role="tablist" aria-label="Result view" onKeyDown={keyDown}>
       {tabs.map((each) => (
         <button
           key={each}
@@ -107,7 +107,7 @@ function Loading({ loaded: { columns, all, full }, of, doing }: { loaded: Loaded
 
 const jsonItems = 50;
 
-/** A page of results as the download has them. */
+/** One page of results, in the format of the download. */
 function AsJson({ job, rows }: { job: Job; rows: { readonly count: number; itemAt(row: number): number } }) {
   const [page, setPage] = useState(0);
   const [text, setText] = useState<string | null>(null);
@@ -128,7 +128,7 @@ function AsJson({ job, rows }: { job: Job; rows: { readonly count: number; itemA
       if (wanted) setText(found.map((result) => JSON.stringify(result, plain).slice(0, 4_000)).join('\n'));
     };
     read().catch(() => {
-      if (wanted) setText('They cannot be fetched just now: whoever keeps them has not answered.');
+      if (wanted) setText('The results cannot be fetched right now: their holders are not responding.');
     });
     return () => {
       wanted = false;
@@ -137,7 +137,7 @@ function AsJson({ job, rows }: { job: Job; rows: { readonly count: number; itemA
   return (
     <div className="stack">
       <pre className="json" tabIndex={0} aria-label="Results as JSON">
-        {rows.count === 0 ? (hasEnded(job) ? 'There are no results.' : 'No results yet.') : (text ?? 'They are being fetched …')}
+        {rows.count === 0 ? (hasEnded(job) ? 'There are no results.' : 'No results yet.') : (text ?? 'Fetching the results …')}
       </pre>
       {pages > 1 ? (
         <div className="pager sm">

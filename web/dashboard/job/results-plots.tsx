@@ -1,4 +1,4 @@
-// The numbers of the results, drawn: any over any other, or how often each is how large.
+// Scatter plots and histograms of the numbers in a job's results.
 import { useMemo, useState } from 'react';
 import { colourOf, lineColours, Plot } from '../view/drawn.tsx';
 import { duration, figure, plural } from '../view/format.ts';
@@ -9,15 +9,15 @@ import { itemKey, tookKey, type Columns } from './columns.ts';
 
 interface Drawn {
   readonly columns: Columns;
-  /** Another one whenever there is more in the columns, which grow in place. */
+  /** Changes whenever the columns grow, which they do in place. */
   readonly version: number;
   readonly reading: boolean;
-  /** Of the job: its figures are saved under it. */
+  /** The job's name, used in the names of saved figures. */
   readonly name: string;
 }
 
 const height = 320;
-/** More points than this are one line, where they are in the order of the items. */
+/** From this many points on, a plot by item index is drawn as a line. */
 const pointsMax = 3_000;
 
 const nameOfKey = (key: string) => (key === '' ? 'the result' : key === tookKey ? 'time taken, ms' : key === itemKey ? 'item' : key);
@@ -35,7 +35,7 @@ export function PlotOf({ columns, version, reading, name }: Drawn) {
     const kind = over === itemKey && x.length >= pointsMax ? 'line' : 'points';
     const series = values.map((y, i): PlotSeries => ({ name: nameOfKey(ys[i]!), y, colour: colourOf(i), kind }));
     return { x, series, isEmpty: !values.some((y) => y.some((value) => Number.isFinite(value))) };
-    // oxlint-disable-next-line react/exhaustive-deps -- `version` and `stamp` say when the columns and `ys` differ
+    // oxlint-disable-next-line react/exhaustive-deps -- `version` and `stamp` signal changes of the columns and `ys`
   }, [columns, version, over, stamp]);
   const [xLabel, yLabel] = [nameOfKey(over), ys.length === 1 ? nameOfKey(ys[0]!) : ''];
   const toggle = (key: string) => choose(ys.includes(key) ? ys.filter((each) => each !== key) : [...ys, key].slice(-lineColours.length));
@@ -89,7 +89,7 @@ export function HistogramOf({ columns, version, reading, name }: Drawn) {
     const found = histogramOf(values);
     const bars: PlotSeries = { name: 'items', y: found.map(({ count: items }) => items), colour: '--tide', kind: 'bars' };
     return { figures: figuresOf(values), bins: found, x: found.map(({ from, to }) => (from + to) / 2), series: [bars] };
-    // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` says when
+    // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
   }, [columns, version, key]);
   const labels = { xLabel: nameOfKey(key), yLabel: 'items', zero: true };
   const word = (value: number) => (key === tookKey ? duration(value) : said(value));
@@ -108,7 +108,7 @@ export function HistogramOf({ columns, version, reading, name }: Drawn) {
         </label>
         {figures === null ? null : (
           <span className="sm mute">
-            least {word(figures.least)} · median {word(figures.median)} · mean {word(figures.mean)} · most {word(figures.most)}
+            min {word(figures.min)} · median {word(figures.median)} · mean {word(figures.mean)} · max {word(figures.max)}
           </span>
         )}
         <SaveFigure name={`${name} histogram`} draw={({ chartSvg }) => chartSvg({ x, series, ...labels })} />
@@ -117,7 +117,7 @@ export function HistogramOf({ columns, version, reading, name }: Drawn) {
         <Nothing reading={reading} />
       ) : (
         <Plot
-          label={`How often ${nameOfKey(key)} is how large, in ${plural(bins.length, 'bin')}`}
+          label={`Histogram of ${nameOfKey(key)}, in ${plural(bins.length, 'bin')}`}
           x={x}
           series={series}
           {...labels}
@@ -129,5 +129,5 @@ export function HistogramOf({ columns, version, reading, name }: Drawn) {
 }
 
 const Nothing = ({ reading }: { reading: boolean }) => (
-  <p className="mute sm plot-empty">{reading ? 'The results are being read …' : 'No number to draw has come yet.'}</p>
+  <p className="mute sm plot-empty">{reading ? 'Loading the results …' : 'No numeric results yet.'}</p>
 );

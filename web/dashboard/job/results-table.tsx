@@ -15,29 +15,29 @@ import { RowCache, type Row } from './row-cache.ts';
 import { plainShape, type TableShape } from './table-shape.ts';
 import { useRowsInSight } from './use-rows-in-sight.ts';
 
-/** Browsers end a page somewhere above 30 million pixels: more rows than this are looked at in stretches. */
+/** Browsers limit an element's height to about 30 million pixels, so longer tables are paged. */
 const stretchRows = 200_000;
 const rowPx = 36;
 const rowPhonePx = 76;
-/** Clocks in a browser are coarse: nothing takes no time. */
+/** Browser clocks are coarse; this avoids showing a duration of zero. */
 const leastMs = 0.1;
 
 export interface Sorting {
-  /** null: by item. */
+  /** null sorts by item index. */
   readonly key: string | null;
   readonly descending: boolean;
 }
 
 const checkedWords = {
-  agreed: 'They got the same result.',
-  trusted: 'Believed for this donor’s good record.',
+  agreed: 'These donors got the same result.',
+  trusted: 'Accepted because of this donor’s good record.',
   intervals: 'Its end and a sample of its intervals were repeated.',
   audited: 'A random sample of the results passed on the submitter’s own machine.',
   pending: 'Checks may still replace this result.',
-  disputed: 'Every donor got another result.',
+  disputed: 'Every donor got a different result.',
 } as const;
 
-/** All decided items, as many as there are; what is in sight is fetched. `order` is there where they are sorted by a column. */
+/** A virtualised table of all decided items: only visible rows are fetched. `order` is set when sorting by a column. */
 export function ResultsTable({
   job,
   rows,
@@ -66,7 +66,7 @@ export function ResultsTable({
       cache.want([]);
     };
   }, [cache]);
-  // Fewer than before: some are run anew, and what was read of them is no longer true.
+  // Fewer rows mean that items are being recomputed, so cached rows are stale.
   const most = useRef(0);
   useEffect(() => {
     if (rows.count < most.current) cache.forget();
@@ -85,7 +85,7 @@ export function ResultsTable({
   const wanted = indices.join();
   useEffect(() => {
     cache.want(indices);
-    // oxlint-disable-next-line react/exhaustive-deps -- a new list each time; `wanted` says when it differs
+    // oxlint-disable-next-line react/exhaustive-deps -- the list is new on every render; `indicesKey` signals a change
   }, [cache, wanted]);
   if (total === 0 && job.progress.committed + job.progress.failed > 0) return <Skeleton lines={6} label="Results are being fetched" />;
   if (total === 0)
@@ -93,10 +93,10 @@ export function ResultsTable({
       <Empty title={hasEnded(job) ? 'There are no results.' : 'No results yet.'}>
         <p className="mute sm">
           {job.state === 'cancelled'
-            ? 'Those of a cancelled job are not kept.'
+            ? 'The results of a cancelled job are deleted.'
             : hasEnded(job)
               ? 'The job ended before any part was done.'
-              : 'They appear here as soon as the first part is done.'}
+              : 'Results appear here as soon as the first part is done.'}
         </p>
       </Empty>
     );
@@ -152,7 +152,7 @@ export function ResultsTable({
             {head('Took', tookKey, 'num row-took')}
           </div>
         </div>
-        {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- what scrolls must be reached with the keyboard */}
+        {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be reachable by keyboard */}
         <div
           ref={scroller}
           className="rows-body"
@@ -199,13 +199,13 @@ export function ResultsTable({
       {total > stretchRows ? (
         <div className="pager sm">
           <button type="button" className="btn ghost small" disabled={from === 0} onClick={() => setStretch(stretch - 1)}>
-            Rows before
+            Previous rows
           </button>
           <span className="mute nowrap">
             {count(from + 1)} to {count(from + shown)} of {count(total)}
           </span>
           <button type="button" className="btn ghost small" disabled={from + shown >= total} onClick={() => setStretch(stretch + 1)}>
-            Rows after
+            Next rows
           </button>
         </div>
       ) : null}
@@ -215,7 +215,7 @@ export function ResultsTable({
   );
 }
 
-/** A warning may call a value into question, so the first one among the visible rows is shown unasked. */
+/** A warning may cast doubt on a value, so the first one among the visible rows is always shown. */
 function LogsNote({ result }: { result: Row['result'] | undefined }) {
   if (result === undefined) return null;
   return (
@@ -229,11 +229,11 @@ function LogsNote({ result }: { result: Row['result'] | undefined }) {
   );
 }
 
-/** The last two are narrow: who, and for how long. */
+/** The last two columns, donor and duration, are narrow. */
 const columnsOf = (given: number, { result }: TableShape) =>
   `64px ${given === 0 ? '' : `repeat(${given}, minmax(0, ${given > 1 ? 1 : 0.8}fr)) `}${result === null ? 'minmax(0, 1.4fr)' : `repeat(${result.length}, minmax(0, 1fr))`} 150px 72px`;
 
-/** In a column numbers have the digits that one compares; the item itself has them all. */
+/** Rounds numbers to six digits for comparison; the item's detail view shows them in full. */
 const cellText = (value: unknown) =>
   typeof value === 'number' && !Number.isInteger(value)
     ? String(Number(value.toPrecision(6)))
@@ -289,7 +289,7 @@ function Cells({ row: { result, input }, own, shape }: { row: Row; own: string |
 const valuesOf = (record: unknown, keys: readonly string[]): unknown[] =>
   keys.map((key) => (isRow(record) && Object.hasOwn(record, key) ? record[key] : undefined));
 
-/** All of one item: what it was given, what came, what it wrote. */
+/** The input, result and logs of one item. */
 function Detail({ index, row, own, onClose }: { index: number; row: Row | undefined; own: string | undefined; onClose: () => void }) {
   return (
     <section className="row-detail stack" aria-label={`Item ${index}`}>
@@ -300,7 +300,7 @@ function Detail({ index, row, own, onClose }: { index: number; row: Row | undefi
         </button>
       </div>
       {row === undefined ? (
-        <p className="mute sm">It is being fetched.</p>
+        <p className="mute sm">Fetching the item …</p>
       ) : (
         <>
           <p className="sm mute">
@@ -317,7 +317,7 @@ function Detail({ index, row, own, onClose }: { index: number; row: Row | undefi
               <pre tabIndex={0}>{pretty('error' in row.result ? (row.result.error.input ?? row.input) : row.input)}</pre>
             </div>
             <div>
-              <h4 className="h2">{'error' in row.result ? 'What went wrong' : 'Result'}</h4>
+              <h4 className="h2">{'error' in row.result ? 'Error' : 'Result'}</h4>
               <pre tabIndex={0}>{'error' in row.result ? errorText(row.result.error).slice(0, 8_000) : pretty(gist(row.result.value))}</pre>
             </div>
           </div>
@@ -325,7 +325,7 @@ function Detail({ index, row, own, onClose }: { index: number; row: Row | undefi
           {'error' in row.result ? null : <ImageValue value={row.result.value} name={`The picture of item ${index}`} />}
           {row.result.logs === undefined ? null : (
             <div>
-              <h4 className="h2">What it wrote</h4>
+              <h4 className="h2">Output</h4>
               <pre tabIndex={0}>{row.result.logs.join('\n')}</pre>
             </div>
           )}

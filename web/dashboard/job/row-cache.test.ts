@@ -4,11 +4,11 @@ import { RowCache } from './row-cache.ts';
 
 const result = (index: number): Result => ({ index, value: index * 2, by: [], tookMs: 1 });
 
-describe('rows in sight', () => {
+describe('the row cache', () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => void vi.useRealTimers());
 
-  it('are fetched once, neighbours together', async () => {
+  it('fetches each visible row once, and adjacent rows together', async () => {
     const asked: [number, number][] = [];
     const cache = new RowCache({
       peek: (from, max) => {
@@ -30,7 +30,7 @@ describe('rows in sight', () => {
     cache.want([]);
   });
 
-  it('that could not be had are asked for again after a while', async () => {
+  it('retries unavailable rows after a delay', async () => {
     let there = false;
     let asked = 0;
     const cache = new RowCache({

@@ -1,4 +1,4 @@
-// Results and inputs of the rows somebody looks at, fetched when they come into sight and forgotten when there are many.
+// A bounded cache of results and inputs for the results table. Rows are fetched when they become visible.
 import { forgetOldest } from '../../kernel/lib/forget-oldest.ts';
 import type { Job, Result } from '../../sdk/types.ts';
 import { plainShape, tableShape, type TableShape } from './table-shape.ts';
@@ -9,7 +9,7 @@ export interface Row {
 }
 
 const fetchMax = 64;
-/** What could not be had is asked for again after so long: a keeper may be back, though the job no longer changes. */
+/** Unavailable rows are retried after this delay: a holder may return even though the job no longer changes. */
 const againMs = 3_000;
 
 export class RowCache {
@@ -27,7 +27,7 @@ export class RowCache {
     return this.#rows.get(index);
   }
 
-  /** As the first results had it: columns stay where they are. */
+  /** Fixed by the first results, so that columns do not move. */
   get shape(): TableShape {
     return this.#shape ?? plainShape;
   }
@@ -37,13 +37,13 @@ export class RowCache {
     return () => this.#listeners.delete(listener);
   }
 
-  /** The items in sight: those not here yet are fetched, the latest wish first. */
+  /** Fetches those of the visible items that are not cached. Replaces the previous request. */
   want(indices: readonly number[]): void {
     this.#wanted = indices;
     void this.#fetch();
   }
 
-  /** What was read may have changed: items were run anew. */
+  /** Call when items were recomputed. */
   forget(): void {
     this.#rows.clear();
     this.#asked.clear();
@@ -56,7 +56,7 @@ export class RowCache {
     );
     if (missing.length === 0) return undefined;
     const first = Math.min(...missing);
-    // Items beside it that are wanted as well come with it.
+    // Fetch adjacent missing items in the same request.
     const wanted = new Set(missing);
     let end = first + 1;
     while (wanted.has(end) && end - first < fetchMax) end++;

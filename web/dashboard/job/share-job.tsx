@@ -3,11 +3,11 @@ import { createPortal } from 'react-dom';
 import type { Job } from '../../sdk/types.ts';
 import { PageLinkDialog } from '../share/share-dialog.tsx';
 
-/** In the menu of a job's page; what it opens outlasts the menu. */
+/** The "Share this job" menu item. Its dialog is in a portal, so it outlives the menu. */
 export function ShareJob({ job }: { job: Job }) {
   const [open, setOpen] = useState(false);
   const share = ({ currentTarget }: MouseEvent<HTMLButtonElement>) => {
-    // The menu closes behind the dialog: what opened it gets the focus back, not what is in it.
+    // The menu closes behind the dialog, so focus must return to the menu's button instead of this item.
     currentTarget.closest('details')?.querySelector('summary')?.focus();
     setOpen(true);
   };

@@ -4,23 +4,23 @@ import { hasWorkersOf, shownState } from './shown-state.ts';
 const job = { state: 'running', items: 10, committed: 4, failed: 0 } as const;
 const done = { ...job, state: 'done', committed: 10 } as const;
 
-it('a job is queued where nobody has any of it, and running where somebody has', () => {
+it('a job is shown as queued without workers, and as running with them', () => {
   expect(shownState(job, false)).toEqual({ state: 'queued', tone: 'mute', beside: '' });
   expect(shownState({ ...job, state: 'queued', committed: 0 }, true)).toMatchObject({ state: 'running', tone: 'tide' });
   expect([shownState(job, null).state, shownState({ ...job, state: 'queued' }, null).state]).toEqual(['running', 'queued']);
-  // Open, with nothing left to have: it waits for input, and not for somebody.
+  // An open job with no items left waits for input, not for a donor.
   expect(shownState({ ...job, committed: 10 }, false).state).toBe('running');
   expect(shownState({ ...job, state: 'paused' }, false).state).toBe('paused');
 });
 
-it('a job that is done is well only where its items are', () => {
+it('a finished job is shown as successful only if no item failed', () => {
   expect(shownState(done, null)).toEqual({ state: 'done', tone: 'tide', beside: '' });
   expect(shownState({ ...done, committed: 7, failed: 3 }, null)).toEqual({ state: 'done', tone: 'dusk', beside: '3 of 10 items failed' });
   expect(shownState({ ...done, committed: 0, failed: 10 }, null)).toEqual({ state: 'done', tone: 'coral', beside: 'all 10 items failed' });
   expect(shownState({ ...done, items: 1, committed: 0, failed: 1 }, null).beside).toBe('its only item failed');
 });
 
-it('from what members offer it is known that nobody works on it only where nobody within reach works at all', () => {
+it('offers prove that a job has no workers only if no reachable peer is working at all', () => {
   const [busy, quiet, silent] = [
     { offer: { sandbox: { claimed: 1 } } },
     { offer: { sandbox: { claimed: 0 } } },

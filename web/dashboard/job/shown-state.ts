@@ -1,12 +1,11 @@
-// How a job stands, as pages show it. Programs read `job.state`, which keeps its meaning: 'running' there is a job of which something is decided,
-// and 'done' one whose items all have an outcome, whichever. Pure.
+// Derives the job state that pages display. It differs from `job.state`, where 'running' means that some item is decided, and 'done' that every item has an outcome, even a failure. Pure.
 import type { GroupsView } from '../../kernel/protocol/contracts/groups.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { toneOfState, type ShownState } from '../pieces/pieces.tsx';
 import { count, plural } from '../view/format.ts';
 
-/** `hasWorkers`: somebody has a part of it now; null where that is not known. */
+/** `hasWorkers`: whether a donor holds a part right now; null if unknown. */
 export function shownState(
   { state, items, committed, failed }: Pick<JobSummary, 'state' | 'items' | 'committed' | 'failed'>,
   hasWorkers: boolean | null,
@@ -20,7 +19,7 @@ export function shownState(
   return plain(isUnderWay && hasWorkers !== null ? (hasWorkers ? 'running' : 'queued') : state);
 }
 
-/** As far as it can be told without asking anybody: nobody has anything of a job where nobody within reach has anything at all. */
+/** Uses local data only: a job is known to have no workers only if no reachable peer holds any part at all. */
 export function hasWorkersOf(
   { ratePerSecond }: Pick<JobSummary, 'ratePerSecond'>,
   members: readonly Pick<Member, 'offer'>[] | undefined,

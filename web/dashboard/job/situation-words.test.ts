@@ -21,50 +21,50 @@ const of = (change: Partial<WaitingFacts>) =>
     ...change,
   });
 
-describe('what a job waits for', () => {
-  it('is a machine in use or busy, and its person may have it computed all the same', () => {
+describe('the waiting reason', () => {
+  it('offers "Compute anyway" when the machine is in use or busy', () => {
     for (const code of ['in-use', 'cooling', 'pressure', 'yielding'] as const)
       expect(of({ resources: held(code) })).toEqual({
-        words: `Only this tab could work on it just now. ${reasonHere(code)}`,
-        wayOut: 'anyway',
+        message: `Only this tab is available for the job. ${reasonHere(code)}`,
+        remedy: 'anyway',
       });
     const among = of({ resources: held('in-use'), donors: 2, waitsFor: '3 members: in use by their owner.' });
-    expect(among).toEqual({ words: 'Nobody works on it just now. 3 members: in use by their owner.', wayOut: 'anyway' });
+    expect(among).toEqual({ message: 'No donor is working on the job. 3 members: in use by their owner.', remedy: 'anyway' });
   });
 
-  it('offers that before somebody touches the machine, too, and to nobody but the job’s own person', () => {
-    expect(of({})?.wayOut).toBe('anyway');
+  it('offers "Compute anyway" in advance too, and only to the submitter', () => {
+    expect(of({})?.remedy).toBe('anyway');
     expect(of({ mine: false })).toBeNull();
-    expect(of({ mine: false, resources: held('in-use') })?.wayOut).toBeNull();
+    expect(of({ mine: false, resources: held('in-use') })?.remedy).toBeNull();
     expect(of({ resources: madeUpResources({ limits: { whenBusy: 'ignore' } }) })).toBeNull();
   });
 
-  it('has no such way out where the person chose before that nothing runs', () =>
+  it('offers no remedy if the settings forbid computing', () =>
     expect(of({ resources: held('on-battery', 'in-use') })).toEqual({
-      words: `Only this tab could work on it just now. ${reasonHere('on-battery')}`,
-      wayOut: null,
+      message: `Only this tab is available for the job. ${reasonHere('on-battery')}`,
+      remedy: null,
     }));
 
-  it('is somebody who gives, and this tab could', () => {
-    expect(of({ resources: off })).toEqual({ words: 'Nobody in the group is donating just now, so the job waits.', wayOut: 'donate' });
-    expect(of({ resources: off, donors: 1, waitsFor: '1 member: on battery.' })?.wayOut).toBe('donate');
-    expect(of({ resources: { ...held('other-tab'), donating: false } })).toMatchObject({ wayOut: null });
+  it('offers to donate when there is no donor', () => {
+    expect(of({ resources: off })).toEqual({ message: 'The job is waiting: no one in the group is donating.', remedy: 'donate' });
+    expect(of({ resources: off, donors: 1, waitsFor: '1 member: on battery.' })?.remedy).toBe('donate');
+    expect(of({ resources: { ...held('other-tab'), donating: false } })).toMatchObject({ remedy: null });
   });
 
   it.each([
     ['Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.', null],
     ['No donor is running the job. Donors report: not enough memory.', 'donate'],
-  ])('is the job’s own reason in a group without donors: %s', (reason, wayOut) => {
+  ])('passes on the reason of the job in a group without donors: %s', (reason, remedy) => {
     const job = { state: 'queued', reason, open: false } as const;
-    expect(of({ job, resources: off, hasOtherGroups: true, waitsFor: '2 members: not donating.' })).toEqual({ words: reason, wayOut });
+    expect(of({ job, resources: off, hasOtherGroups: true, waitsFor: '2 members: not donating.' })).toEqual({ message: reason, remedy });
   });
 
-  it('is still a donor, which this tab could be, where the network has none', () => {
+  it('offers to donate when the network has no donor', () => {
     const job = { state: 'queued', reason: 'Waiting for a donor to join.', open: false } as const;
-    expect(of({ job, resources: off, hasOtherGroups: true })?.wayOut).toBe('donate');
+    expect(of({ job, resources: off, hasOtherGroups: true })?.remedy).toBe('donate');
   });
 
-  it('is not said while the members have not said whether they give', () => {
+  it('is withheld until the members have reported their offers', () => {
     expect(of({ resources: off, donors: null })).toBeNull();
     expect(of({ resources: null })).toBeNull();
     const silent = { offer: null };
@@ -72,7 +72,7 @@ describe('what a job waits for', () => {
     expect([undefined, [silent], [silent, silent], [silent, silent, giving]].map(donorsAmong)).toEqual([null, 0, null, 1]);
   });
 
-  it('is nothing where it is paused or all is done', () => {
+  it('is null for a paused job, or when all items are done', () => {
     expect(of({ job: { state: 'paused', reason: '', open: false }, resources: off })).toBeNull();
     expect(of({ left: 0, job: { state: 'running', reason: 'Waits for more input.', open: true } })).toBeNull();
   });

@@ -8,13 +8,13 @@ import { Notice } from '../shell/shell.tsx';
 import { ComputeAnyway, ComputedAnyway } from './compute-anyway.tsx';
 import { donorsAmong, waitingOf } from './situation-words.ts';
 
-/** What browsers say of code comes without an end. */
+/** Browsers' error messages have no final full stop. */
 const sentenceEnded = (text: string) => (/[.!?]$/.test(text) ? text : `${text}.`);
 
 const comesBefore = (other: JobSummary, job: Job) =>
   other.state === 'running' && other.manifest.submitter === job.submitter && other.manifest.createdAt < job.createdAt;
 
-/** One sentence on what the job waits for, or what went wrong. `waitsFor`: what keeps the members from it, where nobody works on it. */
+/** A notice on what the job is waiting for, or why it failed. `waitsFor`: why the members are not working on it, if none is. */
 export function Situation({ job, mine, waitsFor }: { job: Job; mine: boolean; waitsFor: string }) {
   const behind = useSnapshot((snapshot) => job.state === 'queued' && (snapshot.jobs?.some((other) => comesBefore(other, job)) ?? false));
   const { lull, durable } = useDeps();
@@ -34,21 +34,21 @@ export function Situation({ job, mine, waitsFor }: { job: Job; mine: boolean; wa
         {job.id === '' ? null : (
           <>
             {' '}
-            <Link to={`/jobs/new?from=${job.id}`}>Change it and submit it once more</Link>; what was done stays here.
+            <Link to={`/jobs/new?from=${job.id}`}>Edit and resubmit the job</Link>; finished results stay here.
           </>
         )}
       </Notice>
     );
-  if (job.state === 'uploading') return <Notice tone="tide">Uploading: keep this tab open until the job is handed over.</Notice>;
+  if (job.state === 'uploading') return <Notice tone="tide">Uploading: keep this tab open until the job is submitted.</Notice>;
   if (job.state === 'cancelled')
     return (
       <Notice tone="dusk">
-        {/* The group lets go of a cancelled job's results: only a tab that had heard of them knows them still. */}
+        {/* The group deletes a cancelled job's results; only a tab that already received them still has them. */}
         The job is cancelled: nothing more is computed,{' '}
         {committed + failed > 0
-          ? 'and what was done is known in this tab only. Download it before you leave or reload the page.'
+          ? 'and the finished results exist only in this tab. Download them before you leave or reload the page.'
           : 'and no results are kept.'}{' '}
-        <Link to={`/jobs/new?from=${job.id}`}>Submit it once more</Link>, changed or as it was.
+        <Link to={`/jobs/new?from=${job.id}`}>Resubmit the job</Link>, with or without changes.
       </Notice>
     );
   if (hasEnded(job)) return job.reason === '' ? null : <Notice tone="dusk">{job.reason}</Notice>;
@@ -63,24 +63,24 @@ export function Situation({ job, mine, waitsFor }: { job: Job; mine: boolean; wa
     <>
       {waiting === null ? null : (
         <Notice tone="dusk">
-          <span>{waiting.words} </span>
-          {waiting.wayOut === 'donate' ? (
+          <span>{waiting.message} </span>
+          {waiting.remedy === 'donate' ? (
             <>
               <button
                 type="button"
                 className="link"
                 disabled={busy}
                 onClick={() => {
-                  // Within the gesture, as on the Donate page.
+                  // Must be called during the user gesture, as on the Donate page.
                   void durable.ask();
                   run(() => lull.donate(true));
                 }}
               >
                 Compute it in this tab
               </button>
-              <span> while nobody uses this machine.</span>
+              <span> while this machine is idle.</span>
             </>
-          ) : waiting.wayOut === 'anyway' ? (
+          ) : waiting.remedy === 'anyway' ? (
             <ComputeAnyway job={job.id} />
           ) : null}
         </Notice>

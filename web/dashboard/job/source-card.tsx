@@ -12,17 +12,17 @@ import { bytes, pretty } from '../view/format.ts';
 type Source = { readonly code: string; readonly reduce: string | null } | { readonly sentence: string };
 
 const summaries: Readonly<Record<Runtime, string>> = {
-  js: 'The code that runs, and its arguments',
-  python: 'The Python code that runs, and its arguments',
-  wasi: 'The command that runs, and its programs',
+  js: 'Code and arguments',
+  python: 'Python code and arguments',
+  wasi: 'Command and programs',
 };
 const roles: readonly (readonly [SharedFile['role'], string])[] = [
   ['program', 'Programs'],
   ['package', 'Python packages'],
-  ['data', 'Files that every item reads'],
+  ['data', 'Shared files'],
 ];
 
-/** What runs: for its submitter to remember, for whoever computes it to judge. Shown as text, so that nothing of it runs here. */
+/** The job's code, for its submitter and for donors to review. Rendered as text, so none of it runs here. */
 export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest | undefined }) {
   const [source, setSource] = useState<Source | null>(null);
   const read = () => {
@@ -54,7 +54,7 @@ export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest 
           )}
           {comparator === undefined ? null : (
             <>
-              <h3>Comparison of two results</h3>
+              <h3>Comparison function</h3>
               <pre tabIndex={0} aria-label="Comparison">
                 {comparator}
               </pre>
@@ -62,8 +62,8 @@ export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest 
           )}
           {source.reduce === null ? null : (
             <>
-              <h3>Last step, over all results</h3>
-              <pre tabIndex={0} aria-label="Last step">
+              <h3>Reduce step</h3>
+              <pre tabIndex={0} aria-label="Reduce step">
                 {source.reduce}
               </pre>
             </>

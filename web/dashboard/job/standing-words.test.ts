@@ -21,7 +21,7 @@ const runs = [
   { range: [20, 40] as const, items: 20, finished: 10 },
 ];
 
-it('a member runs parts, has some, does nothing for a reason, or says nothing', () => {
+it('describes a member that is running parts, holding parts, idle or silent', () => {
   expect(doingOf({ ...member, runs, claimed: 3 })).toEqual({
     tone: 'tide',
     word: 'runs 2 parts',
@@ -32,16 +32,16 @@ it('a member runs parts, has some, does nothing for a reason, or says nothing', 
   expect(doingOf({ ...member, answered: false, why: 'It has not answered.' })).toMatchObject({ tone: 'coral', word: 'silent' });
 });
 
-it('the queue is summed up in a sentence', () => {
-  expect(queueSentence(standing)).toBe("Nobody works on it. 3 parts wait in this group's queue, 0 are claimed.");
-  expect(queueSentence({ ...standing, claimed: 2 })).toMatch(/^Whoever has a part of it has not answered\./);
-  expect(queueSentence({ ...standing, lentItems: 7 })).toMatch(/^Nobody in this group works on it\./);
+it('summarises the queue', () => {
+  expect(queueSentence(standing)).toBe("No member is working on the job. 3 parts wait in this group's queue, 0 are claimed.");
+  expect(queueSentence({ ...standing, claimed: 2 })).toMatch(/^The members that hold parts are not responding\./);
+  expect(queueSentence({ ...standing, lentItems: 7 })).toMatch(/^No member of this group is working on the job\./);
   expect(queueSentence({ ...standing, members: [{ ...member, claimed: 2 }, member], waiting: 1, claimed: 1, lentItems: 200 })).toBe(
-    "1 of 2 members works on it. 1 part waits in this group's queue, 1 is claimed. 200 items are leased to other groups.",
+    "1 of 2 members is working on the job. 1 part waits in this group's queue, 1 is claimed. 200 items are leased to other groups.",
   );
 });
 
-it('nobody works on it only where nothing is claimed by anybody', () => {
+it('a job has no workers only if nothing is claimed or leased', () => {
   expect(nobodyWorks(standing)).toBe(true);
   expect(nobodyWorks({ ...standing, claimed: 1 })).toBe(false);
   expect(nobodyWorks({ ...standing, lentItems: 5 })).toBe(false);
@@ -49,7 +49,7 @@ it('nobody works on it only where nothing is claimed by anybody', () => {
   expect(nobodyWorks({ ...standing, members: [{ ...member, claimed: 1 }] })).toBe(false);
 });
 
-it('tells the journey of an item', () => {
+it('lists the donors of a long item', () => {
   const with_ = (name: string, minutes: number) => ({ identity: member.identity, name, ms: minutes * 60_000 });
   expect(journeyWords({ item: 3, stretches: [with_('quiet-otter', 12), with_('brief-crow', 40)] })).toBe(
     'Item 3 so far: 12 min with quiet-otter, 40 min with brief-crow.',

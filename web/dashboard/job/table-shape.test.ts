@@ -4,7 +4,7 @@ import { tableShape } from './table-shape.ts';
 const rows = (...pairs: [input: unknown, value: unknown][]) =>
   pairs.map(([input, value], index) => [index, { input, result: { index, value, by: [], tookMs: 1 } }] as const);
 
-describe('the columns of a table of results', () => {
+describe('the columns of the results table', () => {
   it.each([
     ['numbers from a range', rows([0, 1], [1, 2]), { given: 'none', result: null }],
     ['lines that give records', rows(['a', { n: 1, m: 2 }]), { given: 'whole', result: ['n', 'm'] }],
@@ -25,7 +25,7 @@ describe('the columns of a table of results', () => {
     ],
   ])('%s', (_, given, shape) => expect(tableShape(given)).toMatchObject(shape));
 
-  it('are not known from failures', () => {
+  it('are not inferred from failures', () => {
     const error = { name: 'Error', message: 'odd', stack: '' };
     expect(tableShape([[0, { input: 'a', result: { index: 0, error, by: [], tookMs: 1 } as never }]])).toBeUndefined();
   });

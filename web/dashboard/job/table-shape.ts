@@ -1,4 +1,4 @@
-// What columns a table of results has, as its first rows show. Pure.
+// Infers the columns of the results table from its first rows. Pure.
 import { isRow } from '../../text/results-table.ts';
 import type { Row } from './row-cache.ts';
 
@@ -6,17 +6,17 @@ import type { Row } from './row-cache.ts';
 const columnsMax = 8;
 
 export interface TableShape {
-  /** Whether the input is a column, or several where it is the row of a table; none where it only repeats the item's number. */
+  /** The input's columns: one ('whole'), one per field of a table row, or 'none' if the input only repeats the item index. */
   readonly given: 'none' | 'whole' | readonly string[];
-  /** null: a result is one text. */
+  /** null if a result is shown in a single column. */
   readonly result: readonly string[] | null;
-  /** Those of `result` that are numbers, and can be sorted by. */
+  /** The numeric, and therefore sortable, columns of `result`. */
   readonly numbers: readonly string[];
 }
 
 export const plainShape: TableShape = { given: 'whole', result: null, numbers: [] };
 
-/** undefined while no result says it. */
+/** undefined until there is a successful result. */
 export function tableShape(rows: readonly (readonly [index: number, row: Row])[]): TableShape | undefined {
   const values = rows.flatMap(([, { result }]) => ('error' in result ? [] : [result.value]));
   if (values.length === 0) return undefined;

@@ -4,7 +4,7 @@ import { Columns, columnsMax } from './columns.ts';
 import { decidedRanges, itemsIn, unseen } from './decided.ts';
 
 const perRead = 500;
-/** Between two reads the page may draw. */
+/** A pause between reads that lets the page render. */
 const breathMs = 12;
 const drawEveryMs = 300;
 
@@ -12,14 +12,14 @@ type Range = readonly [first: number, end: number];
 
 export interface Loaded {
   readonly columns: Columns;
-  /** Another one whenever there is more in the columns. */
+  /** Changes whenever the columns grow. */
   readonly version: number;
-  /** All that is decided is in, or all there is room for. */
+  /** All decided results are loaded, or the columns are full. */
   readonly all: boolean;
   readonly full: boolean;
 }
 
-/** Reads decided results into columns, a page at a time, for as long as somebody wants them. */
+/** Loads decided results into columns, page by page, while enabled. */
 export class ColumnLoader {
   #columns = new Columns();
   #seen: Range[] = [];
@@ -30,12 +30,11 @@ export class ColumnLoader {
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
-    /** `inputs` where those are rows of a table, to be drawn beside the results. */
+    /** With `inputs` if the inputs are table rows, which can be plotted with the results. */
     private readonly job: Pick<Job, 'peek'> & Partial<Pick<Job, 'inputs'>>,
     private readonly changed: (loaded: Loaded) => void,
   ) {}
 
-  /** What is decided now, and whether anybody looks. */
   update(spans: readonly Span[], wanted: boolean): void {
     this.#spans = spans;
     this.#wanted = wanted;
@@ -43,7 +42,7 @@ export class ColumnLoader {
       clearTimeout(this.#timer);
       return;
     }
-    // Fewer than were read: some are run anew.
+    // Fewer decided items than were loaded: some are being recomputed.
     if (itemsIn(decidedRanges(spans)) < itemsIn(this.#seen)) {
       this.#columns = new Columns();
       this.#seen = [];
@@ -72,7 +71,7 @@ export class ColumnLoader {
           this.job.peek(first, end - first),
           this.job.inputs?.(first, end - first).catch(() => []) ?? [],
         ]);
-        // What could not be had now is asked for again later.
+        // Unavailable results are retried later.
         if (results.length === 0) break;
         this.#columns.add(
           results,
@@ -87,7 +86,7 @@ export class ColumnLoader {
         await new Promise((resolve) => setTimeout(resolve, breathMs));
       }
     } catch {
-      // Its keepers are away: it is tried again.
+      // The holders are offline; the timer below retries.
     } finally {
       this.#busy = false;
     }
@@ -97,7 +96,7 @@ export class ColumnLoader {
   }
 }
 
-/** Columns of the decided results while `wanted`; `overTable`: with those of the inputs. */
+/** Loads the decided results into columns while `enabled`. `overTable` includes the input's columns. */
 export function useColumns(job: Job, spans: readonly Span[] | null, wanted: boolean, overTable: boolean): Loaded {
   const [loaded, setLoaded] = useState<Loaded>(() => ({ columns: new Columns(), version: 0, all: false, full: false }));
   const [loader] = useState(

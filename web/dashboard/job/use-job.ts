@@ -7,12 +7,12 @@ export type Found =
   | { readonly kind: 'found'; readonly job: Job }
   | { readonly kind: 'missing'; readonly sentence: string };
 
-/** The job by its id: known here, or asked for in the network. Draws again when it changes. */
+/** Finds a job locally or in the network, and re-renders when it changes. */
 export function useJob(id: string): Found {
   const { lull } = useDeps();
   const [found, setFound] = useState<Found>({ kind: 'looking' });
   const [, redraw] = useReducer((n: number) => n + 1, 0);
-  // Every change of the ledger is a chance: a job that nobody knew may have come with a new member.
+  // Retry when the job appears in the ledger: a new member may have brought it.
   const known = useSnapshot((snapshot) => snapshot.jobs?.some((job) => job.id === id) ?? false);
   useEffect(() => {
     let wanted = true;
@@ -30,12 +30,12 @@ export function useJob(id: string): Found {
 }
 
 const refetchMs = 700;
-/** Asking takes the kernel's time, which is the page's: at most one part in so many. */
+/** The kernel shares the page's thread, so wait this many times as long as the last request took. */
 const refetchShare = 12;
-/** A longer answer has waited for other groups, which costs the page nothing. */
+/** A slower request was waiting for other groups, which costs the page nothing. */
 const refetchMsMax = 4_000;
 
-/** Who ran what: asked for again while the job moves, at most every `refetchMs`, and more seldom where the answer takes long. null until it came once. */
+/** The job's overview; null until first loaded. Refetched as the job progresses, at most every `refetchMs`, and less often if requests are slow. */
 export function useOverview(job: Job): Overview | null {
   const [overview, setOverview] = useState<Overview | null>(null);
   const { items, committed, failed, running } = job.progress;
@@ -56,7 +56,7 @@ export function useOverview(job: Job): Overview | null {
             if (latest.unattributed !== undefined) last.stamp = '';
             setOverview(latest);
           })
-          // It is asked for again at the next change; the page keeps what it shows.
+          // Keep the current overview and retry at the next change.
           .catch(() => {
             last.stamp = '';
           })

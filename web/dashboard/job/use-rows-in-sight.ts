@@ -1,10 +1,10 @@
-// Which rows of a long list are in sight. All have one height, so this is a division, however many there are.
+// Computes the visible rows of a virtualised list whose rows all have the same height.
 import { useCallback, useState, type RefCallback } from 'react';
 
-/** Drawn above and below what is in sight, so that scrolling shows no gap. */
+/** Extra rows rendered above and below the viewport, so that scrolling shows no gap. */
 const overscan = 8;
 
-/** The rows' numbers, and a ref for the element that scrolls. */
+/** Returns the row indices, and a ref for the scrolling element. */
 export function useRowsInSight(count: number, rowPx: number): [rows: number[], scroller: RefCallback<HTMLElement>] {
   const [{ top, height }, setSight] = useState({ top: 0, height: 0 });
   const scroller = useCallback((element: HTMLElement) => {

@@ -4,19 +4,19 @@ import type { Job, Standing } from '../../sdk/types.ts';
 import { usePolled } from '../data/use-polled.ts';
 import { nobodyWorks } from './standing-words.ts';
 
-/** Every member is asked: seldom enough that it costs nobody anything. */
+/** Each poll queries every member, so polls are infrequent. */
 const everyMs = 2_500;
 
 export interface Stands {
-  /** null until it came once, and of a job of which nothing runs any more. */
+  /** null until first loaded, and for an ended job. */
   readonly standing: Standing | null;
-  /** Nobody worked on it the last two times it was asked: between two parts is no waiting. */
+  /** No workers in the last two polls. One poll could just fall between two parts. */
   readonly idle: boolean;
 }
 
 const none: Stands = { standing: null, idle: false };
 
-/** Asks how the job stands, and counts how often in a row nobody worked on it. */
+/** Fetches the job's status and counts consecutive polls without workers. */
 function asker(job: Job): () => Promise<Stands> {
   let times = 0;
   return async () => {

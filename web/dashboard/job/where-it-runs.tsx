@@ -10,16 +10,17 @@ import { peersNamed } from './over-time.tsx';
 
 const rowsMax = 24;
 
-/** Who ran what, and what they are up to now; the colours are those of the areas over it. */
+/** Each donor's share of the job and current status. The colours match the throughput chart. */
 export function WhereItRuns({ overview, own, ended }: { overview: Overview; own: string | undefined; ended: boolean }) {
   const members = useSnapshot(membersMet);
   const hasOtherGroups = useSnapshot((snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0);
   const { contributors, unattributed } = overview;
-  if (contributors.length === 0) return <p className="mute sm">{ended ? 'Nobody finished a part.' : 'Nobody has finished a part yet.'}</p>;
+  if (contributors.length === 0)
+    return <p className="mute sm">{ended ? 'No donor finished a part.' : 'No donor has finished a part yet.'}</p>;
   return (
     <div className="scroll">
       <table className="compact">
-        <TableHead columns={['Peer', ['Items', 'num'], ['Parts', 'num wide'], ['Items took', 'num']]} />
+        <TableHead columns={['Peer', ['Items', 'num'], ['Parts', 'num wide'], ['Compute time', 'num']]} />
         <tbody>
           {contributors.slice(0, rowsMax).map(({ identity, items, parts, tookMs }, place) => (
             <tr key={identity}>
@@ -29,7 +30,7 @@ export function WhereItRuns({ overview, own, ended }: { overview: Overview; own:
                 <div className="mute sm peer-now">
                   {members === undefined
                     ? '…'
-                    : (standingOf(identity, members)?.word ?? (hasOtherGroups ? 'not in this group' : 'not here now'))}
+                    : (standingOf(identity, members)?.word ?? (hasOtherGroups ? 'not in this group' : 'offline'))}
                 </div>
               </td>
               <td className="num">{count(items)}</td>

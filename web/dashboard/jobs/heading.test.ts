@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { headingOf } from './heading.ts';
 
-it('says what is under way, what waits, and nothing before the jobs have been read', () =>
+it('counts running and waiting jobs, and is neutral while loading', () =>
   expect(
     [null, [], ['done'], ['running', 'queued'], ['queued'], ['queued', 'queued', 'paused']].map((mine) => headingOf(mine as never)),
   ).toEqual([
     'Your jobs',
     'You have no jobs yet',
-    'None of your jobs is under way',
-    'One of your jobs is under way',
-    'One of your jobs waits for somebody’s idle machine',
-    '2 of your jobs wait for idle machines',
+    'None of your jobs is running',
+    'One of your jobs is running',
+    'One of your jobs is waiting for an idle machine',
+    '2 of your jobs are waiting for idle machines',
   ]));

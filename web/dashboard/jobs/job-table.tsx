@@ -15,7 +15,7 @@ import { listed, named } from './order.ts';
 
 const pageRows = 25;
 
-/** Jobs, a page at a time, what is under way first; where they are many they can be filtered by name. `from` shows whose they are. */
+/** A paged table of jobs, active ones first, with a name filter if there are many. `from` adds a submitter column. */
 export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; from?: boolean }) {
   const [filter, setFilter] = useState('');
   const [wanted, setPage] = useState(0);
@@ -31,7 +31,7 @@ export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; 
             setFilter(value);
             setPage(0);
           }}
-          placeholder="words of the name"
+          placeholder="job name"
           found={found.length}
           all={jobs.length}
           noun="job"
@@ -54,7 +54,7 @@ export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; 
             {found.length === 0 ? (
               <tr>
                 <td colSpan={from ? 7 : 6} className="mute">
-                  No job has all these words in its name.
+                  No job matches the filter.
                 </td>
               </tr>
             ) : null}
@@ -69,7 +69,7 @@ export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; 
   );
 }
 
-/** A summary that has not changed is the same object: the list is published up to ten times a second. */
+/** Memoised: the list is published up to ten times a second, and an unchanged summary keeps its identity. */
 const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boolean; now: number }) {
   const submitted = when(job.manifest.createdAt, Math.max(now, job.manifest.createdAt));
   const done = job.committed + job.failed;
@@ -100,7 +100,7 @@ const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boole
         )}
       </td>
       <td className="bar-cell">
-        {/* Of what is done the state says all. */}
+        {/* A job that succeeded needs no progress bar. */}
         {shown.state === 'done' && job.failed === 0 ? null : (
           <Bar
             label={`${job.manifest.name}, progress`}
@@ -119,7 +119,7 @@ const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boole
       </td>
       <td className="mute wide nowrap">
         {shown.state === 'running'
-          ? `${timeLeft(job.ratePerSecond > 0 ? left / job.ratePerSecond : null)}${job.ratePerSecond > 0 ? `, ${rate(job.ratePerSecond)} a second` : ''}`
+          ? `${timeLeft(job.ratePerSecond > 0 ? left / job.ratePerSecond : null)}${job.ratePerSecond > 0 ? `, ${rate(job.ratePerSecond)} per second` : ''}`
           : job.endedAt === null || job.endedAt < job.manifest.createdAt
             ? ''
             : duration(job.endedAt - job.manifest.createdAt)}

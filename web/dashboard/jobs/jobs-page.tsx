@@ -15,7 +15,7 @@ export function JobsPage() {
   const mine = jobs?.filter((job) => job.manifest.submitter === own) ?? [];
   const others = jobs?.filter((job) => job.manifest.submitter !== own && !job.partial) ?? [];
   const guests = jobs?.filter(({ partial, sharding }) => partial && (sharding?.here ?? 0) > 0) ?? [];
-  // Those that another browser of the same person knows come with the first members.
+  // Jobs submitted from the user's other browsers arrive with the first members.
   const reading = useSnapshot((snapshot) => snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0));
   const groups = useSnapshot((snapshot) => snapshot.groups?.value);
   const members = useSnapshot(membersMet);
@@ -35,7 +35,7 @@ export function JobsPage() {
       </div>
       <Submissions />
       <section className="card" aria-label="Your jobs">
-        {reading ? <Skeleton lines={4} label="Your jobs are being read" /> : mine.length === 0 ? <NoJobs /> : <JobTable jobs={mine} />}
+        {reading ? <Skeleton lines={4} label="Loading jobs" /> : mine.length === 0 ? <NoJobs /> : <JobTable jobs={mine} />}
       </section>
       {others.length === 0 ? null : (
         <section className="card stack" aria-label="Other people’s jobs">
@@ -80,20 +80,20 @@ function NoJobs() {
   );
 }
 
-/** Jobs on their way to the network: they have no id and no state there yet. */
+/** Jobs that are still being submitted, and so have no id or state yet. */
 function Submissions() {
   const pending = useSubmissions();
   return pending.map(({ key, name, step }) =>
     step.kind === 'failed' ? (
       <Notice key={key} tone="coral">
-        <b>{name}</b> could not be handed over: {step.sentence}{' '}
-        <button type="button" className="link" onClick={() => submissions.forget(key)}>
-          Forget it
+        <b>{name}</b> could not be submitted: {step.sentence}{' '}
+        <button type="button" className="link" onClick={() => submissions.dismiss(key)}>
+          Dismiss
         </button>
       </Notice>
     ) : (
       <Notice key={key} tone="tide">
-        <b>{name}</b> is uploading. Keep this tab open until it is handed over.
+        <b>{name}</b> is uploading. Keep this tab open until it is submitted.
       </Notice>
     ),
   );

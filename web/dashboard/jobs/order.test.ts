@@ -6,7 +6,7 @@ const job = (name: string, state: JobSummary['state'], createdAt: number, priori
   ({ id: name, state, priority, manifest: { name, createdAt } }) as JobSummary;
 const names = (jobs: readonly JobSummary[]) => jobs.map(({ manifest }) => manifest.name);
 
-test('what is under way comes first, in the order in which it is worked on, however old it is', () => {
+test('active jobs come first, in scheduling order, whatever their age', () => {
   const jobs = [
     job('done last', 'done', 9),
     job('second in the queue', 'queued', 8),
@@ -29,7 +29,7 @@ test('what is under way comes first, in the order in which it is worked on, howe
   ]);
 });
 
-test('a name is found by its words, in any order and case', () => {
+test('the filter matches the words of a name in any order and case', () => {
   const jobs = [job('Sweep of beta, 3rd', 'done', 1), job('sweep of gamma', 'done', 2), job('primes', 'done', 3)];
   expect(names(named(jobs, 'beta SWEEP'))).toEqual(['Sweep of beta, 3rd']);
   expect(names(named(jobs, '  '))).toEqual(names(jobs));

@@ -1,9 +1,9 @@
-// In which order jobs are listed. Pure.
+// Sorts and filters the list of jobs. Pure.
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 
 const rankOf: Record<JobSummary['state'], number> = { running: 0, queued: 1, paused: 2, failed: 3, done: 3, cancelled: 3 };
 
-/** What is under way first, in the order in which it is worked on (priority, then age); then what is paused, then what has ended, the newest first. */
+/** Active jobs first, in scheduling order (priority, then age). Then paused jobs, then ended ones, each newest first. */
 export function listed(jobs: readonly JobSummary[]): JobSummary[] {
   return jobs.toSorted((a, b) => {
     const rank = rankOf[a.state];
@@ -13,7 +13,7 @@ export function listed(jobs: readonly JobSummary[]): JobSummary[] {
   });
 }
 
-/** Those whose name has all words of `filter`, in any order and case. */
+/** The jobs whose name contains all words of `filter`, in any order and case. */
 export function named(jobs: readonly JobSummary[], filter: string): readonly JobSummary[] {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) return jobs;

@@ -1,4 +1,4 @@
-// How a draft's results are checked, as the form has it and as a job takes it.
+// The form's checking settings, and their conversion to and from job options.
 import * as v from 'valibot';
 import { descriptorOf, type Runtime } from '../../api/runtimes.ts';
 import { closeMax, closeMin } from '../../kernel/lib/rounded.ts';
@@ -24,16 +24,16 @@ export const usualChecking: CheckingDraft = {
   module: 'export default (a, b) =>\n  Math.abs(a - b) < 0.001;\n',
 };
 
-/** Only a program that Lull itself stops can be checked from one state to the next. */
+/** Interval checks need transparent checkpoints, which only programs that Lull suspends itself have. */
 export const offersIntervals = (runtime: Runtime): boolean => descriptorOf(runtime).checkpoints === 'transparent';
 
-/** Intervals may have been chosen while the draft was a compiled program. */
+/** Falls back to 'adaptive' if intervals were chosen under another runtime. */
 export function redundancyOf({ checking: { method }, runtime }: Draft): JobManifest['redundancy'] {
   if (method === 'intervals') return offersIntervals(runtime) ? method : 'adaptive';
   return method === 'adaptive' || method === 'audited' ? method : Number(method);
 }
 
-/** A module may have been chosen before the audit was, which cannot use one. */
+/** An audit cannot use a comparison module, which may have been chosen earlier. */
 export const comparisonOf = ({ method, compare }: CheckingDraft): CheckingDraft['compare'] =>
   method === 'audited' && compare === 'module' ? 'exact' : compare;
 
@@ -53,10 +53,10 @@ export function checkingOptions(draft: Draft): Pick<JobSpec, 'redundancy' | 'wro
 export function comparisonProblem(draft: Draft): string | null {
   const { close, module } = checkingOptions(draft).compare ?? {};
   if (close !== undefined && !(close >= closeMin && close <= closeMax))
-    return `A tolerance is a number from ${closeMin} to ${closeMax}, such as 1e-9.`;
+    return `The tolerance must be a number from ${closeMin} to ${closeMax}, such as 1e-9.`;
   if (module === undefined) return null;
   return module.length > comparatorCharsMax
-    ? `A comparison has at most ${comparatorCharsMax} characters.`
+    ? `The comparison function must have at most ${comparatorCharsMax} characters.`
     : moduleProblem(module, '(a, b) => true');
 }
 

@@ -1,4 +1,4 @@
-// Whether others check the results, and what that costs with the people who are here now.
+// The form field for checking results, with the estimated cost for the donors who are online.
 import { useEffect, useState } from 'react';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { membersMet } from '../snapshots.ts';
@@ -8,7 +8,7 @@ import { codeOf, type Draft } from './draft.ts';
 import { checkInput, isBlank } from './input-draft.ts';
 import type { Tried } from './trials.ts';
 
-/** The last trial: of which draft, and how many items that had. */
+/** The latest trial, with its draft and that draft's item count. */
 export interface Trial {
   readonly draft: Draft;
   readonly tried: Tried;
@@ -40,7 +40,7 @@ export function CheckingField({ trial, ...props }: Props & { readonly trial: Tri
         {draft.checked ? (
           <Price draft={draft} trial={current} items={items} />
         ) : (
-          'Each item is computed once, and whoever does it is believed.'
+          'Each item is computed once, and its result is not verified.'
         )}
         {recommendsAudit(items) && !isAudited
           ? ' For thousands of items an audit is recommended: it costs little, and holds however many donors lie.'
@@ -55,7 +55,7 @@ function Price({ draft, trial, items }: { draft: Draft; trial: Trial | undefined
   const { lull, trials } = useDeps();
   const [trusted, setTrusted] = useState<readonly string[]>([]);
   useEffect(() => {
-    // If the kernel does not start, the page says so elsewhere.
+    // A kernel that fails to start is reported elsewhere on the page.
     lull.ready.then(() => trials.trusted()).then(setTrusted, () => undefined);
   }, [lull, trials]);
   const members = useSnapshot(membersMet) ?? [];
@@ -87,7 +87,7 @@ function Choices({ draft, problem, onChange }: Props) {
   return (
     <div className="checking-choices">
       <div className="field">
-        <label htmlFor="job-checking-method">Checked by</label>
+        <label htmlFor="job-checking-method">Method</label>
         <select {...bound('method')} value={redundancy}>
           <option value="adaptive">pairs, then spot checks</option>
           <option value="audited">an audit on my machine</option>
@@ -134,13 +134,13 @@ function Choices({ draft, problem, onChange }: Props) {
 }
 
 const hints: Readonly<Record<CheckingDraft['compare'], string>> = {
-  exact: 'Browsers differ in the last digit of functions like Math.sin. If your code uses them, choose another way.',
+  exact: 'Browsers differ in the last digit of functions like Math.sin. If your code uses them, choose another comparison.',
   sameEngine: 'Only browsers that compute the same last digits as this one take part.',
   close: 'A relative tolerance, for every number in a result.',
   module: 'A JavaScript module that gets two results of one item, and returns true or false.',
 };
 
-/** As far as the form knows; 0 where it does not. */
+/** 0 if the form cannot know the count. */
 function itemsOf(draft: Draft): number {
   if (isBlank(draft)) return 0;
   const inputs = checkInput(draft);

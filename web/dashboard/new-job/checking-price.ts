@@ -1,11 +1,11 @@
-// What it costs to have results checked, and how much may still be wrong: estimated before a job is submitted.
+// Estimates the cost of checking and the remaining error rate, before a job is submitted.
 import { agreedMin, agreedWithOneMax, checkedShare, intervalMs, intervalsMax, partTargetMs } from '../../kernel/limits.ts';
 
 export interface Forecast {
-  /** Who donates now, each person once, and how many of them have a good record with the submitter. */
+  /** Current donors, counted by identity. `known` of them have a good record with the submitter. */
   readonly people: number;
   readonly known: number;
-  /** 0 where the form does not know. */
+  /** 0 if unknown. */
   readonly items: number;
   /** Undefined before a trial. */
   readonly itemMs: number | undefined;
@@ -14,12 +14,12 @@ export interface Forecast {
 export interface CheckingPrice {
   /** How often an item is computed, on average. */
   readonly computations: number;
-  /** The share of results that would be wrong if one donor in five lied, each on their own and as cleverly as possible. */
+  /** The share of wrong results if one donor in five cheated, independently and optimally. */
   readonly wrong: number;
 }
 
 const liarShare = 0.2;
-/** Whoever lies in w parts gets away with a chance of (1 - s)^w, s being the share that honest donors check. This is the maximum of w (1 - s)^w. */
+/** A donor who lies in w parts escapes with probability (1 - s)^w, where s is the share that honest donors check. This is the maximum of w (1 - s)^w. */
 const liesMax = 1 / (Math.E * checkedShare * (1 - liarShare));
 
 export function adaptivePrice({ people, known, items, itemMs = partTargetMs }: Forecast): CheckingPrice {
@@ -30,7 +30,7 @@ export function adaptivePrice({ people, known, items, itemMs = partTargetMs }: F
   const newcomersShare = (parts * newcomers) / people;
   // Two newcomers who agree both add to their records.
   const inPairs = canEarnRecord ? Math.min(newcomersShare, (newcomers * agreedMin) / (1 + newcomers / people)) : newcomersShare;
-  // Everybody's last part has a closing check.
+  // Each donor's last part gets a closing check.
   const alone = Math.max(0, parts - inPairs - people);
   return {
     computations: 2 - ((1 - checkedShare) * alone) / parts,
@@ -38,7 +38,7 @@ export function adaptivePrice({ people, known, items, itemMs = partTargetMs }: F
   };
 }
 
-/** How many intervals an item has at most, and the price of repeating one of them and the rest after the last checkpoint. */
+/** An item's maximum number of intervals, and the cost of repeating one of them plus the work after the last checkpoint. */
 export function intervalsPrice(itemMs: number): { readonly intervals: number; readonly computations: number } {
   const intervals = Math.max(1, Math.min(intervalsMax, Math.floor(itemMs / intervalMs)));
   return { intervals, computations: Math.min(2, 1 + 1 / intervals + intervalMs / 2 / itemMs) };

@@ -1,3 +1,4 @@
+// Describes the cost and the guarantee of each checking method.
 import { auditSampleSize } from '../../kernel/lib/audit-sample.ts';
 import { wrongMaxDefault } from '../../kernel/limits.ts';
 import { quorumOf, type JobManifest } from '../../kernel/protocol/job-manifest.ts';
@@ -5,18 +6,17 @@ import { count, duration } from '../view/format.ts';
 import { adaptivePrice, intervalsPrice, type Forecast } from './checking-price.ts';
 
 const exampleItemMs = 120_000;
-const league = 'Donors who work together can get wrong results through.';
+const league = 'Colluding donors can get wrong results accepted.';
 
-/** The price and the bound, in sentences. */
 export function checkingWords(redundancy: JobManifest['redundancy'], forecast: Forecast, wrongMax = wrongMaxDefault): string {
   if (redundancy === 'audited') return auditWords(forecast, wrongMax);
   const { people } = forecast;
   const needed = quorumOf({ redundancy });
   if (people < needed)
-    return `This takes at least ${needed} donors, and ${people === 0 ? 'none is' : people === 1 ? 'only one is' : `only ${people} are`} here now. The job waits for them.`;
+    return `This method needs at least ${needed} donors, and ${people === 0 ? 'none is' : people === 1 ? 'only one is' : `only ${people} are`} online. The job waits for them.`;
   if (redundancy === 'intervals') return intervalsWords(forecast);
   if (redundancy === 'adaptive') return `${recordWords(forecast)} ${adaptiveWords(forecast)} ${league}`;
-  return `Each item is computed ${times(needed)}. A wrong result takes ${needed} donors who work together.`;
+  return `Each item is computed ${times(needed)}. A wrong result takes ${needed} colluding donors.`;
 }
 
 /** From this many items on, an audit is cheaper than pairs of donors. */
@@ -50,7 +50,7 @@ const recordWords = ({ people, known }: Forecast): string =>
     : `${known} of the ${people} donors here ${known === 1 ? 'has' : 'have'} a good record with you.`;
 
 function adaptiveWords(forecast: Forecast): string {
-  if (forecast.items === 0) return 'Each item is computed 1.1 to 2 times; a trial tells more.';
+  if (forecast.items === 0) return 'Each item is computed 1.1 to 2 times; run a trial for a better estimate.';
   const { computations, wrong } = adaptivePrice(forecast);
   if (wrong === 0) return 'Each item is computed twice.';
   const each = forecast.itemMs === undefined ? 'If items take a second or more, each' : 'Each item';
@@ -63,6 +63,6 @@ function intervalsWords({ itemMs = exampleItemMs }: Forecast): string {
   if (intervals <= 2) return 'These items are too short for intervals to save much: each is computed about twice.';
   return (
     `An item of ${duration(itemMs)} is computed about ${times(computations, 2)}: another donor repeats its end and one of its ${intervals} intervals. ` +
-    `That finds a machine that keeps making errors. A single fault, or a careful lie, is found only 1 time in ${intervals}.`
+    `This detects a machine that keeps making errors. A single fault, or a careful lie, is found only 1 time in ${intervals}.`
   );
 }

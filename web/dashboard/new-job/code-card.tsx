@@ -13,7 +13,7 @@ import { SharedFilesField } from './shared-files-field.tsx';
 import type { GivenFile } from './take-files.ts';
 import { WhatRuns } from './what-runs.tsx';
 
-/** What runs, and the files it needs. It takes whatever is dropped on it. */
+/** The card with the job's name, runtime, code and files. Accepts dropped files. */
 export function CodeCard({
   draft,
   wrong,
@@ -25,7 +25,7 @@ export function CodeCard({
   wrong: (field: Field) => string | undefined;
   onChange: (part: Partial<Draft>) => void;
   onFiles: (files: Promise<readonly GivenFile[]>) => void;
-  /** More code, further down. */
+  /** Further code fields, shown at the bottom. */
   children: ReactNode;
 }) {
   const [over, setOver] = useState(false);
@@ -61,7 +61,7 @@ export function CodeCard({
             maxLength={220}
             autoComplete="off"
             aria-invalid={wrong('Name') !== undefined}
-            placeholder="as others see it"
+            placeholder="visible to donors"
             aria-describedby={wrong('Name') === undefined ? undefined : 'job-name-hint'}
             onChange={(event) => onChange({ name: event.target.value })}
           />

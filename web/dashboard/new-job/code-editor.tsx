@@ -1,4 +1,4 @@
-// CodeMirror in a shadow root: there it adopts its style sheets, which the site's policy allows, instead of writing <style> elements.
+// CodeMirror in a shadow root, where it uses adopted style sheets. The site's CSP allows those, but not <style> elements.
 import { closeBrackets, closeBracketsKeymap, completionKeymap } from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands';
 import { bracketMatching, HighlightStyle, indentOnInput, indentUnit, syntaxHighlighting } from '@codemirror/language';
@@ -57,10 +57,7 @@ const colours = HighlightStyle.define([
   { tag: [tags.function(tags.definition(tags.variableName)), tags.definition(tags.function(tags.variableName))], fontWeight: '600' },
 ]);
 
-/**
- * Typing over a selection. Left to itself Chromium carries the style of what was there along as an inline style, which the site's policy refuses
- * with an error. Brackets and quotes are left to what puts them around a selection.
- */
+/** Handles typing over a selection. Chromium would copy the old text's style as an inline style, which violates the CSP. Brackets and quotes are left to `closeBrackets`, which wraps the selection. */
 const typeOver = EditorView.domEventHandlers({
   beforeinput(event, view) {
     const { data, inputType } = event;
@@ -74,7 +71,6 @@ const typeOver = EditorView.domEventHandlers({
 
 const languages = {
   js: javascriptLanguage('(item, task) => result'),
-  /** The last step over all results. */
   reduce: javascriptLanguage('(values, task) => value'),
   python: pythonLanguage('run'),
   pythonReduce: pythonLanguage('reduce'),
@@ -93,7 +89,7 @@ export interface CodeEditorProps {
   readonly onChange: (value: string) => void;
 }
 
-/** Tab indents; after Escape it moves on, so that nobody is caught in it. */
+/** Tab indents. After Escape it moves the focus, so the editor is no keyboard trap. */
 export function CodeEditor({ label, value, lines, wrong, hint, language, onChange }: CodeEditorProps) {
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView | null>(null);
@@ -126,7 +122,7 @@ export function CodeEditor({ label, value, lines, wrong, hint, language, onChang
           EditorView.contentAttributes.of({
             'aria-label': label,
             'aria-description': hint,
-            // It has the focus anyway; this says so to who looks for what can be scrolled with keys.
+            // Already focusable; this tells accessibility checkers that the region can be scrolled by keyboard.
             tabindex: '0',
             spellcheck: 'false',
             autocapitalize: 'off',
@@ -143,7 +139,7 @@ export function CodeEditor({ label, value, lines, wrong, hint, language, onChang
       view.current = null;
       editor.destroy();
     };
-    // oxlint-disable-next-line react/exhaustive-deps -- the editor holds its text itself; what comes from outside is put in below
+    // oxlint-disable-next-line react/exhaustive-deps -- the editor owns its text; the next effect applies outside changes
   }, [label, hint, language]);
   useEffect(() => {
     const editor = view.current;

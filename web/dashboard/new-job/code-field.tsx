@@ -1,8 +1,7 @@
 import { lazy, Suspense, useId } from 'react';
 import type { CodeEditorProps, CodeLanguage } from './code-editor.tsx';
 
-// The editor is larger than all the rest of the page: it is fetched when it is needed, and a text area stands in until it is there.
-// Where it cannot be had, as with the server away, the text area is what one writes in.
+// The editor is larger than the rest of the page, so it is loaded lazily. A textarea stands in while it loads, and replaces it if loading fails.
 const CodeEditor = lazy(() =>
   import('./code-editor.tsx').then(
     (module) => ({ default: module.CodeEditor }),
@@ -23,7 +22,7 @@ const PlainCode = ({ label, value, lines, wrong, onChange }: CodeEditorProps) =>
   />
 );
 
-/** A field for code: an editor that knows `task` and says what cannot work while one writes. */
+/** A code editor with completion for `task` and live diagnostics. */
 export function CodeField({
   label,
   value,

@@ -14,8 +14,8 @@ const draft: Draft = {
   text: { ...emptyDraft.text, json: '["ä", 2]' },
 };
 
-describe('a job as a file or a link', () => {
-  it('comes back as it was', async () => {
+describe('draft serialisation', () => {
+  it('round-trips a draft', async () => {
     expect(draftFromText(draftToText(draft))).toEqual(draft);
     expect(await draftFromFragment(await draftToFragment(draft))).toEqual(draft);
     const chunks: Draft = {
@@ -31,14 +31,14 @@ describe('a job as a file or a link', () => {
     expect(draftFromText(draftToText(limited))).toEqual(limited);
   });
 
-  it('goes without the bytes of a file, which only its person has', () => {
+  it('omits the contents of local files', () => {
     const file = new File(['secret'], 'mine.txt');
     const text = draftToText({ ...draft, kind: 'file', file });
     expect(text).not.toContain('secret');
     expect(draftFromText(text)).toMatchObject({ kind: 'file', file: null });
   });
 
-  it('keeps what runs, and the names of its files: an object is found again, a file is chosen again', () => {
+  it('saves the runtime and file names; objects stay linked, local files must be chosen again', () => {
     const files: Draft['files'] = [
       { role: 'data', path: 'a.csv', bytes: 3, from: objectId('ab'.repeat(32)) },
       { role: 'package', path: 'b-1.whl', bytes: 6, from: new File(['secret'], 'b-1.whl') },
@@ -54,21 +54,21 @@ describe('a job as a file or a link', () => {
       ok: false,
       problems: [{ field: 'Files', sentence: expect.stringMatching(/^Choose b-1\.whl again/) }],
     });
-    // What this browser keeps for itself loses nothing that was written.
+    // The browser's own copy preserves everything that was typed.
     expect(draftFromText(draftToText(python, true))).toMatchObject({ code: python.code, files: [{}, {}, { path: 'tree', from: null }] });
   });
 
-  it('is written in letters that need no escape in an address', async () => {
+  it('encodes a link in URL-safe characters', async () => {
     expect(await draftToFragment(draft)).toMatch(/^[\w-]+$/);
   });
 
   it.each([
-    ['{', 'not JSON'],
-    ['[]', 'no job of Lull'],
-    ['{"lull":"job","v":2}', 'no job of Lull'],
-  ])('that is %s is refused', (text, sentence) => expect(() => draftFromText(text)).toThrow(sentence));
+    ['{', 'not valid JSON'],
+    ['[]', 'not a saved Lull job'],
+    ['{"lull":"job","v":2}', 'not a saved Lull job'],
+  ])('rejects %s', (text, sentence) => expect(() => draftFromText(text)).toThrow(sentence));
 
-  it('that was cut in a link is refused, and so is one that unfolds without end', async () => {
+  it('rejects a truncated link and a decompression bomb', async () => {
     const whole = await draftToFragment(draft);
     await expect(draftFromFragment(whole.slice(0, 20))).rejects.toThrow('cannot be read');
     const bomb = await draftToFragment({ ...draft, code: { ...draft.code, js: ' '.repeat(25_000_000) } });

@@ -1,4 +1,4 @@
-// A job before it is submitted, as a file to keep or a link to send: everything but a file's own bytes.
+// Saves a draft as a JSON file or a link, and reads it back. The contents of local files are not included.
 import * as v from 'valibot';
 import { defaultRuntime, runtimes } from '../../kernel/lib/runtimes.ts';
 import { sharedFileSchema } from '../../kernel/protocol/job-manifest.ts';
@@ -9,7 +9,7 @@ import { checkingSchema, usualChecking } from './checking-draft.ts';
 
 const text = (max: number) => v.pipe(v.string(), v.maxLength(max));
 const code = text(4_000_000);
-/** Without `object` it has to be chosen again. */
+/** A file without `object` must be chosen again. */
 const { role, path, bytes, object } = sharedFileSchema.entries;
 const fileSchema = v.strictObject({ role, path, bytes, object: v.optional(object) });
 const draftSchema = v.strictObject({
@@ -20,7 +20,7 @@ const draftSchema = v.strictObject({
   purposeLink: v.optional(text(1_000), ''),
   runtime: v.optional(v.picklist(runtimes), defaultRuntime),
   code,
-  /** What was written for other runtimes, in what this browser keeps for itself. */
+  /** The code for the other runtimes. Only present in this browser's own storage. */
   otherCode: v.optional(v.strictObject(byRuntime((runtime) => v.optional(code, emptyDraft.code[runtime]))), {}),
   files: v.optional(v.array(fileSchema), []),
   reduce: v.optional(text(4_000_000), ''),
@@ -38,10 +38,10 @@ const draftSchema = v.strictObject({
   input: savedInputSchema,
 });
 
-/** Longer links are cut by some of what carries them. */
+/** Some apps truncate longer links. */
 export const linkCharactersMax = 30_000;
 
-/** JSON that a person can read and change. `whole`: with what was written for other runtimes. */
+/** Readable, editable JSON. `whole` includes the code and files of the other runtimes. */
 export function draftToText(draft: Draft, whole = false): string {
   const { name, purpose, purposeLink, runtime, reduce, args, open, checked, totalMinutes, itemMinutes, memoryMiB, priority, keepDays } =
     draft;
@@ -75,23 +75,26 @@ export function draftToText(draft: Draft, whole = false): string {
   return `${JSON.stringify(said, null, 2)}\n`;
 }
 
-/** @throws Error with a sentence: it may come from anywhere */
+/**
+ * The text is untrusted.
+ * @throws Error with a user-facing message
+ */
 export function draftFromText(text: string): Draft {
   let said: unknown;
   try {
     said = JSON.parse(text);
   } catch {
-    throw new Error('That is no job: it is not JSON.');
+    throw new Error('The saved job is not valid JSON.');
   }
   const parsed = v.safeParse(draftSchema, said);
-  if (!parsed.success) throw new Error('That is JSON, but no job of Lull.');
+  if (!parsed.success) throw new Error('The JSON is not a saved Lull job.');
   const { lull: _, v: __, input, otherCode, ...rest } = parsed.output;
   const code = { ...otherCode, [rest.runtime]: rest.code };
   const files = rest.files.map(({ object: from, ...file }): DraftFile => ({ ...file, from: from ?? null }));
   return { ...emptyDraft, ...rest, code, files, ...inputFromSaved(input) };
 }
 
-/** What follows `#job=`: compressed, in letters that an address may have. */
+/** The text after `#job=`: deflated, then base64url. */
 export async function draftToFragment(draft: Draft): Promise<string> {
   const bytes = await through(new CompressionStream('deflate-raw'), new TextEncoder().encode(draftToText(draft)));
   let binary = '';
@@ -99,10 +102,10 @@ export async function draftToFragment(draft: Draft): Promise<string> {
   return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-/** A few bytes may unfold to very many: a link is refused past this. */
+/** Guards against decompression bombs. */
 const unfoldedBytesMax = 24_000_000;
 
-/** @throws Error with a sentence */
+/** @throws Error with a user-facing message */
 export async function draftFromFragment(fragment: string): Promise<Draft> {
   let unfolded: Uint8Array;
   try {
@@ -123,7 +126,7 @@ async function through(stream: CompressionStream | DecompressionStream, bytes: U
     const { done, value } = await reader.read();
     if (done) break;
     size += value.length;
-    if (size > unfoldedBytesMax) throw new Error('too large');
+    if (size > unfoldedBytesMax) throw new Error('The decompressed draft is too large.');
     parts.push(value);
   }
   const whole = new Uint8Array(size);

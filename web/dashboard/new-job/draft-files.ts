@@ -1,21 +1,21 @@
-// Files that go along with the code: programs, Python packages, and what every item reads.
+// The files attached to a draft: programs, Python packages and shared files.
 import { takesOption, type Runtime } from '../../api/runtimes.ts';
 import { isSharedPath } from '../../kernel/lib/shared-path.ts';
 import { programProblem } from '../../kernel/lib/wasm-program.ts';
 import type { SharedFile } from '../../kernel/protocol/job-manifest.ts';
 
 export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
-  /** A file of this machine, or the id of an object that is stored already; null where it has to be chosen again. */
+  /** A local file, the id of a stored object, or null if the file must be chosen again. */
   readonly from: File | string | null;
-  /** Why no donor can run it: the end of a sentence that begins with its name. */
+  /** Why the program cannot run, as the rest of a sentence that starts with its name. */
   readonly problem?: string;
 }
 
-/** A program and a package mean something to their own runtime only. */
+/** Programs and packages only apply to their own runtime. */
 export const isUsed = ({ role }: DraftFile, runtime: Runtime): boolean =>
   role === 'data' || (role === 'program' && takesOption(runtime, 'programs')) || (role === 'package' && takesOption(runtime, 'packages'));
 
-/** Where code finds it, from what it was called here: with its folders, where a folder was chosen. */
+/** Converts a local name, with any folders, to the path at which the code finds the file. */
 export function pathOf(name: string): string {
   const path = name
     .replaceAll('\\', '/')
@@ -26,14 +26,14 @@ export function pathOf(name: string): string {
   return isSharedPath(path) ? path : `file-${path.replaceAll(/[^\w.-]/g, '').slice(-60)}`;
 }
 
-/** A program is called by its name in the command line. */
+/** The name by which the command line calls a program. */
 export const programName = (fileName: string): string =>
   fileName
     .replace(/^.*[\\/]/, '')
     .replace(/\.wasm$/i, '')
     .replaceAll(/[^\w.+-]+/g, '-');
 
-/** @throws Error with a sentence where a program cannot be read */
+/** @throws Error with a user-facing message if a program cannot be read */
 export async function chosenFile(role: DraftFile['role'], name: string, file: File): Promise<DraftFile> {
   const chosen = { role, bytes: file.size, from: file };
   if (role === 'data') return { ...chosen, path: pathOf(name) };
@@ -42,7 +42,7 @@ export async function chosenFile(role: DraftFile['role'], name: string, file: Fi
   return { ...chosen, path: programName(name), ...(problem !== undefined && { problem }) };
 }
 
-/** @throws Error with a sentence */
+/** @throws Error with a user-facing message */
 export async function bytesOf(file: File): Promise<Uint8Array<ArrayBuffer>> {
   try {
     return new Uint8Array(await file.arrayBuffer());
@@ -51,16 +51,16 @@ export async function bytesOf(file: File): Promise<Uint8Array<ArrayBuffer>> {
   }
 }
 
-/** What is added takes the place of what had its name. */
+/** An added file replaces one with the same role and path. */
 export const withFiles = (files: readonly DraftFile[], added: readonly DraftFile[]): DraftFile[] => {
   const key = ({ role, path }: DraftFile) => `${role} ${path}`;
   return [...new Map([...files, ...added].map((file) => [key(file), file])).values()];
 };
 
-/** null where all of them can be sent. */
+/** null if all files can be uploaded. */
 export function filesProblem(files: readonly DraftFile[]): string | null {
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
-  if (missing.length > 0) return `Choose ${missing.join(', ')} again: a saved job holds the names of files, not what is in them.`;
+  if (missing.length > 0) return `Choose ${missing.join(', ')} again: a saved job holds the names of files, not their contents.`;
   const bad = files.find(({ problem }) => problem !== undefined);
   return bad === undefined ? null : `${bad.path} ${bad.problem}`;
 }

@@ -6,7 +6,7 @@ import { draftStore } from './draft-store.ts';
 const range = (text: string) => ({ kind: 'range' as const, text: { ...emptyDraft.text, range: text } });
 const sample: Draft = { ...emptyDraft, name: 'Sample', code: { ...emptyDraft.code, js: 'export default (n) => n;' }, ...range('0..9') };
 
-/** Content that is on its way until the test says so. */
+/** A prefill that stays pending until the test resolves it. */
 function onItsWay(draft: Draft) {
   const arrival = deferred<{ draft: Draft; from: string }>();
   const filled = draftStore.fill(() => arrival.promise);
@@ -22,17 +22,17 @@ function onItsWay(draft: Draft) {
   };
 }
 
-describe('what is filled into the form late', () => {
+describe('a slow prefill', () => {
   beforeEach(() => {
     draftStore.submitted(draftStore.current().draft);
   });
 
-  it('is there whole where nothing was done meanwhile', async () => {
+  it('fills the entire form if nothing was edited', async () => {
     await onItsWay(sample).arrives();
     expect(draftStore.current()).toMatchObject({ draft: sample, before: emptyDraft, from: 'Filled in.' });
   });
 
-  it('leaves what was changed meanwhile, and the input as one', async () => {
+  it('preserves edits made in the meantime, treating the input fields as a unit', async () => {
     const late = onItsWay(sample);
     const file = new File(['a\nb'], 'own.txt');
     draftStore.change({ name: 'My own' });
@@ -40,12 +40,12 @@ describe('what is filled into the form late', () => {
     await late.arrives();
     const { draft, from } = draftStore.current();
     expect(draft).toEqual({ ...emptyDraft, name: 'My own', code: sample.code, kind: 'file', file });
-    expect(from).toBe('Filled in. What you changed meanwhile has stayed.');
+    expect(from).toBe('Filled in. Your edits in the meantime were kept.');
     draftStore.undo();
     expect(draftStore.current().draft).toMatchObject({ name: 'My own', code: emptyDraft.code, file });
   });
 
-  it('does not replace what was chosen later, nor complain', async () => {
+  it('neither overwrites a later prefill nor reports an error', async () => {
     const [first, second, third] = [onItsWay(sample), onItsWay(sample), onItsWay({ ...sample, name: 'Chosen last' })];
     await third.arrives();
     expect(await first.arrives()).toBeNull();
@@ -56,9 +56,9 @@ describe('what is filled into the form late', () => {
 
   it.each([
     ['an undo', () => draftStore.undo()],
-    ['a draft of another tab', () => draftStore.bringBackLeft()],
-    ['submitting, or leaving the page', () => draftStore.forgetWish()],
-  ])('does not come after %s', async (_, choose) => {
+    ['a draft of another tab', () => draftStore.restoreUnsubmitted()],
+    ['submitting, or leaving the page', () => draftStore.cancelFill()],
+  ])('is cancelled by %s', async (_, choose) => {
     draftStore.change({ name: 'Mine' });
     const late = onItsWay(sample);
     choose();

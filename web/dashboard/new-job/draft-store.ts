@@ -1,4 +1,4 @@
-// The form's content outlives the page it is on, so that looking something up elsewhere, or the back button, loses nothing.
+// Holds the form's draft outside the page and in browser storage, so that navigating away loses nothing.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import { profileTexts, tabTexts } from '../../adapters/site-data.ts';
@@ -9,21 +9,21 @@ import { emptyInput, isUntouched } from './input-draft.ts';
 
 export interface Held {
   readonly draft: Draft;
-  /** What was there before something else was filled in, to go back to. */
+  /** The draft before the last prefill, for undo. */
   readonly before: Draft | null;
-  /** Where the content came from, in words; '' where it was written here. */
+  /** A message on where the content came from; '' if it was typed here. */
   readonly from: string;
-  /** What was written in another tab, and never submitted. */
+  /** An unsubmitted draft from another tab. */
   readonly left: Draft | null;
 }
 
 const key = 'lull-draft';
-/** What this browser wrote last and has not submitted: a tab that is closed takes its own storage along. */
+/** The profile's latest unsubmitted draft, because a closed tab's session storage is lost. */
 const leftKey = 'lull-draft-left';
-/** More than this is not worth a slow page. */
+/** Larger drafts are not saved, as that would slow the page. */
 const keptCharactersMax = 1_000_000;
 
-/** null where there is none, or an older page left something else. */
+/** null if nothing is stored, or an older version stored something incompatible. */
 function read(from: Storage | undefined, name: string): Draft | null {
   try {
     const text = from?.getItem(name) ?? null;
@@ -41,7 +41,7 @@ function begin(): Held {
 
 const store = createStore<Held>(begin);
 let saving: ReturnType<typeof setTimeout> | undefined;
-/** The newest wish to fill the form in: what was wished for before it comes too late. */
+/** Identifies the latest `fill`. Earlier ones are discarded when they finish. */
 let wish: object | undefined;
 store.subscribe(({ draft }) => {
   clearTimeout(saving);
@@ -52,7 +52,7 @@ store.subscribe(({ draft }) => {
       tabTexts()?.setItem(key, text);
       if (!isPristine(draft)) profileTexts()?.setItem(leftKey, text);
     } catch {
-      // It is kept for as long as the page lives.
+      // Without storage, the draft lasts until the page closes.
     }
   }, 400);
 });
@@ -61,8 +61,8 @@ export const draftStore = {
   current: (): Held => store.getState(),
   change: (part: Partial<Draft>) => store.setState((held) => ({ draft: { ...held.draft, ...part } })),
   /**
-   * Fills in what `load` comes with, but for what was changed meanwhile; `undo` brings back what was there. Answers with null where something
-   * else was chosen since. @throws what `load` throws, unless something else was chosen since
+   * Fills the form from `load`, preserving edits made in the meantime; `undo` restores the previous draft. Resolves to null if superseded or cancelled.
+   * @throws what `load` throws, unless superseded or cancelled
    */
   async fill<T extends { readonly draft: Draft; readonly from: string }>(load: () => Promise<T>): Promise<T | null> {
     const own = (wish = {});
@@ -73,7 +73,7 @@ export const draftStore = {
       store.setState(({ draft: now }) => ({
         draft: withChanges(filled.draft, asked, now),
         before: now,
-        from: now === asked ? filled.from : `${filled.from} What you changed meanwhile has stayed.`,
+        from: now === asked ? filled.from : `${filled.from} Your edits in the meantime were kept.`,
       }));
       return filled;
     } catch (error) {
@@ -81,36 +81,36 @@ export const draftStore = {
       throw error;
     }
   },
-  /** What is still to be filled in is not wanted any more. */
-  forgetWish: () => {
+  /** Cancels a pending `fill`. */
+  cancelFill: () => {
     wish = undefined;
   },
   undo: () => {
-    draftStore.forgetWish();
+    draftStore.cancelFill();
     store.setState(({ draft, before }) => ({ draft: before ?? draft, before: null, from: '' }));
   },
-  /** It was submitted: the form is empty again, but for what was written since. Says whether it is. */
+  /** Clears the form after a submission, unless it was edited since. Returns whether it was cleared. */
   submitted: (draft: Draft): boolean => {
     if (store.getState().draft !== draft) return false;
-    // Who writes Python writes it again.
+    // The next job probably uses the same runtime.
     store.setState({ draft: { ...emptyDraft, runtime: draft.runtime }, before: null, from: '' });
-    draftStore.forgetLeft();
+    draftStore.discardUnsubmitted();
     return true;
   },
-  bringBackLeft: () => {
-    draftStore.forgetWish();
-    store.setState(({ draft, left }) => ({ draft: left ?? draft, before: draft, from: 'Brought back from another tab.', left: null }));
+  restoreUnsubmitted: () => {
+    draftStore.cancelFill();
+    store.setState(({ draft, left }) => ({ draft: left ?? draft, before: draft, from: 'Restored from another tab.', left: null }));
   },
-  forgetLeft: () => {
+  discardUnsubmitted: () => {
     store.setState({ left: null });
     profileTexts()?.removeItem(leftKey);
   },
 };
 
-/** What is one choice: a file that was chosen is not to be read as the numbers of a sample, nor Python as JavaScript. */
+/** Fields that are preserved together, so that a chosen file is not read with a sample's input type, nor Python as JavaScript. */
 const choices: readonly (readonly (keyof Draft)[])[] = [Object.keys(emptyInput) as (keyof Draft)[], ['runtime', 'code', 'files']];
 
-/** `draft`, but for what differs between `before` and `now`. */
+/** `draft`, with the edits from `before` to `now` applied. */
 function withChanges(draft: Draft, before: Draft, now: Draft): Draft {
   const isChanged = (key: keyof Draft) => now[key] !== before[key];
   const keys = Object.keys(draft) as readonly (keyof Draft)[];

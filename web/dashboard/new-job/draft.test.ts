@@ -15,8 +15,8 @@ const said = (changes: Partial<Draft>) => {
 const js = (code: string) => ({ ...emptyDraft.code, js: code });
 const text = (kind: TextKind, value: string): Partial<Draft> => ({ kind, text: { ...emptyDraft.text, [kind]: value } });
 
-describe('a new job', () => {
-  it('is taken when it has a name, code and input', () => {
+describe('draft validation', () => {
+  it('accepts a draft with a name, code and input', () => {
     expect(checkDraft(draft({}))).toEqual({ ok: true, options: { limits: {} }, inputs: { items: ['a', 'b'] }, args: null, keepMs: null });
     expect(checkDraft(draft({ args: '{"n":1}', ...text('range', '5..8') }))).toEqual({
       ok: true,
@@ -27,12 +27,12 @@ describe('a new job', () => {
     });
   });
 
-  it('needs no name to be tried, for nobody sees it', () => {
+  it('needs no name for a trial', () => {
     const nameless = draft({ name: '' });
     expect([checkDraft(nameless).ok, checkDraft(forTrial(nameless)).ok]).toEqual([false, true]);
   });
 
-  it('may take so many minutes of processors, or as many as it needs', () => {
+  it('parses the optional time limit', () => {
     const limited = (totalMinutes: string) => checkDraft(draft({ totalMinutes }));
     expect(limited(' ')).toMatchObject({ ok: true, options: { limits: {} } });
     expect(limited('1.5')).toMatchObject({ ok: true, options: { limits: { totalMs: 90_000 } } });
@@ -40,7 +40,7 @@ describe('a new job', () => {
       expect(limited(wrong)).toMatchObject({ ok: false, problems: [{ field: 'Time limit' }] });
   });
 
-  it('has the time for an item, the memory, the priority and the days that are written, and the usual ones where nothing is', () => {
+  it('parses the item timeout, memory, priority and retention, and defaults blank ones', () => {
     expect(checkDraft(draft({ itemMinutes: '1440', memoryMiB: ' 16384 ', priority: '-100' }))).toMatchObject({
       ok: true,
       options: { limits: { itemMs: 86_400_000, memoryMiB: 16_384 }, priority: -100 },
@@ -48,29 +48,29 @@ describe('a new job', () => {
     expect(checkDraft(draft({ priority: '0' }))).toMatchObject({ ok: true, options: { limits: {} }, keepMs: null });
     expect(checkDraft(draft({ keepDays: '90' }))).toMatchObject({ ok: true, keepMs: 90 * 86_400_000 });
     for (const [wrong, field] of [
-      [{ itemMinutes: '1441' }, 'Time for one item'],
-      [{ itemMinutes: '0' }, 'Time for one item'],
+      [{ itemMinutes: '1441' }, 'Item timeout'],
+      [{ itemMinutes: '0' }, 'Item timeout'],
       [{ memoryMiB: '0' }, 'Memory'],
       [{ memoryMiB: '1.5' }, 'Memory'],
       [{ memoryMiB: '16385' }, 'Memory'],
       [{ priority: '101' }, 'Priority'],
       [{ priority: 'high' }, 'Priority'],
-      [{ keepDays: '91' }, 'Kept for'],
-      [{ keepDays: '0' }, 'Kept for'],
-      [{ keepDays: '1.5' }, 'Kept for'],
+      [{ keepDays: '91' }, 'Retention'],
+      [{ keepDays: '0' }, 'Retention'],
+      [{ keepDays: '1.5' }, 'Retention'],
     ] as const)
       expect(checkDraft(draft(wrong))).toMatchObject({ ok: false, problems: [{ field }] });
   });
 
-  it('that is kept open may begin without input, but not with a wrong one', () => {
+  it('lets an open job start with no input, but not with invalid input', () => {
     for (const kind of inputKinds)
       expect(checkDraft(draft({ open: true, kind, text: emptyDraft.text }))).toMatchObject({ ok: true, inputs: { items: [] } });
     expect(said({ open: true, ...text('range', '8..5') })).toEqual([
-      'Input: The range is empty: its second number has to be the larger one.',
+      'Input: The range is empty: its second number must be larger than the first.',
     ]);
   });
 
-  it('says everything that is wrong at once', () => {
+  it('reports all problems together', () => {
     expect(said({ name: ' ', code: js(''), ...text('lines', '') }).map((line) => line.split(':')[0])).toEqual(['Name', 'Code', 'Input']);
   });
 
@@ -79,16 +79,16 @@ describe('a new job', () => {
     ['const run = (x) => x;', /exports no default function/],
     ['// export default nothing\nconst a = 1;', /exports no default function/],
     ["import _ from 'lodash';\nexport default (x) => _.chunk(x);", /imports other modules/],
-  ])('refuses the code %j', (code, sentence) => expect(said({ code: js(code) })[0]).toMatch(sentence));
+  ])('rejects the code %j', (code, sentence) => expect(said({ code: js(code) })[0]).toMatch(sentence));
 
   it.each([
     'export default (x) => x',
     'const f = (x) => x;\nexport { f as default };',
     'export default async function* run() {}',
     'const important = 1; export default () => important',
-  ])('takes the code %j', (code) => expect(said({ code: js(code) })).toEqual([]));
+  ])('accepts the code %j', (code) => expect(said({ code: js(code) })).toEqual([]));
 
-  it('may be Python or a program, and then is checked as that', () => {
+  it('validates Python and programs by their own rules', () => {
     const python = (code: string) => said({ runtime: 'python', code: { ...emptyDraft.code, python: code } });
     expect(python('def run(item, task):\n    return item')).toEqual([]);
     expect(python('from model import run')).toEqual([]);
@@ -112,21 +112,19 @@ describe('a new job', () => {
     [text('lines', ' \n '), /no input yet/],
     [text('json', ''), /paste a JSON list/],
     [text('json', '[1, 2'), /not valid JSON/],
-    [text('json', '{"a":1}'), /no list/],
+    [text('json', '{"a":1}'), /not a list/],
     [text('json', '[]'), /empty/],
     [text('range', 'ten'), /two whole numbers/],
     [text('range', '9..9'), /empty/],
     [text('range', '0..99999999'), /10 million/],
     [{ kind: 'file', file: null }, /Choose a file/],
     [{ kind: 'file', file: new File(['abc'], 'a.bin'), split: 'chunks', chunkKiB: '0' }, /whole number of kB/],
-    [text('object', 'no reference'), /64 digits/],
-    [text('generator', 'return 1;'), /yields its items/],
+    [text('object', 'no reference'), /64-digit id/],
+    [text('generator', 'return 1;'), /must yield its items/],
     [{ kind: 'file', file: new File([], 'a.txt') }, /a\.txt is empty/],
-  ] as [Partial<Draft>, RegExp][])('refuses an input that is not what was said: %j', (changes, sentence) =>
-    expect(said(changes)[0]).toMatch(sentence),
-  );
+  ] as [Partial<Draft>, RegExp][])('rejects an invalid input: %j', (changes, sentence) => expect(said(changes)[0]).toMatch(sentence));
 
-  it('says what it is for, with a link or without', () => {
+  it('accepts a purpose with or without a link', () => {
     const purposeOf = (changes: Partial<Draft>) => {
       const checked = checkDraft(draft(changes));
       return checked.ok ? checked.options.purpose : checked.problems.map(({ field }) => field);
@@ -138,6 +136,6 @@ describe('a new job', () => {
     expect(purposeOf({ purpose: 'Birds', purposeLink: 'ftp://birds.example' })).toEqual(['Link']);
   });
 
-  it('refuses arguments that are no JSON', () =>
+  it('rejects arguments that are not valid JSON', () =>
     expect(said({ args: '{n:1}' })[0]).toMatch(/^Arguments: The arguments are not valid JSON/));
 });

@@ -1,4 +1,4 @@
-// What the New job form holds, and what is wrong with it in words. Code is looked at, never run: that is the sandbox's business.
+// The content of the New job form, and its validation. Code is only inspected here; it never runs outside the sandbox.
 import { takesOption, takesSource } from '../../api/runtimes.ts';
 import { defaultRuntime, runtimes, type Runtime } from '../../kernel/lib/runtimes.ts';
 import type { JobSpec } from '../../sdk/types.ts';
@@ -23,34 +23,34 @@ import { editors, reduceEditorOf, runtimeForms } from './runtime-forms.ts';
 
 export interface Draft extends InputDraft {
   readonly name: string;
-  /** What it is for, and where that can be read up: shown to donors. '' where nothing is said. */
+  /** The description and link shown to donors; '' if omitted. */
   readonly purpose: string;
   readonly purposeLink: string;
   readonly runtime: Runtime;
-  /** Of each runtime its own text (a module, Python, a command line), so that changing it loses nothing. */
+  /** One text per runtime (a module, Python, a command line), so that switching loses nothing. */
   readonly code: Readonly<Record<Runtime, string>>;
-  /** Those of other runtimes stay, too. */
+  /** Includes the files of the other runtimes. */
   readonly files: readonly DraftFile[];
   readonly args: string;
   readonly reduce: string;
-  /** More input may come later: then there need be none yet. */
+  /** Input can be appended later, so it may be empty at first. */
   readonly open: boolean;
   /** Others check the results. */
   readonly checked: boolean;
   readonly checking: CheckingDraft;
-  /** As written: minutes of processors that the whole job may take; '' for as many as it needs. */
+  /** As typed: CPU minutes for the whole job; '' for no limit. */
   readonly totalMinutes: string;
-  /** As written: minutes that one item may take; '' for the usual one. */
+  /** As typed: minutes per item; '' for the default. */
   readonly itemMinutes: string;
-  /** As written: what a memory of WebAssembly may grow to; '' for what every donor allows. */
+  /** As typed: the WebAssembly memory limit; '' for what every donor allows. */
   readonly memoryMiB: string;
-  /** As written, among one's own jobs; '' for 0. */
+  /** As typed: the priority among the submitter's own jobs; '' for 0. */
   readonly priority: string;
-  /** As written: days from its submission; '' for as many as usual. */
+  /** As typed: days from submission; '' for the default. */
   readonly keepDays: string;
   /** '' for different random numbers in every run. */
   readonly seed: string;
-  /** The log of a compiled program ends with the files that it used. */
+  /** Appends the files that a compiled program used to its log. */
   readonly logsFileUse: boolean;
 }
 
@@ -82,7 +82,7 @@ export const emptyDraft: Draft = {
 export const dayMs = 86_400_000;
 
 export type Field = 'Name' | 'Purpose' | 'Link' | 'Code' | 'Files' | 'Input' | 'Arguments' | 'Reduce' | 'Comparison' | OptionField;
-export type OptionField = 'Time limit' | 'Time for one item' | 'Memory' | 'Priority' | 'Kept for' | 'Seed';
+export type OptionField = 'Time limit' | 'Item timeout' | 'Memory' | 'Priority' | 'Retention' | 'Seed';
 export interface Problem {
   readonly field: Field;
   readonly sentence: string;
@@ -94,16 +94,16 @@ export type Checked =
       readonly inputs: ReadyInputs;
       readonly args: unknown;
       readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy' | 'wrongMax' | 'compare' | 'seed'>;
-      /** From the submission on; null for as long as usual. */
+      /** Counted from submission; null for the default. */
       readonly keepMs: number | null;
     }
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
 export const codeOf = ({ code, runtime }: Draft): string => code[runtime];
-/** What goes along with the code. */
+/** The files that the selected runtime uses. */
 export const filesOf = ({ files, runtime }: Draft): DraftFile[] => files.filter((file) => isUsed(file, runtime));
 
-/** To be tried here, where nobody sees its name. */
+/** A trial is local, so it needs no real name. */
 export const forTrial = (draft: Draft): Draft => ({ ...draft, name: 'trial' });
 
 export function checkDraft(draft: Draft): Checked {
@@ -116,7 +116,7 @@ export function checkDraft(draft: Draft): Checked {
     draft.name.trim() === ''
       ? 'Give the job a name: it is how you and the donors recognise it.'
       : draft.name.trim().length > 200
-        ? 'A name has at most 200 characters.'
+        ? 'The name must have at most 200 characters.'
         : null,
   );
   const purpose = purposeOf(draft);
@@ -132,23 +132,24 @@ export function checkDraft(draft: Draft): Checked {
   wrong('Comparison', comparisonProblem(draft));
   const totalMs = msOf(draft.totalMinutes, jobTotalMsMax);
   if (totalMs === undefined)
-    wrong('Time limit', 'A time limit is a number of minutes above 0, such as 90, or nothing where the job may take what it needs.');
+    wrong('Time limit', 'The time limit must be a positive number of minutes, such as 90. Leave it blank for no limit.');
   const itemMs = msOf(draft.itemMinutes, itemMsMax);
   if (itemMs === undefined)
     wrong(
-      'Time for one item',
-      'The time for one item is a number of minutes above 0, such as 10, and a day at most; or nothing for a minute.',
+      'Item timeout',
+      'The item timeout must be a positive number of minutes, such as 10, and at most a day. Leave it blank for one minute.',
     );
   const memoryMiB = wholeOf(draft.memoryMiB, 1, memoryMiBMax);
   if (memoryMiB === undefined)
-    wrong('Memory', `Memory is a whole number of MiB, from 1 to ${memoryMiBMax}, or nothing for what every donor allows.`);
+    wrong('Memory', `Memory must be a whole number of MiB from 1 to ${memoryMiBMax}. Leave it blank for what every donor allows.`);
   const priority = wholeOf(draft.priority, -priorityMax, priorityMax);
-  if (priority === undefined) wrong('Priority', `A priority is a whole number from -${priorityMax} to ${priorityMax}, or nothing for 0.`);
+  if (priority === undefined)
+    wrong('Priority', `The priority must be a whole number from -${priorityMax} to ${priorityMax}. Leave it blank for 0.`);
   const keepDays = wholeOf(draft.keepDays, 1, jobLifeMsMax / dayMs);
   if (keepDays === undefined)
     wrong(
-      'Kept for',
-      `A job is kept for a whole number of days, from 1 to ${jobLifeMsMax / dayMs}, or nothing for ${jobLifeMsDefault / dayMs}.`,
+      'Retention',
+      `Retention must be a whole number of days from 1 to ${jobLifeMsMax / dayMs}. Leave it blank for ${jobLifeMsDefault / dayMs}.`,
     );
   const { seed } = draft;
   if (seed.length > seedCharsMax) wrong('Seed', `The seed must have at most ${seedCharsMax} characters.`);
@@ -177,14 +178,14 @@ export function checkDraft(draft: Draft): Checked {
   };
 }
 
-/** undefined where nothing is said. */
+/** undefined if both fields are blank. */
 function purposeOf(draft: Draft): NonNullable<JobSpec['purpose']> | Problem | undefined {
   const [text, link] = [draft.purpose.trim(), draft.purposeLink.trim()];
   if (text === '' && link === '') return undefined;
-  if (text === '') return { field: 'Purpose', sentence: 'Say in a sentence what the job is for: the link follows it.' };
-  if (text.length > purposeCharsMax) return { field: 'Purpose', sentence: `Say it in at most ${purposeCharsMax} characters.` };
+  if (text === '') return { field: 'Purpose', sentence: 'A link needs a purpose: describe the job in one sentence.' };
+  if (text.length > purposeCharsMax) return { field: 'Purpose', sentence: `The purpose must have at most ${purposeCharsMax} characters.` };
   const purpose = link === '' ? { text } : { text, link: /^[a-z]+:/i.test(link) ? link : `https://${link}` };
-  return isPurpose(purpose) ? purpose : { field: 'Link', sentence: 'A link begins with https:// and has no spaces in it.' };
+  return isPurpose(purpose) ? purpose : { field: 'Link', sentence: 'The link must start with https:// and contain no spaces.' };
 }
 
 function codeProblem(draft: Draft): string | null {
@@ -192,23 +193,23 @@ function codeProblem(draft: Draft): string | null {
   if (takesSource(draft.runtime)) return editors[draft.runtime].code.problem(code);
   const programs = filesOf(draft).filter(({ role }) => role === 'program');
   if (programs.length === 0) return 'There is no program yet: choose a .wasm file, or drop one here.';
-  // Each program was looked at when it was chosen.
+  // Each program was validated when it was chosen.
   const table = draft.kind === 'table' && !isBlank(draft) ? tableOf(draft) : null;
   const columns = table === null || 'sentence' in table ? undefined : table.columns.map(({ name }) => name);
   return filesProblem(programs) ?? commandProblem(code, Object.fromEntries(programs.map(({ path }) => [path, null])), columns) ?? null;
 }
 
-/** null where nothing is written; undefined where it is no time from a millisecond to `msMax`. */
+/** null if blank; undefined unless the time is between 1 ms and `msMax`. */
 export function msOf(minutes: string, msMax: number): number | null | undefined {
   if (minutes.trim() === '') return null;
   const ms = Math.round(Number(minutes) * 60_000);
   return ms >= 1 && ms <= msMax ? ms : undefined;
 }
 
-/** As `msOf` reads it again. */
+/** The inverse of `msOf`. */
 export const minutesOf = (ms: number): string => String(Number((ms / 60_000).toPrecision(12)));
 
-/** null where nothing is written; undefined where it is no such number. */
+/** null if blank; undefined unless it is an integer in range. */
 function wholeOf(text: string, min: number, max: number): number | null | undefined {
   if (text.trim() === '') return null;
   const number = Number(text);

@@ -1,11 +1,14 @@
-// What was dropped or chosen, with the folders it lies in.
+// Collects dropped or chosen files with their relative paths.
 import { sharedFilesMax } from '../../kernel/limits.ts';
 import type { GivenFile } from './take-files.ts';
 
 export const chosenFiles = (files: Iterable<File>): GivenFile[] =>
   [...files].map((file) => ({ path: file.webkitRelativePath || file.name, file }));
 
-/** Call it within the event: afterwards the browser has forgotten what was dropped. @throws Error with a sentence */
+/**
+ * Must be called during the drop event, after which the browser clears the data.
+ * @throws Error with a user-facing message
+ */
 export async function droppedFiles({ items, files }: DataTransfer, filesMax = sharedFilesMax): Promise<GivenFile[]> {
   const plain = chosenFiles(files);
   const entries = [...items].map((item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
@@ -18,12 +21,12 @@ export async function droppedFiles({ items, files }: DataTransfer, filesMax = sh
 async function collect(entry: FileSystemEntry, found: GivenFile[], filesMax: number): Promise<void> {
   if (entry instanceof FileSystemFileEntry) {
     if (found.length === filesMax)
-      throw new Error(`A job has at most ${filesMax} files: choose those that it needs, or put them into one archive.`);
+      throw new Error(`A job can have at most ${filesMax} files: choose those that it needs, or put them into one archive.`);
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, reject));
     found.push({ path: entry.fullPath.slice(1), file });
   } else if (entry instanceof FileSystemDirectoryEntry && !/^(?:\.|node_modules$|__pycache__$)/.test(entry.name)) {
     const reader = entry.createReader();
-    // It gives a hundred at a time.
+    // `readEntries` returns at most 100 entries per call.
     for (;;) {
       const some = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
       if (some.length === 0) break;

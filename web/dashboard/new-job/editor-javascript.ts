@@ -1,4 +1,4 @@
-// JavaScript in the code editor: what it completes, explains and objects to.
+// JavaScript support for the code editor: completion, hover help and diagnostics.
 import { autocompletion, type Completion, type CompletionContext } from '@codemirror/autocomplete';
 import { javascript, localCompletionSource, scopeCompletionSource } from '@codemirror/lang-javascript';
 import type { Diagnostic } from '@codemirror/lint';
@@ -11,7 +11,7 @@ import { readTask, type TaskReading, type Tree } from './task-check.ts';
 import { remarksOn, sandboxScope, type NameSeen } from './task-help.ts';
 import { wholeTree } from './whole-tree.ts';
 
-/** Read once for each state of the text: completion, help and the checks look at the same. */
+/** Cached per syntax tree, and shared by completion, help and diagnostics. */
 let lastRead: { readonly tree: Tree; readonly reading: TaskReading } | undefined;
 function readingOf(state: EditorState): TaskReading {
   const tree = wholeTree(state);
@@ -27,7 +27,7 @@ const completions = taskMembers.map(({ name, type, about, parameters }): Complet
   boost: 1,
 }));
 
-/** What may follow the task's name and a point, whatever the code calls it. */
+/** Completes members after a dot on the task, whatever the code names it. */
 function completeTask(context: CompletionContext) {
   const before = context.matchBefore(/[\w$]+\??\.\w*/);
   if (before === null) return null;
@@ -38,7 +38,7 @@ function completeTask(context: CompletionContext) {
 
 const completeGlobals = scopeCompletionSource(sandboxScope());
 
-/** What is wrong with the code, by its syntax and by the names it uses. */
+/** Reports syntax errors and misused names. */
 function check(view: EditorView, shape: string): Diagnostic[] {
   const { doc } = view.state;
   const text = doc.toString();
@@ -60,7 +60,7 @@ function check(view: EditorView, shape: string): Diagnostic[] {
   return [...found, ...remarksOn(names, declared), ...readingOf(view.state).remarks];
 }
 
-/** `shape`: what the module must export, in words of code. */
+/** `shape`: the signature that the module must export, for error messages. */
 export const javascriptLanguage = (shape: string): EditorLanguage => ({
   extensions: [
     javascript(),
@@ -70,7 +70,7 @@ export const javascriptLanguage = (shape: string): EditorLanguage => ({
   check: (view) => check(view, shape),
 });
 
-/** An app has no default export, and another task than a job. */
+/** An app has no default export, and its `task` differs from a job's. */
 export const appLanguage: EditorLanguage = {
   extensions: [javascript(), autocompletion({ override: [localCompletionSource, completeGlobals], icons: false })],
   check: (view) => syntaxErrors(view, 'JavaScript'),

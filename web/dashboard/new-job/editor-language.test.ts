@@ -3,7 +3,7 @@ import { EditorState } from '@codemirror/state';
 import { expect, test } from 'vitest';
 import { syntaxErrors } from './editor-language.ts';
 
-test('a script is judged whole, also where the editor has parsed only its beginning', () => {
+test('checks the entire script even if the editor has parsed only its start', () => {
   const script = `rates = [\n${'    (1, 2),\n'.repeat(500)}]\n`;
   const errorsIn = (doc: string) => syntaxErrors({ state: EditorState.create({ doc, extensions: python() }) }, 'Python');
   expect(errorsIn(script)).toEqual([]);

@@ -1,4 +1,4 @@
-// What the code editor needs to know of a language.
+// The editor's interface to a language, helpers shared by all languages, and JSON support.
 import { javascript } from '@codemirror/lang-javascript';
 import type { Diagnostic } from '@codemirror/lint';
 import type { EditorState, Extension } from '@codemirror/state';
@@ -12,7 +12,7 @@ export interface EditorLanguage {
   check(view: EditorView): readonly Diagnostic[];
 }
 
-/** What is no code has nothing to complete. */
+/** JSON has no completions. */
 export const jsonLanguage: EditorLanguage = {
   extensions: javascript(),
   check({ state: { doc } }) {
@@ -33,14 +33,14 @@ export function syntaxErrors({ state }: Pick<EditorView, 'state'>, language: str
           from: Math.max(0, Math.min(from, length - 1)),
           to: Math.min(length, Math.max(to, from + 1)),
           severity: 'error',
-          message: `This cannot be read as ${language}.`,
+          message: `Invalid ${language} syntax.`,
         });
     },
   });
   return found;
 }
 
-/** Says under the pointer what a member of the task is. */
+/** A hover tooltip that documents a member of `task`. */
 export const memberHelp = (
   memberAt: (state: EditorState, at: number) => { readonly from: number; readonly to: number; readonly member: TaskMember } | undefined,
 ): Extension =>

@@ -1,4 +1,4 @@
-// Python in the code editor: what it completes, explains and objects to.
+// Python support for the code editor: completion, hover help and diagnostics.
 import { autocompletion, type Completion, type CompletionContext } from '@codemirror/autocomplete';
 import { globalCompletion, localCompletionSource, python } from '@codemirror/lang-python';
 import type { EditorState } from '@codemirror/state';
@@ -8,7 +8,7 @@ import { memberHelp, syntaxErrors, type EditorLanguage } from './editor-language
 import { readPython } from './python-help.ts';
 import { wholeTree } from './whole-tree.ts';
 
-/** The same task, in the words of Python. */
+/** Translates a TypeScript signature to Python's type names. */
 const inPython = (type: string) =>
   type
     .replaceAll(/\bnumber\b/g, 'float')
@@ -18,7 +18,7 @@ const inPython = (type: string) =>
     .replaceAll(/\bUint8Array\b/g, 'bytes')
     .replaceAll(/Promise<(\w+)>/g, '$1')
     .replaceAll('=>', '->');
-/** Python reads files in one go and cannot be told to stop. */
+/** Python reads files synchronously and cannot be aborted, so it has no `signal`. */
 const members = taskMembers
   .filter(({ name }) => name !== 'signal')
   .map((member): TaskMember => ({ ...member, type: inPython(member.type) }));
@@ -39,7 +39,7 @@ function completeTask(context: CompletionContext) {
   return { from: before.from + before.text.indexOf('.') + 1, options: completions, validFor: /^\w*$/ };
 }
 
-/** `name`: of the function that has to be there. */
+/** `name`: the function that the code must define. */
 export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
   extensions: [
     python(),
@@ -49,7 +49,7 @@ export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
   check(view) {
     const { state } = view;
     const { remarks } = readingOf(state);
-    // Where tabs are mixed, nothing below can be read either.
+    // Mixed tabs break the parse, so further syntax errors would be noise.
     const errors = remarks.some(({ message }) => message.startsWith('Tabs')) ? [] : syntaxErrors(view, 'Python');
     const problem = errors.length > 0 || state.doc.length === 0 ? null : pythonProblem(state.doc.toString(), name);
     return [

@@ -1,21 +1,21 @@
-// How long a job would take, from a few items tried here and what the group offers now.
+// Estimates a job's duration from a local trial and the cores that the group offers now.
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 
 export interface Estimate {
-  /** Cores that may work on it now. */
+  /** The cores currently available. */
   readonly cores: number;
-  /** By the mean of what was tried, and by the fastest and slowest of it; the machines of others may be slower or faster. */
+  /** From the mean, fastest and slowest trial item. Other machines may be slower or faster. */
   readonly likelyMs: number;
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** Getting code and input there, and the last results back. */
+/** Time to distribute code and input, and to collect the last results. */
 const overheadMs = 1_500;
-/** Between items and between parts: what is left of the computing time is at least so much of it. */
+/** The minimum share of time spent computing, after the gaps between items and parts. */
 const efficiency = 0.9;
 
-/** Cores that members offer at this moment; those of people who use their machine just now do not count. */
+/** The cores of idle members. Machines that are in use do not count. */
 export function coresOffered(members: readonly Member[]): number {
   return members.reduce((sum, { offer, status }) => {
     if (offer === null || status !== 'alive' || offer.state !== 'idle') return sum;
@@ -23,13 +23,13 @@ export function coresOffered(members: readonly Member[]): number {
   }, 0);
 }
 
-/** null where nothing was tried or nobody computes. */
+/** null without trial items or available cores. */
 export function estimate(items: number, tookMs: readonly number[], cores: number): Estimate | null {
   if (tookMs.length === 0 || cores <= 0 || items <= 0) return null;
   const lanes = Math.min(cores, items);
   const whole = (ms: number) => overheadMs + (ms * items) / lanes / efficiency;
   const mean = tookMs.reduce((sum, ms) => sum + ms, 0) / tookMs.length;
-  // Three items tell little: the ends are not narrower than two thirds and one and a half times the mean.
+  // Three items are a small sample, so the range is at least 2/3 to 1.5 times the mean.
   return {
     cores,
     likelyMs: whole(mean),

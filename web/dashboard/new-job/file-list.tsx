@@ -36,10 +36,10 @@ export function FileList({
   );
 }
 
-/** Name and version: how the file of a wheel begins. */
+/** A wheel's file name starts with the package's name and version. */
 const packageWords = (path: string) => path.split('-', 2).join(' ');
 
-/** A button that asks for files; they may be of any number. */
+/** A button that opens a picker for any number of files. */
 export function ChooseFiles({
   words,
   label,
@@ -50,7 +50,7 @@ export function ChooseFiles({
   words: string;
   label: string;
   accept?: string;
-  /** Something has to be chosen here: who submits the form is led to it. */
+  /** Marks the button as invalid, so that a failed submit focuses it. */
   wrong?: boolean;
   onFiles: (files: readonly GivenFile[]) => void;
 }) {
@@ -69,7 +69,7 @@ export function ChooseFiles({
         {...(accept !== undefined && { accept })}
         onChange={({ currentTarget }) => {
           const chosen = chosenFiles(currentTarget.files ?? []);
-          // The same file may be chosen again.
+          // Reset, so that the same file can be chosen again.
           currentTarget.value = '';
           if (chosen.length > 0) onFiles(chosen);
         }}

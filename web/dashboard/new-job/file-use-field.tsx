@@ -13,7 +13,7 @@ export function FileUseField({ draft, onChange }: { draft: Draft; onChange: (par
         aria-describedby="job-file-use-hint"
         onChange={(event) => onChange({ logsFileUse: event.target.checked })}
       />
-      <label htmlFor="job-file-use">Log which files it uses</label>
+      <label htmlFor="job-file-use">Log file access</label>
       <span id="job-file-use-hint" className="hint">
         The job’s page shows under Logs what each item opened, read and wrote.
       </span>

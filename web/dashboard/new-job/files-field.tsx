@@ -6,35 +6,35 @@ import { chosenFiles } from './dropped-files.ts';
 import { tooLarge } from './input-draft.ts';
 import type { GivenFile } from './take-files.ts';
 
-/** What a label and a hint refer to. */
+/** Attributes that tie a control to its label and hint. */
 export interface Control {
   readonly id: string;
   readonly 'aria-invalid': boolean;
   readonly 'aria-describedby': string;
 }
 
-/** React's types do not know it. */
+/** React's types lack this attribute. */
 const folders = { webkitdirectory: '' };
 
-/** Any number of files, or a folder of them: how many there are, and what to do with one too large. */
+/** Picks files or a folder as items. Shows their count, and warns about oversized files. */
 export function FilesField({
   control,
   files,
   onFiles,
-  onGiven,
+  onPick,
 }: {
   control: Control;
   files: readonly File[];
   onFiles: (files: readonly File[]) => void;
-  onGiven: (given: Promise<readonly GivenFile[]>) => void;
+  onPick: (given: Promise<readonly GivenFile[]>) => void;
 }) {
   const folder = useRef<HTMLInputElement>(null);
   const large = tooLarge(files);
   const take = (input: HTMLInputElement) => {
     const chosen = chosenFiles(input.files ?? []);
-    // The same may be chosen again.
+    // Reset, so that the same files can be chosen again.
     input.value = '';
-    if (chosen.length > 0) onGiven(Promise.resolve(chosen));
+    if (chosen.length > 0) onPick(Promise.resolve(chosen));
   };
   return (
     <div className="drop">
@@ -62,14 +62,14 @@ export function FilesField({
         type="file"
         hidden
         {...folders}
-        aria-label="A folder of files"
+        aria-label="Folder of items"
         onChange={({ currentTarget }) => take(currentTarget)}
       />
       {large.length === 0 ? null : (
         <Notice tone="dusk">
           {large.length === 1 ? `${large[0]!.name} has ${bytes(large[0]!.size)}` : `${plural(large.length, 'file')} have`}
-          {large.length === 1 ? '' : ` ${bytes(segmentBytesMax)} or more`}: too much for one item. Split{' '}
-          {large.length === 1 ? 'it' : 'them'}, or take {large.length === 1 ? 'it' : 'each'} as “A file” by its lines.{' '}
+          {large.length === 1 ? '' : ` ${bytes(segmentBytesMax)} or more`}: too large for one item. Split{' '}
+          {large.length === 1 ? 'it' : 'them'}, or use the input type “File” to read {large.length === 1 ? 'it' : 'each'} line by line.{' '}
           <button type="button" className="link" onClick={() => onFiles(files.filter((file) => !large.includes(file)))}>
             Leave {large.length === 1 ? 'it' : 'them'} out
           </button>

@@ -1,4 +1,4 @@
-// What goes along with a draft's code, the packages that the site has for it included.
+// Resolves the files to submit with a draft, including the Python packages that the site provides.
 import { useEffect, useState } from 'react';
 import { takesOption } from '../../api/runtimes.ts';
 import type { ObjectRef } from '../../sdk/types.ts';
@@ -6,16 +6,16 @@ import type { Deps } from '../shell/deps.ts';
 import { codeOf, filesOf, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
 
-/** @throws Error that says which package is missing, and what to do */
+/** @throws Error that names the missing packages and the remedy */
 export async function filesToSend(draft: Draft, { lull, packages: find }: Pick<Deps, 'lull' | 'packages'>): Promise<readonly DraftFile[]> {
   const files = filesOf(draft);
   if (!takesOption(draft.runtime, 'packages')) return files;
   const others = files.filter(({ role }) => role !== 'package');
-  // A wheel is known by what is in it: one that is stored is read again.
+  // A wheel is identified by its contents, so a stored one is fetched again.
   const given: File[] = [];
   for (const { role, path, from } of files)
     if (role === 'package' && from !== null) given.push(from instanceof File ? from : new File([await lull.get(from)], path));
-  // Its own modules may import packages, too.
+  // The user's own modules may import packages too.
   const shared: Record<string, Blob | string> = {};
   for (const { path, from } of others)
     shared[path] = typeof from === 'string' && path.endsWith('.py') ? await lull.get(from) : (from ?? '');
@@ -26,12 +26,12 @@ export async function filesToSend(draft: Draft, { lull, packages: find }: Pick<D
   return [...others, ...wheels.map((wheel): DraftFile => ({ role: 'package', path: wheel.name, bytes: wheel.size, from: wheel }))];
 }
 
-/** The last step may need packages, too. */
+/** The reduce step may need packages too. */
 const pythonOf = (draft: Draft) => `${codeOf(draft)}\n${draft.reduce}`;
 
 const pauseMs = 700;
 
-/** What the code imports and nobody has, once the person has stopped writing; undefined where nothing is missing. */
+/** A message about imports that no package provides, updated once typing pauses; undefined if none is missing. */
 export function useMissingPackages(draft: Draft, deps: Deps): string | undefined {
   const [problem, setProblem] = useState<string>();
   const { runtime, files } = draft;
@@ -50,7 +50,7 @@ export function useMissingPackages(draft: Draft, deps: Deps): string | undefined
       wanted = false;
       clearTimeout(timer);
     };
-    // oxlint-disable-next-line react/exhaustive-deps -- of the draft only these say what it needs
+    // oxlint-disable-next-line react/exhaustive-deps -- only these parts of the draft affect its packages
   }, [runtime, code, files, deps]);
   return hasPackages ? problem : undefined;
 }

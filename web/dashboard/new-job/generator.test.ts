@@ -9,7 +9,7 @@ async function items(body: string, args: unknown = null): Promise<unknown[]> {
   return generate([], { args, random: () => 0.25, now: () => 7 });
 }
 
-it('gives what the lines yield, in order, of any kind', async () => {
+it('returns the yielded values of any type, in order', async () => {
   expect(await items('for (let a = 1; a < 3; a++) for (const b of "xy") yield { a, b };')).toEqual([
     { a: 1, b: 'x' },
     { a: 1, b: 'y' },
@@ -19,19 +19,19 @@ it('gives what the lines yield, in order, of any kind', async () => {
   expect(await items('yield* [1, 2]; // the last line may be a comment')).toEqual([1, 2]);
 });
 
-it('sees the arguments, the seeded randomness and what it awaits', async () => {
+it('provides the arguments and seeded randomness, and supports await', async () => {
   expect(await items('for (let n = 0; n < args.times; n++) yield await Promise.resolve(n + random());', { times: 2 })).toEqual([
     0.25, 1.25,
   ]);
 });
 
-it('ends where it yields without end', async () => {
+it('stops an infinite generator', async () => {
   expect(generatedItemsMax).toBe(1_000_000);
   await expect(items('for (;;) yield 1;')).rejects.toThrow('more than a million items');
 });
 
-it('says what is missing before anything is run', () => {
+it('rejects a blank body, or one without yield, before running it', () => {
   expect(generatorProblem(' ')).toMatch(/no input yet/);
-  expect(generatorProblem('return [1, 2];')).toMatch(/yields its items/);
+  expect(generatorProblem('return [1, 2];')).toMatch(/must yield its items/);
   expect(generatorProblem('yield 1;')).toBeNull();
 });

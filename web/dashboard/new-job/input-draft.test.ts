@@ -6,7 +6,7 @@ import { inputFromSaved, savedInput, savedInputSchema } from './saved-input.ts';
 
 const text = (kind: TextKind, value: string): InputDraft => ({ ...emptyInput, kind, text: { ...emptyInput.text, [kind]: value } });
 
-describe('reading input', () => {
+describe('input validation', () => {
   it.each([
     ['0..1000', [0, 1000]],
     [' 7 ', [0, 7]],
@@ -15,12 +15,12 @@ describe('reading input', () => {
     ['5-9', [5, 9]],
     ['1..2..3', null],
     ['1.5..3', null],
-  ])('reads the range %j', (written, range) => expect(rangeOf(written)).toEqual(range));
+  ])('parses the range %j', (written, range) => expect(rangeOf(written)).toEqual(range));
   it('counts items before anything is sent', () => {
     expect(itemCount(text('range', '0..1000'))).toBe(1000);
     expect(itemCount(emptyInput)).toBeNull();
   });
-  it('takes a file or an object by its lines, or in pieces', () => {
+  it('splits a file or an object into lines or chunks', () => {
     const id = 'ab'.repeat(32);
     const file = new File(['x'.repeat(5_000)], 'a.bin');
     expect(checkInput({ ...emptyInput, kind: 'file', file })).toEqual({ file, chunkBytes: null });
@@ -32,7 +32,7 @@ describe('reading input', () => {
 });
 
 describe('a table', () => {
-  it('is its rows, once it is certain what it means', () => {
+  it('yields its rows once all questions are answered', () => {
     const table = text('table', 'id;x\na;1,234\n');
     expect(checkInput(table)).toMatchObject({ sentence: expect.stringContaining('Which is the decimal sign?') });
     const said = { ...table, tableOptions: { decimal: ',' } } as const;
@@ -43,20 +43,20 @@ describe('a table', () => {
   });
 });
 
-describe('files that are dropped on the input', () => {
+describe('files dropped on the input', () => {
   const given = (...names: string[]) => names.map((name) => ({ path: name, file: new File(['a,b\n1,2\n'], name.replace(/^.*\//, '')) }));
   const taken = async (draft: InputDraft, ...names: string[]) => ({ ...draft, ...(await chosenInput(draft, given(...names))) });
 
-  it('choose the kind by what they are', async () => {
+  it('select the input type by their file type', async () => {
     expect(await taken(emptyInput, 'a.CSV')).toMatchObject({ kind: 'table', tableFile: { name: 'a.CSV' } });
     expect(await taken(emptyInput, 'a.log')).toMatchObject({ kind: 'file', file: { name: 'a.log' } });
     const several = await taken(emptyInput, 'x/s10.fa', 'x/s2.fa', 'x/.DS_Store');
     expect(several.itemFiles.map(({ name }) => name)).toEqual(['s2.fa', 's10.fa']);
     expect((await taken(several, 'b.csv')).itemFiles).toHaveLength(3);
-    await expect(chosenInput(emptyInput, [])).rejects.toThrow('There is no file in it.');
+    await expect(chosenInput(emptyInput, [])).rejects.toThrow('The selection contains no usable files.');
   });
 
-  it('are items each, but for one that is too large', () => {
+  it('become one item each, unless one is too large', () => {
     const itemFiles = [new File(['A'], 'a.fa'), new File([new Uint8Array(2 ** 24)], 'b.fa')];
     expect(checkInput({ ...emptyInput, kind: 'files', itemFiles })).toMatchObject({
       sentence: expect.stringContaining('b.fa is too large'),

@@ -1,4 +1,4 @@
-// What a job runs over, as it is written in the form, and what is wrong with it in words.
+// The job's input as entered in the form, and its validation.
 import { descriptorOf, type Runtime } from '../../api/runtimes.ts';
 import type { Inputs } from '../../sdk/types.ts';
 import { segmentBytesMax } from '../../kernel/limits.ts';
@@ -15,22 +15,22 @@ import { tableOf } from './table-reading.ts';
 export const inputKinds = ['lines', 'table', 'files', 'json', 'range', 'generator', 'file', 'object'] as const;
 export type InputKind = (typeof inputKinds)[number];
 export type TextKind = Exclude<InputKind, 'file' | 'files'>;
-/** What one item of a file or an object is. */
+/** How a file or an object is split into items. */
 export type Split = 'lines' | 'chunks';
 
 export interface InputDraft {
   readonly kind: InputKind;
-  /** Of each kind its own text, so that changing the kind loses nothing. Files have none. */
+  /** One text per input type, so that switching loses nothing. File inputs have none. */
   readonly text: Readonly<Record<TextKind, string>>;
   readonly file: File | null;
-  /** A table from a file; otherwise it is pasted text. */
+  /** null if the table is pasted text. */
   readonly tableFile: { readonly name: string; readonly bytes: Uint8Array<ArrayBuffer> } | null;
-  /** What was said of the table. */
+  /** The user's choices for parsing the table. */
   readonly tableOptions: TableOptions;
-  /** Each is an item. */
+  /** One item per file. */
   readonly itemFiles: readonly File[];
   readonly split: Split;
-  /** As written: bytes of a chunk, in KiB. */
+  /** As typed: the chunk size in KiB. */
   readonly chunkKiB: string;
 }
 
@@ -49,7 +49,7 @@ export const fileBytesMax = 1024 * 1024 * 1024;
 const itemsMax = 10_000_000;
 const chunkKiBMax = 1024;
 
-/** The inputs as the SDK takes them, but for a file, which has to be stored first, an object, which has to be looked up, and a generator, which has to be run. */
+/** SDK inputs, or what still has to become one: a file to upload, an object to look up, or a generator to run. */
 export type ReadyInputs =
   | Extract<Inputs, { range: unknown } | { items: unknown }>
   | { readonly file: File; readonly chunkBytes: number | null }
@@ -62,18 +62,18 @@ export function isBlank({ kind, text, file, tableFile, itemFiles }: InputDraft):
   if (kind === 'files') return itemFiles.length === 0;
   return text[kind].trim() === '' && (kind !== 'table' || tableFile === null);
 }
-/** Nothing is written or chosen, whatever the kind. */
+/** True if the inputs of all types are blank. */
 export const isUntouched = (draft: InputDraft): boolean => inputKinds.every((kind) => isBlank({ ...draft, kind }));
-/** A file stays where it was chosen: a saved job or a link holds the rest. */
+/** Saved jobs and links do not include local files. */
 export const isWithFile = ({ kind, tableFile }: InputDraft): boolean =>
   kind === 'file' || kind === 'files' || (kind === 'table' && tableFile !== null);
 
-/** A sentence where there is no input, or none that can be. */
+/** The input is missing or invalid. */
 export interface Wrong {
   readonly sentence: string;
 }
 
-/** A file that is an item goes through donors' memory whole. */
+/** A file item is loaded into a donor's memory in full. */
 export const tooLarge = (files: readonly File[]): File[] => files.filter(({ size }) => size >= segmentBytesMax);
 
 export function checkInput(draft: InputDraft, runtime?: Runtime): ReadyInputs | Wrong {
@@ -88,7 +88,7 @@ export function checkInput(draft: InputDraft, runtime?: Runtime): ReadyInputs | 
       const table = tableOf(draft);
       if ('sentence' in table) return table;
       const open = table.questions.find(({ answered }) => !answered);
-      if (open !== undefined) return { sentence: `One thing is for you to say: ${open.sentence}` };
+      if (open !== undefined) return { sentence: `The table needs your decision: ${open.sentence}` };
       const { tableFile, tableOptions } = draft;
       return {
         rows: table.dataRows,
@@ -108,15 +108,15 @@ export function checkInput(draft: InputDraft, runtime?: Runtime): ReadyInputs | 
       const json = jsonOf(text.json);
       if ('sentence' in json) return { sentence: `The input is not valid JSON: ${json.sentence}` };
       if (!Array.isArray(json.value))
-        return { sentence: 'The input is valid JSON but no list: each item of a list becomes one call of your code.' };
+        return { sentence: 'The input is valid JSON but not a list: each element of a list becomes one call of your code.' };
       return json.value.length === 0
         ? { sentence: 'The list is empty: there is nothing to run.' }
         : { items: descriptorOf(runtime).values === 'python' ? jsonMembers(text.json).map(parseJsonForPython) : json.value };
     }
     case 'range': {
       const range = rangeOf(text.range);
-      if (range === null) return { sentence: 'A range is two whole numbers, such as 0..1000: it runs 0 up to 999.' };
-      if (range[1] <= range[0]) return { sentence: 'The range is empty: its second number has to be the larger one.' };
+      if (range === null) return { sentence: 'The range must be two whole numbers, such as 0..1000: that runs 0 to 999.' };
+      if (range[1] <= range[0]) return { sentence: 'The range is empty: its second number must be larger than the first.' };
       if (range[1] - range[0] > itemsMax) return { sentence: 'A job may have at most 10 million items.' };
       return { range };
     }
@@ -131,7 +131,7 @@ export function checkInput(draft: InputDraft, runtime?: Runtime): ReadyInputs | 
       return withChunks(draft, { file });
     case 'object': {
       const object = referenceIn(text.object);
-      if (object === null) return { sentence: 'Paste the link or the 64 digits of one object: the Data page has both for each object.' };
+      if (object === null) return { sentence: 'Paste an object’s link or 64-digit id from the Data page.' };
       return withChunks(draft, { object });
     }
   }
@@ -141,7 +141,7 @@ function withChunks<T extends object>({ split, chunkKiB }: InputDraft, from: T):
   if (split === 'lines') return { ...from, chunkBytes: null };
   const size = Number(chunkKiB);
   if (!Number.isInteger(size) || size < 1 || size > chunkKiBMax)
-    return { sentence: `A piece has a whole number of kB, from 1 to ${chunkKiBMax}.` };
+    return { sentence: `The chunk size must be a whole number of kB from 1 to ${chunkKiBMax}.` };
   return { ...from, chunkBytes: size * 1024 };
 }
 
@@ -153,10 +153,10 @@ export function rangeOf(text: string): readonly [number, number] | null {
   return range.every(Number.isSafeInteger) ? range : null;
 }
 
-/** What is known of the input at a glance: '1 000 items'. null while there is none, or it has to be read first. */
+/** The number of items; null if the input is missing, or has to be read first. */
 export function itemCount(draft: InputDraft): number | null {
   if (draft.kind === 'table') {
-    // Not by `checkInput`, which copies the file.
+    // Avoids `validateInput`, which copies the file.
     const table = tableOf(draft);
     return 'sentence' in table || table.questions.some(({ answered }) => !answered) ? null : table.dataRows;
   }

@@ -11,37 +11,37 @@ import type { GivenFile } from './take-files.ts';
 
 const kinds: Record<InputKind, { label: string; hint: string; placeholder: string }> = {
   lines: {
-    label: 'Lines, written or pasted',
-    hint: 'Each line is an item: your code is called once a line.',
-    placeholder: 'one item\na line',
+    label: 'Lines of text',
+    hint: 'Each line is an item: your code is called once per line.',
+    placeholder: 'one item\nper line',
   },
   table: {
-    label: 'A table',
+    label: 'Table',
     hint: 'Each row is an item: an object with a value for each column.',
     placeholder: 'name\tdose\nAnna\t0.5',
   },
-  files: { label: 'Files', hint: 'Each file is an item, with its name and what is in it.', placeholder: '' },
-  json: { label: 'A JSON list', hint: 'Each element of the list is an item.', placeholder: '[{ "id": 1 }, { "id": 2 }]' },
+  files: { label: 'Multiple files', hint: 'Each file is an item, with its name and contents.', placeholder: '' },
+  json: { label: 'JSON list', hint: 'Each element of the list is an item.', placeholder: '[{ "id": 1 }, { "id": 2 }]' },
   range: {
-    label: 'A range of numbers',
-    hint: 'Each number is an item. The last one is not run: 0..1000 runs 0 up to 999.',
+    label: 'Range of numbers',
+    hint: 'Each number is an item. The end is exclusive: 0..1000 runs 0 to 999.',
     placeholder: '0..1000',
   },
   generator: {
-    label: 'A generator',
-    hint: 'JavaScript that yields items. It runs once, in this tab’s locked box, and sees the arguments as args.',
+    label: 'Generator',
+    hint: 'JavaScript that yields items. It runs once, in this tab’s sandbox, and sees the arguments as args.',
     placeholder: 'for (let a = 0; a < 10; a++)\n  for (let b = 0; b < 10; b++)\n    yield { a, b };',
   },
-  file: { label: 'A file', hint: 'Each line of the file is an item. Plain text in UTF-8, at most 1 GB.', placeholder: '' },
+  file: { label: 'File', hint: 'Each line of the file is an item. Plain text in UTF-8, at most 1 GB.', placeholder: '' },
   object: {
-    label: 'Something on the Data page',
+    label: 'Stored object',
     hint: 'Each line of the object is an item. It is not uploaded again.',
-    placeholder: 'a link to an object, or its 64 digits',
+    placeholder: 'link or 64-digit id from the Data page',
   },
 };
-const piecesHint = 'Each piece is an item: your code gets its bytes as a Uint8Array, the last one may be shorter.';
+const piecesHint = 'Each chunk is an item: your code gets its bytes as a Uint8Array. The last chunk may be shorter.';
 
-/** What the job runs over: a kind, and one control for it. A file may be dropped on it whatever the kind. */
+/** The input type selector and its control. Files can be dropped on it whatever the type. */
 export function InputField({
   draft,
   problem,
@@ -50,7 +50,7 @@ export function InputField({
 }: {
   draft: InputDraft;
   problem: string | undefined;
-  /** Lines of text to see at once; a range has one. */
+  /** The height of the textarea in lines. A range always has one. */
   rows?: number;
   onChange: (change: Partial<InputDraft>) => void;
 }) {
@@ -84,7 +84,7 @@ export function InputField({
       onDragLeave={() => setOver(false)}
       onDrop={drop}
     >
-      <label htmlFor={`${id}-kind`}>Kind of input</label>
+      <label htmlFor={`${id}-kind`}>Input type</label>
       <select id={`${id}-kind`} value={kind} onChange={(event) => onChange({ kind: event.target.value as InputKind })}>
         {inputKinds.map((each) => (
           <option key={each} value={each}>
@@ -98,7 +98,7 @@ export function InputField({
           control={shared}
           files={draft.itemFiles}
           onFiles={(itemFiles) => onChange({ itemFiles })}
-          onGiven={(given) => void take(given)}
+          onPick={(given) => void take(given)}
         />
       ) : kind === 'table' ? (
         <TableField
@@ -107,7 +107,7 @@ export function InputField({
           rows={rows}
           placeholder={kinds.table.placeholder}
           onChange={onChange}
-          onGiven={(given) => void take(given)}
+          onPick={(given) => void take(given)}
         />
       ) : kind === 'file' ? (
         <div className="drop">
@@ -132,19 +132,19 @@ export function InputField({
         />
       )}
       {kind === 'file' || kind === 'object' ? (
-        <div className="split" role="radiogroup" aria-label="What an item is">
+        <div className="split" role="radiogroup" aria-label="Split into">
           <label>
             <input type="radio" name={`${id}-split`} checked={draft.split === 'lines'} onChange={() => onChange({ split: 'lines' })} />{' '}
             lines
           </label>
           <label>
             <input type="radio" name={`${id}-split`} checked={draft.split === 'chunks'} onChange={() => onChange({ split: 'chunks' })} />{' '}
-            pieces of
+            chunks of
           </label>
           <input
             type="text"
             inputMode="numeric"
-            aria-label="Piece, kB"
+            aria-label="Chunk size in kB"
             value={draft.chunkKiB}
             disabled={draft.split === 'lines'}
             onChange={(event) => onChange({ chunkKiB: event.target.value })}

@@ -2,15 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { joinModules, type ModuleFile } from './join-modules.ts';
 
 const files = (texts: Readonly<Record<string, string>>): ModuleFile[] => Object.entries(texts).map(([path, text]) => ({ path, text }));
-/** What the default function of the joined module gives. */
+/** Runs the bundle's default export. */
 const runs = async (texts: Readonly<Record<string, string>>, item: unknown) => {
   const { code } = joinModules(files(texts));
   const made = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as { default: (item: unknown) => unknown };
   return made.default(item);
 };
 
-describe('several modules as one', () => {
-  it('give what they give apart: names, defaults, all of a module, JSON, and what is imported later', async () => {
+describe('bundling modules', () => {
+  it('supports named, default, namespace, JSON and dynamic imports', async () => {
     const texts = {
       'job.js': `import mean, { count as counted } from './lib/stats.js';
 import * as text from './lib/text.js';
@@ -32,7 +32,7 @@ export const shout = (line) => line + end;`,
     expect(await runs(texts, 'aa bbbb')).toEqual(['2;3!', 2]);
   });
 
-  it('may be TypeScript, imported by any of its names', async () => {
+  it('resolves TypeScript modules by any of their names', async () => {
     const texts = {
       'run.ts': `import type { Row } from './row.ts';
 import { twice } from './twice.js';
@@ -45,7 +45,7 @@ export default (row: Row): number => twice(row.n as number) + one;`,
     expect(await runs(texts, { n: 4 })).toBe(9);
   });
 
-  it('stay as they were written where there is one', () => {
+  it('leaves a single module unchanged', () => {
     const text = 'export default (n) => n; // as it is\n';
     expect(joinModules(files({ 'a.mjs': text }))).toEqual({ code: text, main: 'a.mjs', joined: ['a.mjs'] });
     expect(joinModules(files({ 'a.ts': 'export default (n: number) => n;\n' })).code).toBe('export default (n) => n;\n');
@@ -54,11 +54,13 @@ export default (row: Row): number => twice(row.n as number) + one;`,
   it.each([
     [
       { 'a.js': "import _ from 'lodash'; export default _;" },
-      'a.js imports lodash, which is not one of these files. In a terminal, npx lull map a.js takes packages along.',
+      'a.js imports lodash, which is not one of these files. In a terminal, npx lull map a.js bundles npm packages.',
     ],
     [{ 'a.js': "import './b.js'; export default 1;" }, 'a.js imports ./b.js, which is not among the files'],
-    [{ 'a.js': 'export const a = 1;' }, 'None of these modules has the function to run'],
+    [{ 'a.js': 'export const a = 1;' }, 'None of these modules has a default export'],
     [{ 'a.js': 'export default 1', 'b.js': 'export default 2' }, 'a.js and b.js both have a default function'],
     [{ 'a.ts': 'export default (n: number => n;' }, 'a.ts cannot be read as TypeScript'],
-  ])('say what is missing: %j', (texts, sentence) => expect(() => joinModules(files(texts as Record<string, string>))).toThrow(sentence));
+  ])('reports the problem with %j', (texts, sentence) =>
+    expect(() => joinModules(files(texts as Record<string, string>))).toThrow(sentence),
+  );
 });

@@ -1,10 +1,10 @@
-// Several modules that import each other, made into one: the sandbox has nowhere to import from. Types are taken out of TypeScript.
+// Bundles modules into one, because the sandbox cannot import. Strips TypeScript's types.
 import { javascriptLanguage, typescriptLanguage } from '@codemirror/lang-javascript';
 import { transform } from 'sucrase';
 import { hasDefault } from './code-problems.ts';
 
 export interface ModuleFile {
-  /** With its folders, where it was chosen with them: 'lib/stats.js'. */
+  /** Includes any folders: 'lib/stats.js'. */
   readonly path: string;
   readonly text: string;
 }
@@ -12,14 +12,14 @@ export interface ModuleFile {
 const isTypeScript = (path: string) => /\.[mc]?ts$/i.test(path);
 const isJson = (path: string) => /\.json$/i.test(path);
 
-/** What one module imports, as it is written there. */
+/** A module's import specifiers, as written. */
 export function importsOf({ path, text }: ModuleFile): string[] {
   if (isJson(path)) return [];
   const names: string[] = [];
   (isTypeScript(path) ? typescriptLanguage : javascriptLanguage).parser.parse(text).iterate({
     enter: ({ name, node }) => {
       const isImport = name === 'ImportDeclaration' || name === 'ExportDeclaration';
-      // `import type` leaves nothing behind.
+      // `import type` is erased.
       if (isImport && node.getChild('type') !== null) return false;
       const from = isImport ? node.getChild('String') : name === 'DynamicImport' ? node.nextSibling?.getChild('String') : null;
       if (from) names.push(text.slice(from.from + 1, from.to - 1));
@@ -30,8 +30,8 @@ export function importsOf({ path, text }: ModuleFile): string[] {
 }
 
 /**
- * One module that does what `files` do together. It exports what the one module exports that no other imports.
- * @throws Error with a sentence where they do not make a whole
+ * Bundles `files` into one module. The entry point is the module with a default export that no other imports.
+ * @throws Error with a user-facing message if an import is missing, or there is not exactly one entry point
  */
 export function joinModules(files: readonly ModuleFile[]): {
   readonly code: string;
@@ -39,7 +39,7 @@ export function joinModules(files: readonly ModuleFile[]): {
   readonly joined: readonly string[];
 } {
   const byPath = new Map(files.map((file) => [file.path, file]));
-  /** Of each module, the paths of what it imports, by the names it has for them. */
+  /** For each module, the resolved path of each import specifier. */
   const links = new Map<string, Record<string, string>>();
   for (const file of files) {
     const found: Record<string, string> = {};
@@ -49,7 +49,7 @@ export function joinModules(files: readonly ModuleFile[]): {
   const imported = new Set([...links.values()].flatMap((found) => Object.values(found)));
   const tops = files.filter(({ path, text }) => !imported.has(path) && hasDefault(text));
   const [main] = tops;
-  if (main === undefined) throw new Error('None of these modules has the function to run: export default function run(item, task) { … }');
+  if (main === undefined) throw new Error('None of these modules has a default export. Add: export default function run(item, task) { … }');
   if (tops.length > 1)
     throw new Error(
       `${tops.map(({ path }) => path).join(' and ')} both have a default function, and neither imports the other: open one of them.`,
@@ -71,7 +71,7 @@ export function joinModules(files: readonly ModuleFile[]): {
   };
 }
 
-/** Each module runs once, when it is first asked for; two that import each other see what is there so far, as elsewhere. */
+/** Each module runs once, on first import. Circular imports see the partial exports, as in CommonJS. */
 const loader = `const loaded = {};
 function load(path) {
   if (loaded[path] === undefined) {
@@ -95,10 +95,10 @@ function withoutTypes({ path, text }: ModuleFile, transforms: ('typescript' | 'i
 
 function linked(from: string, name: string, byPath: ReadonlyMap<string, ModuleFile>): string {
   if (!/^\.{0,2}\//.test(name))
-    throw new Error(`${from} imports ${name}, which is not one of these files. In a terminal, npx lull map ${from} takes packages along.`);
+    throw new Error(`${from} imports ${name}, which is not one of these files. In a terminal, npx lull map ${from} bundles npm packages.`);
   const path = new URL(name, `https://files.invalid/${from}`).pathname.slice(1);
   const stem = path.replace(/\.[mc]?js$/, '');
-  // TypeScript is imported by the name of what is made of it, or without an ending.
+  // TypeScript files are imported by their compiled name, or without an extension.
   const found = [path, `${stem}.ts`, `${stem}.mts`, `${path}.js`, `${path}.mjs`, `${path}/index.js`, `${path}/index.ts`].find((each) =>
     byPath.has(each),
   );
@@ -106,7 +106,7 @@ function linked(from: string, name: string, byPath: ReadonlyMap<string, ModuleFi
   return found;
 }
 
-/** `from`, and all that it needs. */
+/** `from` and its transitive imports. */
 function reachable(from: string, links: ReadonlyMap<string, Record<string, string>>, seen: string[] = []): string[] {
   if (seen.includes(from)) return seen;
   seen.push(from);

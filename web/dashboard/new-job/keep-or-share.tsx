@@ -8,40 +8,40 @@ import { chosenFiles } from './dropped-files.ts';
 import { isWithFile } from './input-draft.ts';
 import type { GivenFile } from './take-files.ts';
 
-/** The whole form as a file or a link, both ways. */
+/** Buttons that open files into the form, and export the form as a file or a link. */
 export function KeepOrShare({
   draft,
   onDraft,
   onFiles,
-  onSaid,
+  onMessage,
 }: {
   draft: Draft;
   onDraft: (load: () => Promise<{ draft: Draft; from: string }>) => void;
-  /** Files that are no saved job. */
+  /** Called for files other than a saved job. */
   onFiles: (files: readonly GivenFile[]) => void;
-  onSaid: (said: { tone: 'coral' | 'dusk' | 'tide'; sentence: string }) => void;
+  onMessage: (said: { tone: 'coral' | 'dusk' | 'tide'; sentence: string }) => void;
 }) {
   const pick = useRef<HTMLInputElement>(null);
   const link = async () => {
     const fragment = await draftToFragment(draft);
     if (fragment.length > linkCharactersMax) {
-      onSaid({ tone: 'dusk', sentence: 'This job is too long for a link: save it as a file and send that.' });
+      onMessage({ tone: 'dusk', sentence: 'This job is too long for a link: save it as a file and send that.' });
       return;
     }
     await navigator.clipboard.writeText(`${location.origin}/jobs/new#job=${fragment}`).then(
       () =>
-        onSaid({
+        onMessage({
           tone: 'tide',
           sentence:
             isWithFile(draft) || filesOf(draft).some(({ from }) => from instanceof File)
-              ? 'The link is copied. It holds the code, not your files: whoever opens it chooses their own.'
-              : 'The link is copied. It holds the code and the input themselves, and no server sees them.',
+              ? 'Link copied. It contains the code but not your files: recipients choose their own.'
+              : 'Link copied. It contains the code and the input, and no server sees them.',
         }),
-      () => onSaid({ tone: 'dusk', sentence: 'The browser did not let the page copy. Save the job as a file instead.' }),
+      () => onMessage({ tone: 'dusk', sentence: 'The browser blocked access to the clipboard. Save the job as a file instead.' }),
     );
   };
   return (
-    <div className="actions" role="group" aria-label="Keep or share">
+    <div className="actions" role="group" aria-label="Draft actions">
       <button type="button" className="btn ghost small" onClick={() => pick.current?.click()}>
         Open files
       </button>

@@ -1,10 +1,10 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { SnapshotStore } from '../snapshots.ts';
 
-/** A job that was just found may be told of a moment later. */
+/** A job that was just found may reach the snapshot slightly later. */
 const waitMs = 3_000;
 
-/** What this tab's ledger knows of a job, its manifest with it; undefined where it does not hear of it. */
+/** The job's summary and manifest from this tab's ledger; undefined if it does not arrive in time. */
 export function knownJob(snapshots: SnapshotStore, id: string): Promise<JobSummary | undefined> {
   const look = () => snapshots.getState().jobs?.find((job) => job.id === id);
   return new Promise((resolve) => {

@@ -1,4 +1,4 @@
-// After a trial with long items: how to keep their work when a donor leaves.
+// After a trial with long items, recommends checkpoints so that work survives a donor leaving.
 import { descriptorOf } from '../../api/runtimes.ts';
 import { itemMsDefault, itemMsMax } from '../../kernel/limits.ts';
 import { mentionsCheckpoint } from '../../kernel/lib/runtimes.ts';
@@ -18,7 +18,7 @@ export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: Tried })
     <p className="sm">
       <b>These items are long, and start over when a donor leaves.</b>{' '}
       {isTransparent ? (
-        'Set “Time for one item” to more than a minute, and Lull saves the running program by itself.'
+        'Set “Item timeout” to more than a minute, and Lull saves the running program automatically.'
       ) : (
         <>
           Call <code>{runtimeForms[runtime].awaitsTask ? 'await ' : ''}task.checkpoint(state)</code> every few seconds, and the next donor

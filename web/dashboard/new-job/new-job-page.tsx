@@ -1,3 +1,4 @@
+// The New job page: lays out the form, prefills it from the URL, and submits it.
 import { useEffect, useRef, useState, type FormEvent } from 'react';
 import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
 import type { Runtime } from '../../kernel/lib/runtimes.ts';
@@ -29,7 +30,7 @@ import { TryBar } from './try-bar.tsx';
 
 const newJobPath = '/jobs/new';
 const argsHint = 'JSON that every call sees as task.args.';
-const reduceHint = (runtime: Runtime) => `${reduceEditorOf(runtime).hint} Runs in your tab over all results, when they are there.`;
+const reduceHint = (runtime: Runtime) => `${reduceEditorOf(runtime).hint} Runs in your tab over all results, once the job is done.`;
 
 interface Said {
   readonly tone: 'coral' | 'dusk' | 'tide';
@@ -45,7 +46,7 @@ export function NewJobPage() {
   const guided = useGuided();
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [said, setSaid] = useState<Said | null>(null);
-  // It goes on when the page is left, and is found again when one comes back.
+  // A submission continues after the user leaves the page, and is picked up again on return.
   const submission = useSubmissionOf(draft);
   const under = submission !== undefined && submission.step.kind !== 'failed';
   const form = useRef<HTMLFormElement>(null);
@@ -92,21 +93,21 @@ export function NewJobPage() {
     else if (fragment !== undefined)
       void fill(async () => ({
         draft: await draftFromFragment(fragment),
-        from: 'This job came by a link. Read its code before you run it: nothing has run yet.',
+        from: 'This job came from a link. Read its code before you run it: nothing has run yet.',
       }));
-    // The address has done its work: loading the page again keeps what was changed since.
+    // Clear the URL, so that a reload keeps later edits.
     if (location.search !== '' || location.hash !== '') history.replaceState(null, '', location.pathname);
   };
   useEffect(() => {
     fillFromAddress();
-    // A link that is opened where the page is already changes nothing but what follows the #.
+    // Opening a job link while on this page changes only the hash.
     globalThis.addEventListener('hashchange', fillFromAddress);
     return () => {
       globalThis.removeEventListener('hashchange', fillFromAddress);
-      // Whoever leaves the page finds it again as they left it.
-      draftStore.forgetWish();
+      // The form must not change after the user has left the page.
+      draftStore.cancelFill();
     };
-    // oxlint-disable-next-line react/exhaustive-deps -- it uses nothing that changes
+    // oxlint-disable-next-line react/exhaustive-deps -- its dependencies never change
   }, []);
 
   const check = (checkedDraft = draft) => {
@@ -120,13 +121,13 @@ export function NewJobPage() {
     event.preventDefault();
     const checked = check();
     if (!checked.ok) return;
-    draftStore.forgetWish();
-    // Whoever comes back for the results is known by what this browser keeps.
+    draftStore.cancelFill();
+    // Request persistent storage: a returning submitter is recognised by the identity stored in this browser.
     void durable.ask();
     const reduce = draft.reduce.trim();
     const job = await submissions.start(
       lull,
-      { look: (object) => objects.reference(object), generate: (body) => trials.generate(body, checked.args) },
+      { lookUp: (object) => objects.reference(object), generate: (body) => trials.generate(body, checked.args) },
       {
         name: draft.name.trim(),
         runtime: draft.runtime,
@@ -143,7 +144,7 @@ export function NewJobPage() {
     );
     if (job === null) return;
     const isDone = draftStore.submitted(draft);
-    // Whoever has gone elsewhere, or writes the next one, is left there.
+    // Do not navigate if the user has left the page or started another draft.
     if (isDone && location.pathname === newJobPath) navigate(`/jobs/${job.id}`);
   };
   const wrong = (field: Field) => problems.find((problem) => problem.field === field)?.sentence;
@@ -159,7 +160,7 @@ export function NewJobPage() {
           draft={draft}
           onDraft={(load) => void fill(load)}
           onFiles={(files) => void take(Promise.resolve(files))}
-          onSaid={setSaid}
+          onMessage={setSaid}
         />
       </div>
       <GuideStep at="new-job" />
@@ -171,7 +172,7 @@ export function NewJobPage() {
             className="field"
             open={draft.reduce !== '' || draft.args !== '' || problems.some(({ field }) => field === 'Reduce' || field === 'Arguments')}
           >
-            <summary>Arguments and a last step (optional)</summary>
+            <summary>Arguments and reduce step (optional)</summary>
             <CodeField
               label="Arguments"
               rows={2}
@@ -182,7 +183,7 @@ export function NewJobPage() {
               onChange={(args) => change({ args })}
             />
             <CodeField
-              label="Reduce"
+              label="Reduce step"
               rows={5}
               value={draft.reduce}
               problem={wrong('Reduce')}
@@ -206,7 +207,7 @@ export function NewJobPage() {
               />
               <label htmlFor="job-open">Keep open</label>
               <span id="job-open-hint" className="hint">
-                You append more input on the job’s page, and close it there. It may begin with none.
+                Append more input and close the job on its page. The job can start without input.
               </span>
             </div>
             <FileUseField draft={draft} onChange={change} />
@@ -217,7 +218,7 @@ export function NewJobPage() {
         <TryBar draft={draft} onTried={setTrial} check={() => check(forTrial(draft))}>
           {submission === undefined ? (
             <p className="sm mute">
-              Whoever runs it can read its code and input. For secrets there are <Link to="/settings">private networks</Link>.
+              Donors can read the job’s code and input. For confidential data, use <Link to="/settings">private networks</Link>.
             </p>
           ) : (
             <Handover step={submission.step} />
@@ -231,7 +232,7 @@ export function NewJobPage() {
   );
 }
 
-/** What has just happened to the form, in one place. A guide says it in its own words. */
+/** Reports the latest change to the form. While the guide is active, it announces a prefill itself. */
 function Banner({ guided, held: { draft, before, from, left }, said }: { guided: boolean; held: Held; said: Said | null }) {
   if (said?.tone === 'coral') return <Notice tone="coral">{said.sentence}</Notice>;
   const mayUndo = from !== '' && before !== null && !isPristine(before);
@@ -241,7 +242,7 @@ function Banner({ guided, held: { draft, before, from, left }, said }: { guided:
         {from} {said?.sentence}{' '}
         {mayUndo ? (
           <button type="button" className="link" onClick={draftStore.undo}>
-            Undo: bring back what was here
+            Undo
           </button>
         ) : null}
       </Notice>
@@ -251,12 +252,12 @@ function Banner({ guided, held: { draft, before, from, left }, said }: { guided:
   return (
     <Notice tone="tide">
       You wrote a job in another tab{left.name.trim() === '' ? '' : `, “${left.name.trim()}”,`} and did not submit it.{' '}
-      <button type="button" className="link" onClick={draftStore.bringBackLeft}>
-        Bring it back
+      <button type="button" className="link" onClick={draftStore.restoreUnsubmitted}>
+        Restore it
       </button>{' '}
       or{' '}
-      <button type="button" className="link" onClick={draftStore.forgetLeft}>
-        forget it
+      <button type="button" className="link" onClick={draftStore.discardUnsubmitted}>
+        discard it
       </button>
     </Notice>
   );
@@ -273,7 +274,7 @@ function Handover({ step }: { step: Step }) {
           ? 'Reading the input …'
           : step.kind === 'uploading'
             ? `Uploading, ${bytes(step.doneBytes)} of ${bytes(step.allBytes)} …`
-            : step.doing || 'Handing the job to its keepers …'}{' '}
+            : step.doing || 'Submitting the job …'}{' '}
         Keep this tab open.
       </span>
       <div className="bar" aria-hidden="true">

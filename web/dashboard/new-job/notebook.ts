@@ -1,14 +1,14 @@
-// The code cells of a Jupyter notebook, as one Python module.
+// Converts the code cells of a Jupyter notebook to one Python module.
 import * as v from 'valibot';
 
 const notebookSchema = v.object({
   cells: v.array(v.object({ cell_type: v.string(), source: v.union([v.string(), v.array(v.string())]) })),
 });
 
-/** `%matplotlib`, `!pip`: a notebook's own, not Python's. `%%` makes something else of the whole cell. */
+/** IPython magics such as `%matplotlib` and `!pip` are not Python. `%%` applies to the entire cell. */
 const magic = /^[ \t]*[%!]/;
 
-/** @throws Error with a sentence where it is none */
+/** @throws Error with a user-facing message if the text is not a notebook */
 export function codeOfNotebook(text: string): string {
   let said: unknown;
   try {
@@ -17,7 +17,8 @@ export function codeOfNotebook(text: string): string {
     said = null;
   }
   const read = v.safeParse(notebookSchema, said);
-  if (!read.success) throw new Error('That notebook cannot be read. Save it in Jupyter once more, or as Python: File, Save and Export As.');
+  if (!read.success)
+    throw new Error('The notebook cannot be read. Save it again in Jupyter, or export it as Python: File, Save and Export As.');
   const cells = read.output.cells
     .filter(({ cell_type }) => cell_type === 'code')
     .map(({ source }) => (typeof source === 'string' ? source : source.join('')).trimEnd())

@@ -1,4 +1,4 @@
-// What a job may take, before which of one's others it goes, and how long it is kept: nothing of it has to be filled in.
+// The optional fields of a job: limits, priority, retention and seed.
 import { jobLifeMsDefault, jobLifeMsMax } from '../../kernel/limits.ts';
 import { dayMs, type Draft, type OptionField } from './draft.ts';
 
@@ -12,39 +12,39 @@ interface Option {
 
 const options: readonly Option[] = [
   {
-    field: 'Time for one item',
+    field: 'Item timeout',
     key: 'itemMinutes',
     unit: 'min',
     usual: '1',
-    hint: 'An item that takes longer fails, and is tried elsewhere.',
+    hint: 'An item that takes longer fails and is retried elsewhere.',
   },
   {
     field: 'Time limit',
     key: 'totalMinutes',
     unit: 'min',
     usual: 'none',
-    hint: 'Of processors, for the whole job: then it ends, with the results it has by then.',
+    hint: 'CPU time for the whole job. At the limit, the job ends with its results so far.',
   },
   {
     field: 'Memory',
     key: 'memoryMiB',
     unit: 'MiB',
     usual: '1024',
-    hint: 'That WebAssembly may grow to. Who allows less does not run the job.',
+    hint: 'The WebAssembly memory limit. Donors who allow less do not run the job.',
   },
   {
     field: 'Priority',
     key: 'priority',
     unit: '',
     usual: '0',
-    hint: 'From -100 to 100: of your own jobs the higher goes first.',
+    hint: 'From -100 to 100. Among your own jobs, higher runs first.',
   },
   {
-    field: 'Kept for',
+    field: 'Retention',
     key: 'keepDays',
     unit: 'days',
     usual: String(jobLifeMsDefault / dayMs),
-    hint: `Then the job and its results are deleted wherever they are. ${jobLifeMsMax / dayMs} days at most.`,
+    hint: `The job and its results are then deleted everywhere. ${jobLifeMsMax / dayMs} days at most.`,
   },
   {
     field: 'Seed',
@@ -67,7 +67,7 @@ export function OptionFields({
   const isOpen = options.some(({ field, key }) => draft[key] !== '' || wrong(field) !== undefined);
   return (
     <details className="field" open={isOpen}>
-      <summary>Limits, priority and keeping; seed (optional)</summary>
+      <summary>Limits, priority, retention and seed (optional)</summary>
       <div className="option-fields">
         {options.map(({ field, key, unit, usual, hint }) => {
           const problem = wrong(field);

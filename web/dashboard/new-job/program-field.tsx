@@ -3,7 +3,7 @@ import { ChooseFiles, FileList } from './file-list.tsx';
 import type { DraftFile } from './draft-files.ts';
 import type { GivenFile } from './take-files.ts';
 
-/** Compiled programs, and how they are called. */
+/** The compiled programs of a job, and its command line. */
 export function ProgramField({
   command,
   programs,
@@ -25,14 +25,14 @@ export function ProgramField({
     <div className="field program-field">
       {programs.length === 0 ? (
         <div className="drop-program">
-          <p className="mute sm">Drop a .wasm file here: a program for the command line, compiled for WASI.</p>
+          <p className="mute sm">Drop a .wasm file here: a command-line program compiled for WASI.</p>
           {choose('Choose a program')}
         </div>
       ) : (
         <>
           <FileList
             files={programs}
-            about={({ problem: why }) => (why === undefined ? null : <Wrong>It {why}</Wrong>)}
+            about={({ problem: why }) => (why === undefined ? null : <Wrong>The program {why}</Wrong>)}
             onRemove={onRemove}
           />
           <div>{choose('Add another program')}</div>

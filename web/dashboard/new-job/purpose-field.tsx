@@ -1,7 +1,7 @@
 import { purposeCharsMax } from '../../kernel/limits.ts';
 import type { Draft, Field } from './draft.ts';
 
-/** What donors read before they give: a sentence, and where more stands. */
+/** The sentence and link that tell donors what the job is for. */
 export function PurposeField({
   draft,
   wrong,
@@ -14,7 +14,7 @@ export function PurposeField({
   const problem = wrong('Purpose') ?? wrong('Link');
   return (
     <div className="field">
-      <label htmlFor="job-purpose">What it is for</label>
+      <label htmlFor="job-purpose">Purpose</label>
       <textarea
         id="job-purpose"
         rows={2}
@@ -29,7 +29,7 @@ export function PurposeField({
         type="text"
         inputMode="url"
         autoComplete="off"
-        aria-label="Link to more about it"
+        aria-label="Project link"
         placeholder="https://…"
         value={draft.purposeLink}
         aria-invalid={wrong('Link') !== undefined}
@@ -37,7 +37,7 @@ export function PurposeField({
         onChange={(event) => onChange({ purposeLink: event.target.value })}
       />
       <span id="job-purpose-hint" className={problem === undefined ? 'hint' : 'hint wrong'}>
-        {problem ?? 'Optional: a sentence and a link for the people whose machines compute it.'}
+        {problem ?? 'Optional: a sentence and a link for the job’s donors.'}
       </span>
     </div>
   );

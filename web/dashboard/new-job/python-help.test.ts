@@ -6,7 +6,7 @@ import { readPython } from './python-help.ts';
 const read = (code: string) => readPython(pythonLanguage.parser.parse(code), code, taskMembers);
 const said = (code: string) => read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
 
-describe('what the editor says of Python', () => {
+describe('Python diagnostics', () => {
   it.each([
     ['def run(item, task):\n    task.logg(item)\n', 'logg: task has no logg. Did you mean log?'],
     ['def run(row, t):\n    return t.indx\n', 'indx: task has no indx. Did you mean index?'],
@@ -24,9 +24,9 @@ describe('what the editor says of Python', () => {
     'def run(item, task):\n    task.log(task.index, task.random())\n    return item.anything\n',
     'def run(item, task):\n\tif item:\n\t\treturn 1\n\treturn 2\n',
     'def run(item, task):\n    text = """\n\tanything\n  """\n    return f(1,\n\t2)\n',
-  ])('has nothing against %j', (code) => expect(said(code)).toEqual([]));
+  ])('accepts %j', (code) => expect(said(code)).toEqual([]));
 
-  it('explains a member of the task where it stands', () => {
+  it('finds the task member at an offset', () => {
     const code = 'def run(item, t):\n    return t.random()\n';
     expect(read(code).memberAt(code.indexOf('random') + 2)?.member.name).toBe('random');
     expect(read(code).memberAt(2)).toBeUndefined();

@@ -1,35 +1,32 @@
-// What Python code does with its `task`, and what the sandbox has not, by its syntax tree. Pure.
+// Analyses Python code for misuse of `task` and for modules that do not work in the sandbox. Pure.
 import type { TaskMember } from 'virtual:task-members';
 import { unknownMember, type Tree } from './task-check.ts';
 import type { Remark } from './task-help.ts';
 
-/** Modules that import and then fail, with what to do instead. */
+/** Modules that can be imported but fail when used, with advice. */
 const useless: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     ['requests', 'urllib.request', 'urllib3', 'http.client', 'socket', 'ftplib', 'aiohttp', 'httpx'].map((name) => [
       name,
-      'There is no network in the sandbox: make what the code needs a file that every item reads.',
+      'There is no network in the sandbox: provide the data as a shared file.',
     ]),
   ),
   ...Object.fromEntries(
-    ['threading', 'multiprocessing', 'concurrent'].map((name) => [
-      name,
-      'Python has one thread here: other items run beside this one anyway.',
-    ]),
+    ['threading', 'multiprocessing', 'concurrent'].map((name) => [name, 'Python has one thread here: items already run in parallel.']),
   ),
   subprocess: 'There are no other programs in the sandbox.',
 };
 
 export interface PythonReading {
   readonly remarks: readonly Remark[];
-  /** The names that stand for the task. */
+  /** The variable names that refer to the task. */
   readonly tasks: ReadonlySet<string>;
   memberAt(at: number): { readonly from: number; readonly to: number; readonly member: TaskMember } | undefined;
 }
 
 export function readPython(tree: Tree, text: string, members: readonly TaskMember[]): PythonReading {
   const remarks: Remark[] = [];
-  // `task`, whatever function has it, and what `run` calls its second parameter.
+  // Any variable named `task`, and the second parameter of `run`.
   const tasks = new Set(['task']);
   const asked: { readonly of: string; readonly from: number; readonly to: number }[] = [];
   tree.iterate({
@@ -66,7 +63,7 @@ export function readPython(tree: Tree, text: string, members: readonly TaskMembe
   };
 }
 
-/** What a statement imports from where: `a.b` of `import a.b` and of `from a.b import c`. */
+/** The modules that a statement imports: `a.b` for both `import a.b` and `from a.b import c`. */
 function importedBy(statement: string, from: number): { readonly name: string; readonly from: number; readonly to: number }[] {
   const names = statement.startsWith('from') ? /^from\s+([\w.]+)/g : /(?:^import|,)\s*([\w.]+)/g;
   return [...statement.matchAll(names)].map((match) => {
@@ -75,7 +72,7 @@ function importedBy(statement: string, from: number): { readonly name: string; r
   });
 }
 
-/** Python refuses lines whose indentation means something else where a tab is wider. */
+/** Python rejects indentation whose meaning depends on the tab width. */
 function mixedTabs(tree: Tree, text: string): Remark[] {
   let before = '';
   let at = 0;
@@ -84,7 +81,7 @@ function mixedTabs(tree: Tree, text: string): Remark[] {
     const rest = line.slice(indent.length);
     const from = at;
     at += line.length + 1;
-    // What is within brackets or a string may stand anywhere.
+    // Indentation is free inside brackets and strings.
     if (rest === '' || rest.startsWith('#') || within.test(tree.resolveInner(from, 0).name)) continue;
     if (!indent.startsWith(before) && !before.startsWith(indent))
       return [

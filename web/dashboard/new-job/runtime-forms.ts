@@ -1,15 +1,15 @@
-// What the New job form shows and checks for each runtime. The editor is only named here: it is loaded when it is needed.
+// The form's labels, templates and validation for each runtime. Editor languages are only named here, because the editor loads lazily.
 import { descriptorOf, type Runtime, type SourceRuntime } from '../../api/runtimes.ts';
 import type { CodeLanguage } from './code-editor.tsx';
 import { moduleProblem, pythonProblem } from './code-problems.ts';
 
 interface RuntimeForm {
-  /** Under "What runs". */
+  /** The option's label under "Runtime". */
   readonly choice: string;
   /** The code of an empty draft. */
   readonly template: string;
   readonly filesHint: string;
-  /** How its code reads a shared file. */
+  /** A snippet that reads a shared file. */
   readonly readsFile: (path: string) => string;
   /** Whether calls of `task` need `await`. */
   readonly awaitsTask: boolean;
@@ -18,7 +18,7 @@ interface RuntimeForm {
 interface Editor {
   readonly language: CodeLanguage;
   readonly hint: string;
-  /** null where nothing is wrong. */
+  /** null if the code is valid. */
   readonly problem: (code: string) => string | null;
 }
 
@@ -28,21 +28,21 @@ export const runtimeForms: Readonly<Record<Runtime, RuntimeForm>> = {
   js: {
     choice: 'JavaScript',
     template: 'export default function run(item, task) {\n  return item;\n}\n',
-    filesHint: 'A table to look things up in, a model, a genome. Each may be large: it is read where it is needed.',
+    filesHint: 'For example a lookup table, a model or a genome. Files may be large: they are read on demand.',
     readsFile: (path) => `await task.text(${quoted(path)})`,
     awaitsTask: true,
   },
   python: {
     choice: 'Python',
     template: 'def run(item, task):\n    return item\n',
-    filesHint: 'Packages are wheels (.whl). All other files, modules of your own too, are in the folder in which the code runs.',
+    filesHint: 'Packages are wheels (.whl). All other files, including your own modules, are in the working directory.',
     readsFile: (path) => `open(${quoted(path)})`,
     awaitsTask: false,
   },
   wasi: {
-    choice: 'A program',
+    choice: 'Program',
     template: '',
-    filesHint: 'They are in the folder in which the program runs.',
+    filesHint: 'The files are in the program’s working directory.',
     readsFile: (path) => (/^[\w./+=-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`),
     awaitsTask: false,
   },
@@ -52,7 +52,7 @@ export const editors: Readonly<Record<SourceRuntime, { readonly code: Editor; re
   js: {
     code: {
       language: 'js',
-      hint: 'A JavaScript module whose default export is called once an item.',
+      hint: 'A JavaScript module whose default export is called once per item.',
       problem: (code) => moduleProblem(code, '(item, task) => result'),
     },
     reduce: {
@@ -62,7 +62,7 @@ export const editors: Readonly<Record<SourceRuntime, { readonly code: Editor; re
     },
   },
   python: {
-    code: { language: 'python', hint: 'run is called once an item, and what it returns is the result.', problem: pythonProblem },
+    code: { language: 'python', hint: 'run is called once per item and returns the result.', problem: pythonProblem },
     reduce: { language: 'pythonReduce', hint: 'def reduce(values, task):', problem: (code) => pythonProblem(code, 'reduce') },
   },
 };

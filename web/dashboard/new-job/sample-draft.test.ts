@@ -14,15 +14,15 @@ const job = (inputs: readonly unknown[] = []) =>
     source: () => Promise.resolve({ code: 'export default (x) => x', reduce: null }),
     inputs: () => Promise.resolve(inputs),
   }) as unknown as Job;
-/** As this tab's ledger knows it. */
+/** The job's summary in this tab's ledger. */
 const known = (input: JobInput, limits: Partial<KnownJob['manifest']> = {}, priority = 0): KnownJob => ({
   manifest: { runtime: 'js', input, itemMs: itemMsDefault, createdAt: 1_000, expires: 1_000 + jobLifeMsDefault, ...limits },
   priority,
 });
 const object = objectId('ab'.repeat(32));
 
-describe('an old job, cloned', () => {
-  it('has its code, its arguments and its range again', async () => {
+describe('cloning a job', () => {
+  it('copies the code, arguments and range', async () => {
     const { draft, sentence } = await draftOfJob(job(), known({ kind: 'range', items: 10, offset: 5 }));
     expect(draft).toMatchObject({
       name: 'Old',
@@ -34,7 +34,7 @@ describe('an old job, cloned', () => {
     expect(sentence).toBe('');
   });
 
-  it('has the limits and the priority that it had, and none where it had none', async () => {
+  it('copies the limits and priority, and leaves unset ones blank', async () => {
     const input: JobInput = { kind: 'range', items: 1, offset: 0 };
     const draftOf = async (limits: Partial<KnownJob['manifest']>, priority = 0) =>
       (await draftOfJob(job(), known(input, limits, priority))).draft;
@@ -46,28 +46,28 @@ describe('an old job, cloned', () => {
     for (const itemMs of [1, 61_001, itemMsMax]) expect(msOf((await draftOf({ itemMs })).itemMinutes, itemMsMax)).toBe(itemMs);
   });
 
-  it('is kept for as many days as it was', async () => {
+  it('copies the retention', async () => {
     const daysOf = async (keptMs: number) =>
       (await draftOfJob(job(), known({ kind: 'range', items: 1, offset: 0 }, { expires: 1_000 + keptMs }))).draft.keepDays;
     expect(await Promise.all([jobLifeMsDefault, jobLifeMsMax, 3.4 * dayMs, 60_000].map(daysOf))).toEqual(['', '90', '3', '1']);
     expect((await draftOfJob(job(), undefined)).draft.keepDays).toBe('');
   });
 
-  it('refers to the object that its input is in', async () => {
+  it('refers to the original input object', async () => {
     const lines = await draftOfJob(job(), known({ kind: 'lines', object, items: 3, perSegment: [3] }));
     expect(lines.draft).toMatchObject({ kind: 'object', split: 'lines', text: { object } });
     const chunks = await draftOfJob(job(), known({ kind: 'chunks', object, items: 3, bytes: 4_096 }));
     expect(chunks.draft).toMatchObject({ kind: 'object', split: 'chunks', chunkKiB: '4' });
   });
 
-  it('runs what it ran, with the files that it had', async () => {
+  it('copies the runtime and files', async () => {
     const shared = [{ role: 'data' as const, path: 'a.csv', bytes: 3, object }];
     const { draft } = await draftOfJob(job(), known({ kind: 'range', items: 1, offset: 0 }, { runtime: 'python', shared }));
     expect(draft).toMatchObject({ runtime: 'python', code: { python: 'export default (x) => x' } });
     expect(draft.files).toEqual([{ role: 'data', path: 'a.csv', bytes: 3, from: object }]);
   });
 
-  it('has short lists written out, as lines where they are that', async () => {
+  it('inlines short lists, as lines if possible', async () => {
     const list: JobInput = { kind: 'items', object, items: 2, perSegment: [2] };
     expect((await draftOfJob(job(['a', 'b']), known(list))).draft).toMatchObject({ kind: 'lines', text: { lines: 'a\nb' } });
     expect((await draftOfJob(job([{ a: 1 }, [2]]), known(list))).draft).toMatchObject({
@@ -76,7 +76,7 @@ describe('an old job, cloned', () => {
     });
   });
 
-  it('says so where its input cannot be written out', async () => {
+  it('reports an input that cannot be inlined', async () => {
     const list = (items: number): JobInput => ({ kind: 'items', object, items, perSegment: [items] });
     expect((await draftOfJob(job([new Uint8Array(2)]), known(list(1)))).sentence).toMatch(/Choose it again/);
     expect((await draftOfJob(job(), known(list(clonedItemsMax + 1)))).sentence).toMatch(/Choose it again/);

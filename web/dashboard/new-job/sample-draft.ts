@@ -1,4 +1,4 @@
-// A sample or an old job as a draft of the form.
+// Builds a draft from a sample, or from an earlier job.
 import { cellsOf } from '../../kernel/lib/table-row.ts';
 import { defaultRuntime } from '../../kernel/lib/runtimes.ts';
 import { itemMsDefault, jobLifeMsDefault } from '../../kernel/limits.ts';
@@ -14,7 +14,7 @@ import { checkingOfJob } from './checking-draft.ts';
 async function shipped(path: string): Promise<Blob> {
   const answer = await fetch(path).catch(() => null);
   if (answer === null || !answer.ok)
-    throw new Error('The data of this sample could not be fetched: the server is not reachable just now. Choose a file of your own.');
+    throw new Error('The data of this sample could not be fetched: the server is unreachable. Choose a file of your own.');
   return answer.blob();
 }
 
@@ -24,7 +24,7 @@ const shippedFiles = (role: DraftFile['role'], files: Readonly<Record<string, st
     return { role, path, bytes: file.size, from: file };
   });
 
-/** @throws Error with a sentence where its data cannot be had */
+/** @throws Error with a user-facing message if the sample's data cannot be fetched */
 export async function draftOfSample(sample: Sample): Promise<Draft> {
   const { name, code, reduce, args, argsFile, shared, programs, input } = sample;
   const runtime = sample.runtime ?? defaultRuntime;
@@ -54,10 +54,10 @@ export async function draftOfSample(sample: Sample): Promise<Draft> {
   }
 }
 
-/** Items of a list that are fetched back for editing; each is asked for by itself. */
+/** The longest list that is fetched for editing. Each item needs its own request. */
 export const clonedItemsMax = 2_000;
 
-/** What this tab's ledger knows of a job. */
+/** The parts of a job's summary that cloning needs. */
 export interface KnownJob {
   readonly manifest: Pick<JobManifest, 'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'> &
     Checking & {
@@ -71,7 +71,7 @@ export interface KnownJob {
 }
 
 /**
- * An old job to change and submit again. `sentence` says what could not be brought over; '' where all was.
+ * Clones a job into a draft. `sentence` reports what could not be copied, or is ''.
  * @throws what `job.source()` throws
  */
 export async function draftOfJob(job: Job, known: KnownJob | undefined): Promise<{ draft: Draft; sentence: string }> {
@@ -102,11 +102,11 @@ export async function draftOfJob(job: Job, known: KnownJob | undefined): Promise
   };
   const cloned = manifest === undefined ? null : await inputOf(job, manifest.input);
   return cloned === null
-    ? { draft, sentence: 'Its code and arguments are here; its input is not, because it is too much to write out. Choose it again.' }
+    ? { draft, sentence: 'The code and arguments were copied, but the input is too large or complex to edit here. Choose it again.' }
     : { draft: { ...draft, ...cloned }, sentence: '' };
 }
 
-/** '' for the usual ones; at least one, however soon it was to expire. */
+/** '' for the default retention; otherwise at least one day. */
 function daysOf(keptMs: number): string {
   const days = Math.max(1, Math.round(keptMs / dayMs));
   return days * dayMs === jobLifeMsDefault ? '' : String(days);
@@ -129,7 +129,7 @@ async function inputOf(job: Job, input: JobInput): Promise<InputDraft | null> {
       if (values.every((value) => typeof value === 'string' && !/[\r\n]/.test(value)))
         return { ...emptyInput, kind: 'lines', text: { ...emptyInput.text, lines: values.join('\n') } };
       const json = JSON.stringify(values);
-      // What JSON has no word for would come back as something else.
+      // Values without a JSON form would not survive the round trip.
       return json === undefined || values.some((value) => !isPlain(value))
         ? null
         : { ...emptyInput, kind: 'json', text: { ...emptyInput.text, json } };

@@ -1,4 +1,4 @@
-// The input's part of a saved job: everything but what is in files.
+// The input section of a saved draft. File contents are not included.
 import * as v from 'valibot';
 import { tableOptionsEntries } from '../../text/table-options-schema.ts';
 import { emptyInput, inputKinds, type InputDraft } from './input-draft.ts';

@@ -7,7 +7,7 @@ import { chosenFile, pathOf, type DraftFile } from './draft-files.ts';
 import { ChooseFiles, FileList } from './file-list.tsx';
 import { runtimeForms } from './runtime-forms.ts';
 
-/** Files that every item reads, and packages for Python: chosen here, or named as they are on the Data page. */
+/** The field for shared files and Python packages, chosen locally or referenced from the Data page. */
 export function SharedFilesField({
   runtime,
   files,
@@ -16,7 +16,7 @@ export function SharedFilesField({
   onRemove,
 }: {
   runtime: Runtime;
-  /** Those that this runtime uses. */
+  /** Only the files that this runtime uses. */
   files: readonly DraftFile[];
   problem: string | undefined;
   onAdd: (files: readonly DraftFile[]) => void;
@@ -36,7 +36,7 @@ export function SharedFilesField({
   const addObject = () =>
     add(async () => {
       const object = referenceIn(reference);
-      if (object === null) throw new Error('Paste the link or the 64 digits of one object: the Data page has both for each object.');
+      if (object === null) throw new Error('Paste an object’s link or 64-digit id from the Data page.');
       const { name, size } = await objects.reference(object);
       setReference('');
       return [{ role: roleOf(name), path: pathOf(name || object.slice(0, 12)), bytes: size, from: object }];
@@ -44,7 +44,7 @@ export function SharedFilesField({
   const wrong = problem ?? (refused === '' ? undefined : refused);
   return (
     <details className="field shared-files" open={files.length > 0 || problem !== undefined}>
-      <summary>{hasPackages ? 'Packages, and files that every item reads (optional)' : 'Files that every item reads (optional)'}</summary>
+      <summary>{hasPackages ? 'Shared files and packages (optional)' : 'Shared files (optional)'}</summary>
       {files.length === 0 ? null : (
         <FileList
           files={files}
@@ -55,7 +55,7 @@ export function SharedFilesField({
       <div className="add-files">
         <ChooseFiles
           words="Choose files"
-          label="Files that every item reads"
+          label="Shared files"
           wrong={problem !== undefined}
           onFiles={(chosen) => void add(() => Promise.all(chosen.map(({ path, file }) => chosenFile(roleOf(path), path, file))))}
         />
@@ -63,8 +63,8 @@ export function SharedFilesField({
         <input
           type="text"
           value={reference}
-          aria-label="An object of the Data page"
-          placeholder="paste a link of the Data page"
+          aria-label="Object link or id"
+          placeholder="paste a link from the Data page"
           autoComplete="off"
           spellCheck={false}
           aria-invalid={refused !== ''}
@@ -72,7 +72,7 @@ export function SharedFilesField({
           onChange={(event) => setReference(event.target.value)}
           onKeyDown={(event) => {
             if (event.key !== 'Enter') return;
-            // It is no wish to submit the job.
+            // Enter must not submit the job.
             event.preventDefault();
             void addObject();
           }}
@@ -96,7 +96,7 @@ const ReadIt = ({ code }: { code: string }) => (
   </>
 );
 
-/** Where a package is to be had is one click away. */
+/** Turns URLs into links, so that a missing package is one click away. */
 const WithLinks = ({ text }: { text: string }) =>
   text.split(/(https:\/\/[^\s]+)/).map((part, i) =>
     i % 2 === 0 ? (

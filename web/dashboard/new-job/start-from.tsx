@@ -4,9 +4,9 @@ import { gallery } from '../../samples/gallery.ts';
 import type { Sample } from '../../samples/sample.ts';
 import { templates } from '../../samples/templates.ts';
 
-/** What to begin with: shapes of work with little in them, and whole samples on real data. */
+/** Offers minimal templates, and complete samples on real data. */
 export function StartFrom({ pristine, disabled, onFill }: { pristine: boolean; disabled: boolean; onFill: (sample: Sample) => void }) {
-  // It opens and closes by itself only when something is filled in: not while somebody writes.
+  // Closes when a sample is picked, but never while the user is typing.
   const [open, setOpen] = useState(pristine);
   const list = (samples: readonly Sample[], label: string) => (
     <div className="start-row" role="group" aria-label={label}>

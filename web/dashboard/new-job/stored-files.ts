@@ -1,11 +1,11 @@
-// The files that go along with the code, stored for as long as the job lives.
+// Uploads a draft's files as objects that expire with the job.
 import type { JobSpec, Lull, ObjectRef } from '../../sdk/types.ts';
 import type { DraftFile } from './draft-files.ts';
 
 export type StoredFiles = Pick<JobSpec, 'shared' | 'packages' | 'programs'>;
 
 /**
- * One after the other, so that a slow line is not shared. Packages and programs are left to the SDK, which reads them first.
+ * Uploads one file at a time, so that they do not compete on a slow link. Packages and programs are left to the SDK, which inspects them first.
  * @throws Error that names the file
  */
 export async function storedFiles(

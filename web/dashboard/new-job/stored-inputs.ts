@@ -1,18 +1,20 @@
-// From what the form holds to what the SDK takes: files are stored, objects looked up, generators run.
+// Converts the form's input to SDK inputs: uploads files, looks up objects and runs generators.
 import type { Inputs, Lull, ObjectRef } from '../../sdk/types.ts';
 import type { ReadyInputs } from './input-draft.ts';
 import { beginningOf, linesAtBeginning } from './three-items.ts';
 
-/** What becomes of inputs that are not there yet. */
 export interface InputMakers {
-  readonly look: (object: string) => Promise<ObjectRef>;
+  readonly lookUp: (object: string) => Promise<ObjectRef>;
   readonly generate: (body: string) => Promise<readonly unknown[]>;
 }
 
-/** The inputs with a file stored as an object, which lives as long as the job. @throws with a sentence where the file cannot be read, is no text, or a generator gives nothing */
+/**
+ * A file is stored as an object that expires with the job.
+ * @throws Error with a user-facing message if the file is unreadable or not text, or a generator yields nothing
+ */
 export async function storedInputs(
   lull: Lull,
-  { look, generate }: InputMakers,
+  { lookUp, generate }: InputMakers,
   inputs: ReadyInputs,
   expiresAt: Date | undefined,
   onProgress: (doneBytes: number, allBytes: number) => void,
@@ -22,9 +24,9 @@ export async function storedInputs(
   if (!('chunkBytes' in inputs)) return inputs;
   const { chunkBytes } = inputs;
   const from = (ref: ObjectRef): Inputs => (chunkBytes === null ? { lines: ref } : { chunks: ref, bytes: chunkBytes });
-  if ('object' in inputs) return from(await look(inputs.object));
+  if ('object' in inputs) return from(await lookUp(inputs.object));
   const { file } = inputs;
-  // What is wrong at once is said before anything is uploaded.
+  // Report obvious errors before uploading anything.
   if (chunkBytes === null) linesAtBeginning(await beginningOf(file));
   onProgress(0, file.size);
   const ref = await lull.put(file, {

@@ -1,4 +1,4 @@
-// Handing a job over takes a while and outlives the form: pages come and go, this goes on.
+// Tracks job submissions outside the form, so that they continue when the user navigates away.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Job, JobSpec, Lull } from '../../sdk/types.ts';
@@ -10,14 +10,14 @@ import { storedInputs, type InputMakers } from './stored-inputs.ts';
 export type Step =
   | { readonly kind: 'reading' }
   | { readonly kind: 'uploading'; readonly doneBytes: number; readonly allBytes: number }
-  /** Code, records and manifest are given to their keepers. `doing`: what has to be done before that, in a sentence. */
+  /** The code, records and manifest are being sent to their holders. `doing` describes any preparation before that. */
   | { readonly kind: 'handing-over'; readonly doing?: string }
   | { readonly kind: 'failed'; readonly sentence: string };
 
 export interface Submission {
   readonly key: number;
   readonly name: string;
-  /** What it was made of: the same form is not handed over twice. */
+  /** The draft being submitted, so that it is not submitted twice. */
   readonly of: unknown;
   readonly step: Step;
 }
@@ -25,7 +25,7 @@ export interface Submission {
 const store = createStore<readonly Submission[]>(() => []);
 let nextKey = 1;
 
-/** Leaving now would lose what only this tab has. */
+/** Closing the tab now would lose data that only it has. */
 const warn = (event: BeforeUnloadEvent) => event.preventDefault();
 store.subscribe((pending) => {
   const under = pending.some(({ step }) => step.kind !== 'failed');
@@ -37,10 +37,7 @@ const put = (key: number, step: Step) => store.setState((all) => all.map((each) 
 const drop = (key: number) => store.setState((all) => all.filter((each) => each.key !== key), true);
 
 export const submissions = {
-  /**
-   * Uploads and submits. Resolves with the job when the tab may be closed, with null when it failed: the reason is in the
-   * submission's step until it is forgotten. `of`: what the form held.
-   */
+  /** Uploads and submits. Resolves to the job once the tab can be closed, or to null on failure; the reason stays in the submission's step until it is dismissed. `of` is the draft. */
   async start(
     lull: Lull,
     makers: InputMakers,
@@ -56,10 +53,10 @@ export const submissions = {
     );
     try {
       const uploading = (doneBytes: number, allBytes: number) => put(key, { kind: 'uploading', doneBytes, allBytes });
-      // What is missing is said before anything is uploaded.
+      // Report missing files before uploading anything.
       const along = await files();
       const ready = await storedInputs(lull, makers, inputs, spec.expiresAt, uploading);
-      const shared = await storedFiles(lull, makers.look, along, spec.expiresAt, uploading);
+      const shared = await storedFiles(lull, makers.lookUp, along, spec.expiresAt, uploading);
       put(key, { kind: 'handing-over' });
       const job = lull.map(spec.code, ready, { ...spec, ...shared });
       job.subscribe(() => job.state === 'uploading' && put(key, { kind: 'handing-over', doing: job.reason }));
@@ -71,9 +68,9 @@ export const submissions = {
       return null;
     }
   },
-  forget: drop,
+  dismiss: drop,
 };
 
 export const useSubmissions = (): readonly Submission[] => useStore(store);
-/** The one that was made of this, if it is under way or has just failed. */
+/** The pending or failed submission of this draft, if any. */
 export const useSubmissionOf = (of: unknown): Submission | undefined => useStore(store, (all) => all.find((each) => each.of === of));

@@ -13,21 +13,21 @@ import type { GivenFile } from './take-files.ts';
 
 const accepted = '.csv,.tsv,.tab,.txt,.xlsx,.xlsm,text/csv,text/tab-separated-values,text/plain';
 
-/** A file or pasted rows, and what they were taken for: all of it can be corrected here, before anything runs. */
+/** A table from a file or pasted rows, with controls to correct how it was parsed before anything runs. */
 export function TableField({
   control,
   draft,
   rows,
   placeholder,
   onChange,
-  onGiven,
+  onPick,
 }: {
   control: Control;
   draft: InputDraft;
   rows: number;
   placeholder: string;
   onChange: (change: Partial<InputDraft>) => void;
-  onGiven: (given: Promise<readonly GivenFile[]>) => void;
+  onPick: (given: Promise<readonly GivenFile[]>) => void;
 }) {
   const { tableFile, text, tableOptions } = draft;
   const read = useTable(draft);
@@ -35,16 +35,16 @@ export function TableField({
   const questions = table === null ? [] : questionsOf(table);
   const open = questions.find(({ answered }) => !answered);
   const isWrong = control['aria-invalid'];
-  // Whoever submits too early is led to what is wrong.
+  // While a question is open, a failed submit focuses the question instead.
   const named = { ...control, 'aria-invalid': isWrong && open === undefined };
   const isSet = Object.entries(tableOptions).some(([option, value]) => option !== 'encoding' && value !== undefined);
   const take = (input: HTMLInputElement) => {
     const chosen = chosenFiles(input.files ?? []);
-    // The same may be chosen again.
+    // Reset, so that the same file can be chosen again.
     input.value = '';
-    if (chosen.length > 0) onGiven(Promise.resolve(chosen));
+    if (chosen.length > 0) onPick(Promise.resolve(chosen));
   };
-  // Rows and types that were set for one sheet mean nothing in another.
+  // Row and type options of one sheet do not apply to another.
   const say = (option: TableOptions) => onChange({ tableOptions: 'sheet' in option ? option : { ...tableOptions, ...option } });
   return (
     <div className="table-field">
@@ -61,7 +61,7 @@ export function TableField({
             onChange={(event) => onChange({ text: { ...text, table: event.target.value } })}
           />
           <div className="drop">
-            <input type="file" aria-label="A file with a table" accept={accepted} onChange={({ currentTarget }) => take(currentTarget)} />
+            <input type="file" aria-label="Table file" accept={accepted} onChange={({ currentTarget }) => take(currentTarget)} />
             <span>or drop a CSV, TSV or .xlsx file here, or paste rows above</span>
           </div>
         </>
@@ -79,7 +79,7 @@ export function TableField({
         </div>
       )}
       {questions.map((question) => (
-        <Asked key={question.option} question={question} isWrong={isWrong && question === open} options={tableOptions} onSay={say} />
+        <Asked key={question.option} question={question} isWrong={isWrong && question === open} options={tableOptions} onOptions={say} />
       ))}
       {table === null || 'question' in table ? null : table === stillReading ? (
         <p className="sm mute" role="status">
@@ -90,14 +90,14 @@ export function TableField({
           {table.sentence}{' '}
           {!isSet ? null : (
             <button type="button" className="link" onClick={() => onChange({ tableOptions: { encoding: tableOptions.encoding } })}>
-              Take back what was set here
+              Reset the table settings
             </button>
           )}
         </p>
       ) : (
         <>
-          <Settings table={table} onSay={say} />
-          <TablePreview table={table} options={tableOptions} onSay={say} />
+          <Settings table={table} onOptions={say} />
+          <TablePreview table={table} options={tableOptions} onOptions={say} />
           {table.notes.length === 0 ? null : (
             <ul className="table-notes sm" aria-label="Notes on the table">
               {table.notes.map((note) => (
@@ -116,17 +116,17 @@ function questionsOf(table: TableSummary | Unreadable): readonly AskedQuestion[]
   return table.question === undefined ? [] : [{ ...table.question, answered: false }];
 }
 
-/** What only a person can know. It stays when it is answered, so that the answer can be changed. */
+/** A question that the parser cannot decide. It stays visible once answered, so that the answer can be changed. */
 function Asked({
   question,
   isWrong,
   options,
-  onSay,
+  onOptions,
 }: {
   question: AskedQuestion;
   isWrong: boolean;
   options: TableOptions;
-  onSay: (option: TableOptions) => void;
+  onOptions: (option: TableOptions) => void;
 }) {
   const name = useId();
   const said = JSON.stringify(options[question.option]);
@@ -140,7 +140,7 @@ function Asked({
             name={name}
             data-wrong={isWrong}
             checked={said === JSON.stringify(value)}
-            onChange={() => onSay({ [question.option]: value })}
+            onChange={() => onOptions({ [question.option]: value })}
           />{' '}
           {words}
         </label>
@@ -149,18 +149,21 @@ function Asked({
   );
 }
 
-/** Names stand further down in no table that a person would read. */
+/** No realistic table has its header further down. */
 const headerRowMax = 12;
 
-function Settings({ table, onSay }: { table: TableSummary; onSay: (option: TableOptions) => void }) {
+function Settings({ table, onOptions }: { table: TableSummary; onOptions: (option: TableOptions) => void }) {
   const { taken, questions, fileRows } = table;
   const isAsked = (option: AskedQuestion['option']) => questions.some((question) => question.option === option);
   const headers = Array.from({ length: Math.min(fileRows, Math.max(headerRowMax, taken.header)) }, (_, i) => i + 1);
   return (
     <div className="table-settings sm">
       <label>
-        Names of columns{' '}
-        <select value={taken.header} onChange={({ target }) => onSay({ header: Number(target.value), skip: undefined, types: undefined })}>
+        Header{' '}
+        <select
+          value={taken.header}
+          onChange={({ target }) => onOptions({ header: Number(target.value), skip: undefined, types: undefined })}
+        >
           {headers.map((row) => (
             <option key={row} value={row}>
               in row {row}
@@ -174,7 +177,9 @@ function Settings({ table, onSay }: { table: TableSummary; onSay: (option: Table
           Separator{' '}
           <select
             value={taken.separator}
-            onChange={({ target }) => onSay({ separator: target.value as Separator, header: undefined, skip: undefined, types: undefined })}
+            onChange={({ target }) =>
+              onOptions({ separator: target.value as Separator, header: undefined, skip: undefined, types: undefined })
+            }
           >
             {separators.map((separator) => (
               <option key={separator} value={separator}>
@@ -187,7 +192,7 @@ function Settings({ table, onSay }: { table: TableSummary; onSay: (option: Table
       {taken.sheet !== undefined || isAsked('decimal') ? null : (
         <label>
           Decimal sign{' '}
-          <select value={taken.decimal} onChange={({ target }) => onSay({ decimal: target.value as '.' | ',' })}>
+          <select value={taken.decimal} onChange={({ target }) => onOptions({ decimal: target.value as '.' | ',' })}>
             <option value=".">point</option>
             <option value=",">comma</option>
           </select>

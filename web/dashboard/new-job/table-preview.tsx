@@ -5,28 +5,28 @@ import { count } from '../view/format.ts';
 
 const columnsMax = 40;
 
-/** The first and the last rows as the code gets them. A row that is no data is ticked off, the type of a column is chosen above it. */
+/** The first and last rows as the code will receive them. Rows can be excluded, and each column's type changed. */
 export function TablePreview({
   table,
   options,
-  onSay,
+  onOptions,
 }: {
   table: TableSummary;
-  /** What was chosen here; a large table takes a moment to follow. */
+  /** The latest choices. A large table takes a moment to reflect them. */
   options: TableOptions;
-  onSay: (option: TableOptions) => void;
+  onOptions: (option: TableOptions) => void;
 }) {
   const { types } = options;
   const skip = skippedRows(options.skip ?? table.taken.skip);
   const columns = table.columns.slice(0, columnsMax);
   const left = new Set(skip);
   return (
-    <div className="table-preview" tabIndex={0} role="region" aria-label="The table as it is read">
+    <div className="table-preview" tabIndex={0} role="region" aria-label="Table preview">
       <table>
         <thead>
           <tr>
             <th scope="col">
-              <span className="unseen">Row, ticked where it is an item</span>
+              <span className="unseen">Row, ticked if included</span>
             </th>
             {columns.map(({ name, type }) => (
               <th scope="col" key={name} className={type === 'number' ? 'num' : undefined}>
@@ -34,7 +34,7 @@ export function TablePreview({
                 <select
                   aria-label={`Type of ${name}`}
                   value={type}
-                  onChange={({ target }) => onSay({ types: { ...types, [name]: target.value as ColumnType } })}
+                  onChange={({ target }) => onOptions({ types: { ...types, [name]: target.value as ColumnType } })}
                 >
                   <option value="number">numbers</option>
                   <option value="text">text</option>
@@ -53,7 +53,7 @@ export function TablePreview({
                     type="checkbox"
                     checked={!left.has(row)}
                     onChange={() =>
-                      onSay({
+                      onOptions({
                         skip: left.has(row) ? skip.filter((each) => each !== row) : [...skip, row].toSorted((a, b) => a - b),
                       })
                     }

@@ -1,4 +1,4 @@
-// The form's table as it is read now. A small one is read on the spot; a large one or a workbook in a Worker, so that the page keeps answering.
+// Parses the form's table: small ones synchronously, large ones and workbooks in a Worker, so that the page stays responsive.
 import { useEffect } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
@@ -14,17 +14,17 @@ interface Reading {
   readonly table: TableSummary | Unreadable;
 }
 
-/** About 15 ms of reading. */
+/** About 15 ms of parsing. */
 const smallBytesMax = 64 * 1024;
 export const stillReading: Unreadable = { sentence: 'The table is still being read …' };
 
-/** The page asks again each time it is drawn, so the last of each size is kept. */
+/** Every render needs the table, so the last small and the last large result are cached. */
 let small: Reading | undefined;
 const large = createStore<Reading | undefined>(() => undefined);
 
 const sourceOf = ({ tableFile, text }: InputDraft) => tableFile?.bytes ?? text.table;
 
-/** `stillReading` until `useTable` has read a large one. */
+/** Returns `stillParsing` until `useTable` has parsed a large table. */
 export function tableOf(draft: InputDraft): TableSummary | Unreadable {
   const [source, options] = [sourceOf(draft), draft.tableOptions];
   const known = [small, large.getState()].find((reading) => reading?.source === source && reading.options === options);
@@ -34,10 +34,10 @@ export function tableOf(draft: InputDraft): TableSummary | Unreadable {
   return small.table;
 }
 
-/** Draws a component again when a large table has been read. */
+/** Re-renders when a large table has been parsed. */
 export const useLastReading = (): Reading | undefined => useStore(large);
 
-/** The table to show. While it is read again with other options the last reading stays, and with it the focus. */
+/** The table to show. During a re-parse with other options the previous result stays, which preserves the focus. */
 export function useTable(draft: InputDraft): TableSummary | Unreadable {
   const { summarizeTable: summarizeInWorker } = useDeps();
   const last = useLastReading();

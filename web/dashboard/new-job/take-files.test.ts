@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { emptyDraft, type Draft } from './draft.ts';
 import { takeFiles } from './take-files.ts';
 
-/** A program that does nothing: it has `_start` and a memory. */
+/** A minimal program: only `_start` and a memory. */
 const program = Uint8Array.from(atob('AGFzbQEAAAABBAFgAAADAgEABQMBAAEHEwIGbWVtb3J5AgAGX3N0YXJ0AAAKBAECAAs='), (letter) =>
   letter.charCodeAt(0),
 );
@@ -12,8 +12,8 @@ const take = (files: Readonly<Record<string, string | Uint8Array<ArrayBuffer>>>,
     Object.entries(files).map(([path, content]) => ({ path, file: new File([content], path.split('/').at(-1)!) })),
   ).then(({ change, said }) => ({ ...emptyDraft, ...change, said, paths: change.files!.map(({ role, path }) => `${role} ${path}`) }));
 
-describe('files that are opened or dropped', () => {
-  it('choose what runs by what they are, and name the job', async () => {
+describe('importing files', () => {
+  it('selects the runtime by file type, and names the job', async () => {
     expect(await take({ 'beta.py': 'def run(item, task): return 1\n' })).toMatchObject({
       runtime: 'python',
       name: 'beta',
@@ -34,7 +34,7 @@ describe('files that are opened or dropped', () => {
     });
   });
 
-  it('are code and what lies beside it, where it is a folder', async () => {
+  it('splits a folder into code and shared files', async () => {
     const folder = {
       'sim/model.py': 'def step(x): return x',
       'sim/main.py': 'from model import step\ndef run(item, task): return step(item, "data/rates.csv")',
@@ -45,13 +45,13 @@ describe('files that are opened or dropped', () => {
     const { code, paths, said } = await take(folder);
     expect(code.python).toContain('def run');
     expect(paths).toEqual(['data model.py', 'data data/rates.csv']);
-    expect(said).toBe('The code of main.py is here. Every item can read model.py, data/rates.csv.');
+    expect(said).toBe('Loaded the code from main.py. Every item can read model.py, data/rates.csv.');
   });
 
-  it('are the input where the code names them nowhere: a table, or many of one kind', async () => {
+  it('uses a table, or many files of one type, as input unless the code mentions them', async () => {
     const table = await take({ 'beta.py': "def run(row, task): return open('names.txt')", 'sweep.csv': 'a,b\n1,2', 'names.txt': 'x' });
     expect(table).toMatchObject({ kind: 'table', tableFile: { name: 'sweep.csv' }, paths: ['data names.txt'] });
-    expect(table.said).toBe('The code of beta.py is here. Each row of sweep.csv is an item. Every item can read names.txt.');
+    expect(table.said).toBe('Loaded the code from beta.py. Each row of sweep.csv is an item. Every item can read names.txt.');
     const trees = await take({ 'tree.wasm': program, 's10.fa': '>', 's9.fa': '>' });
     expect(trees).toMatchObject({
       runtime: 'wasi',
@@ -66,7 +66,7 @@ describe('files that are opened or dropped', () => {
     });
   });
 
-  it('leave the command line and the name that are there, and replace a program of the same name', async () => {
+  it('keeps the command line and name, and replaces a program of the same name', async () => {
     const draft: Draft = {
       ...emptyDraft,
       name: 'Trees',
@@ -79,22 +79,22 @@ describe('files that are opened or dropped', () => {
     expect((await takeFiles(draft, [{ path: 'tree.wasm', file: new File([program], 'tree.wasm') }])).change).not.toHaveProperty('name');
   });
 
-  it('say of a program why nobody can run it', async () => {
+  it('reports why a program cannot run', async () => {
     const { files } = await take({ 'a.wasm': 'MZ\u0090' });
     expect(files[0]!.problem).toMatch(/^is no WebAssembly module/);
   });
 
-  it('may be a program with the script that its compiler wrote, or code with a module that it reads', async () => {
+  it('accepts a program with its loader script, or code with a module that it reads', async () => {
     expect(await take({ 'a.wasm': program, 'a.js': 'var Module = {};' })).toMatchObject({ runtime: 'wasi', paths: ['program a'] });
     expect(await take({ 'a.wasm': program, 'a.js': 'export default 1' })).toMatchObject({ runtime: 'js', paths: ['data a.wasm'] });
   });
 
-  it('may be a notebook: its code without what only a notebook understands', async () => {
+  it('extracts the code of a notebook and comments out magics', async () => {
     const cell = (cell_type: string, source: string | string[]) => ({ cell_type, source, metadata: {} });
     const cells = [cell('markdown', '# Title'), cell('code', ['%matplotlib inline\n', 'import math\n']), cell('code', 'x = math.pi\n!ls')];
     const { code, said } = await take({ 'a.ipynb': JSON.stringify({ cells, nbformat: 4 }) });
     expect(code.python).toBe('# %matplotlib inline\nimport math\n\nx = math.pi\n# !ls\n');
-    expect(said).toBe('The code cells of a.ipynb are here. Put what one item needs into a function run(item, task).');
+    expect(said).toBe('Loaded the code cells of a.ipynb. Put the work for one item into a function run(item, task).');
     await expect(take({ 'a.ipynb': '{}' })).rejects.toThrow('notebook cannot be read');
   });
 });

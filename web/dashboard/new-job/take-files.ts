@@ -1,4 +1,4 @@
-// What becomes of files that somebody opens or drops: code, programs, packages, or something that every item reads.
+// Sorts opened or dropped files into code, programs, packages, input and shared files.
 import { runtimeOfFile, type Runtime } from '../../api/runtimes.ts';
 import { textIn } from '../../text/lines.ts';
 import { chosenInput } from './chosen-input.ts';
@@ -10,11 +10,11 @@ import { hasDefault, pythonProblem } from './code-problems.ts';
 
 export interface Taken {
   readonly change: Partial<Draft>;
-  /** What was made of them, in a sentence. */
+  /** A message on how the files were used. */
   readonly said: string;
 }
 
-/** With its folders, where a folder was chosen. */
+/** The path includes any folders. */
 export interface GivenFile {
   readonly path: string;
   readonly file: File;
@@ -25,13 +25,13 @@ const isPython = ({ path }: GivenFile) => runtimeOfFile(path) === 'python';
 const isNotebook = ({ path }: GivenFile) => /\.ipynb$/i.test(path);
 const isProgram = ({ path }: GivenFile) => /\.wasm$/i.test(path);
 const isWheel = ({ path }: GivenFile) => /\.whl$/i.test(path);
-/** What computers leave in folders. */
+/** Hidden files, caches and folder metadata. */
 const isLitter = ({ path }: GivenFile) => /(?:^|\/)(?:\.|__pycache__\/|node_modules\/|Thumbs\.db$)/.test(path);
 
-/** @throws Error with a sentence where they cannot be used */
+/** @throws Error with a user-facing message if the files cannot be used */
 export async function takeFiles(draft: Draft, chosen: readonly GivenFile[]): Promise<Taken> {
   const given = withoutRoot(chosen.filter((each) => !isLitter(each)));
-  if (given.length === 0) throw new Error('There is nothing in it to take.');
+  if (given.length === 0) throw new Error('The selection contains no usable files.');
   const code = await codeIn(given);
   const rest = given.filter((each) => !code.used.includes(each));
   const roleOf = (each: GivenFile) => (isProgram(each) && code.runtime === null ? 'program' : isWheel(each) ? 'package' : 'data');
@@ -55,10 +55,7 @@ export async function takeFiles(draft: Draft, chosen: readonly GivenFile[]): Pro
   };
 }
 
-/**
- * What was given with the code and is nothing that it names is what it runs over: a table, or files of one kind. null where there is an input
- * already.
- */
+/** Data files that the code does not mention become the input, if they are one table or several files of one type. null if the draft already has an input. */
 async function inputIn(draft: Draft, given: readonly GivenFile[], roleOf: (each: GivenFile) => DraftFile['role'], code: string) {
   const used = given.filter((each) => roleOf(each) === 'data' && !isPython(each) && !code.includes(each.file.name));
   const [first] = used;
@@ -86,24 +83,24 @@ async function codeIn(given: readonly GivenFile[]): Promise<CodeFound> {
   const notebook = given.find(isNotebook);
   if (notebook !== undefined) {
     const text = codeOfNotebook(await textOf(notebook));
-    const said = `The code cells of ${notebook.path} are here.${pythonProblem(text) === null ? '' : ' Put what one item needs into a function run(item, task).'}`;
+    const said = `Loaded the code cells of ${notebook.path}.${pythonProblem(text) === null ? '' : ' Put the work for one item into a function run(item, task).'}`;
     return { runtime: 'python', text, name: notebook.path, used: [notebook], said };
   }
   const scripts = await Promise.all(given.filter(isPython).map(async (each) => ({ each, text: await textOf(each) })));
   if (scripts.length > 0) {
-    // The others are modules that it imports: they lie beside it when it runs.
+    // The other scripts are modules that it imports, and become shared files.
     const main = scripts.find(({ text }) => pythonProblem(text) === null) ?? scripts[0]!;
-    return { runtime: 'python', text: main.text, name: main.each.path, used: [main.each], said: `The code of ${main.each.path} is here.` };
+    return { runtime: 'python', text: main.text, name: main.each.path, used: [main.each], said: `Loaded the code from ${main.each.path}.` };
   }
   const scriptsOfWeb = given.filter(isModule);
   const modules = given.filter((each) => isModule(each) || /\.json$/i.test(each.path));
   const texts = await Promise.all(modules.map(async (each) => ({ path: each.path, text: await textOf(each) })));
-  // Compilers write a script beside a program, to start it in a page. Here nothing needs it.
+  // Compilers emit a loader script beside a program, which is not needed here.
   if (scriptsOfWeb.length === 0 || (given.some(isProgram) && !texts.some(({ text }) => hasDefault(text))))
     return { runtime: null, text: null, name: undefined, used: scriptsOfWeb, said: '' };
   const { joinModules } = await import('./join-modules.ts');
   const { code, main, joined } = joinModules(texts);
-  const said = joined.length === 1 ? `The code of ${main} is here.` : `${joined.join(', ')} are one module now.`;
+  const said = joined.length === 1 ? `Loaded the code from ${main}.` : `Bundled ${joined.join(', ')} into one module.`;
   return { runtime: 'js', text: code, name: main, used: modules.filter((each) => isModule(each) || joined.includes(each.path)), said };
 }
 
@@ -122,7 +119,7 @@ async function textOf({ path, file }: GivenFile): Promise<string> {
   }
 }
 
-/** The folder that was chosen is where the code runs: `sim/data/a.csv` of the folder `sim` is `data/a.csv`. */
+/** The chosen folder becomes the working directory: `sim/data/a.csv` in the folder `sim` is `data/a.csv`. */
 function withoutRoot(given: readonly GivenFile[]): GivenFile[] {
   const root = /^[^/]+\//.exec(given[0]?.path ?? '')?.[0];
   return root !== undefined && given.every(({ path }) => path.startsWith(root))

@@ -9,7 +9,7 @@ const read = (code: string) => readTask(javascriptLanguage.parser.parse(code), c
 const said = (code: string) => read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
 const body = (text: string) => `export default function run(item, task) {\n  ${text}\n}\n`;
 
-describe('what the editor says of a task', () => {
+describe('diagnostics for `task`', () => {
   it.each([
     ['task.logg(1)', 'logg: task has no logg. Did you mean log?'],
     [
@@ -17,10 +17,10 @@ describe('what the editor says of a task', () => {
       'publish: task has no publish: it has index, args, signal, read, text, progress, log, now, random, checkpoint, restored.',
     ],
     ['return task.Random();', 'Random: task has no Random. Did you mean random?'],
-    ['task.progress()', 'progress(): task.progress is (fraction: number) => void: it is given nothing.'],
-    ['task.progress(1, 2)', 'progress(1, 2): task.progress is (fraction: number) => void: it is given 2.'],
-    ["task.progress('half')", "progress('half'): task.progress is (fraction: number) => void: fraction is a number, not a string."],
-    ['task.random(6)', 'random(6): task.random is () => number: it is given 1 where it takes nothing.'],
+    ['task.progress()', 'progress(): task.progress is (fraction: number) => void: called with no arguments.'],
+    ['task.progress(1, 2)', 'progress(1, 2): task.progress is (fraction: number) => void: called with too many arguments (2).'],
+    ["task.progress('half')", "progress('half'): task.progress is (fraction: number) => void: fraction must be a number, not a string."],
+    ['task.random(6)', 'random(6): task.random is () => number: called with too many arguments (1).'],
     ['return task.index();', 'index(): task.index is not a function: it is number.'],
     ['task.args = 1;', 'task.args: task.args cannot be set.'],
     ['const { random, nows } = task; return random(2);', 'nows: task has no nows. Did you mean now?'],
@@ -40,7 +40,7 @@ describe('what the editor says of a task', () => {
     'const list = item.map(({ task }) => task.foo); return list;',
     'return item.task.foo;',
     'task.signal.addEventListener("abort", () => {});',
-  ])('has nothing against %s', (text) => expect(said(body(text))).toEqual([]));
+  ])('accepts %s', (text) => expect(said(body(text))).toEqual([]));
 
   it.each([
     ['export default (item, it) => it.foo;', 'foo'],
@@ -50,19 +50,19 @@ describe('what the editor says of a task', () => {
     ['export default (item) => item;\nconst help = (x, task) => task.foo;', 'foo'],
     ['export default (item, task = {}) => task.foo;', 'foo'],
     ['export default async function* (item, t) { yield t.foo; }', 'foo'],
-  ])('knows the task by what it is, whatever it is called: %s', (code, name) =>
+  ])('recognises the task under any name: %s', (code, name) =>
     expect(said(code)).toEqual([
       `${name}: task has no foo: it has index, args, signal, read, text, progress, log, now, random, checkpoint, restored.`,
     ]),
   );
 
-  it('says that a third argument never comes', () => {
+  it('warns about a third parameter', () => {
     expect(said('export default (item, task, more) => more;')).toEqual([
       'more: The code is called with two arguments, the item and the task.',
     ]);
   });
 
-  it('knows what stands at a place, for help and for completion', () => {
+  it('finds the task and its members at an offset, for help and completion', () => {
     const code = body('task.log(1); const { random } = task; return random();');
     const reading = read(code);
     expect(reading.memberAt(code.indexOf('log') + 1)?.member.name).toBe('log');
@@ -73,7 +73,7 @@ describe('what the editor says of a task', () => {
     expect(reading.isTask(code.indexOf('item'), code.indexOf('item') + 4)).toBe(false);
   });
 
-  it('knows the task before anything is written behind its point', () => {
+  it('recognises `task.` before a member is typed', () => {
     const code = body('task.');
     const at = code.indexOf('task.');
     expect(read(code).isTask(at, at + 4)).toBe(true);
@@ -85,4 +85,4 @@ test.each(
     [id, code],
     [`${id}, reduced`, reduce ?? ''],
   ]),
-)('nothing is said against the sample %s', (_, code) => expect(said(code)).toEqual([]));
+)('accepts the sample %s', (_, code) => expect(said(code)).toEqual([]));

@@ -1,5 +1,4 @@
-// What the code does with its `task`, by its syntax tree: which names are the task, which of its members are asked for and how they are
-// called. The members and what they take are those of the declared type. Pure.
+// Analyses how JavaScript code uses `task`: which names refer to it, which members are accessed, and whether calls match the declared type. Pure.
 import type { syntaxTree } from '@codemirror/language';
 import type { TaskMember, TaskParameter } from 'virtual:task-members';
 import type { Remark } from './task-help.ts';
@@ -7,7 +6,7 @@ import type { Remark } from './task-help.ts';
 export type Tree = ReturnType<typeof syntaxTree>;
 type Node = Tree['topNode'];
 
-/** A member that is asked for somewhere: `log` in `task.log(1)`, or in `const { log } = task`. */
+/** An access to a member: `log` in `task.log(1)` or in `const { log } = task`. */
 interface Asked {
   readonly from: number;
   readonly to: number;
@@ -16,9 +15,9 @@ interface Asked {
 
 export interface TaskReading {
   readonly remarks: readonly Remark[];
-  /** Whether the name that ends at `at` stands for the task. */
+  /** Whether the name between `from` and `to` refers to the task. */
   isTask(from: number, to: number): boolean;
-  /** The member whose name stands at `at`. */
+  /** The member named at offset `at`. */
   memberAt(at: number): (Asked & { readonly member: TaskMember }) | undefined;
 }
 
@@ -27,7 +26,7 @@ const scopes = new Set([...functions, 'Block', 'ForStatement', 'CatchClause', 'S
 
 export function readTask(tree: Tree, text: string, members: readonly TaskMember[]): TaskReading {
   const of = (node: Node) => text.slice(node.from, node.to);
-  /** By scope and name: where the name is made. */
+  /** The offset of each definition, by scope and name. */
   const made = new Map<string, number>();
   const calls: Node[] = [];
   const memberExpressions: Node[] = [];
@@ -45,7 +44,7 @@ export function readTask(tree: Tree, text: string, members: readonly TaskMember[
     },
   });
 
-  /** Where the name that is used here is made; undefined where the code does not make it. */
+  /** The offset at which this name is defined; undefined if the code does not define it. */
   const madeAt = (node: Node): number | undefined => {
     const name = of(node);
     for (let scope: Node | null = node; scope !== null; scope = scope.parent) {
@@ -55,13 +54,13 @@ export function readTask(tree: Tree, text: string, members: readonly TaskMember[
     return undefined;
   };
 
-  /** Places where a name for the task is made, and where a name for one of its members is. */
+  /** Offsets of the definitions that refer to the task, and of those that refer to one of its members. */
   const tasks = new Set<number>();
   const taken = new Map<number, string>();
   const asked: Asked[] = [];
   const remarks: Remark[] = [];
 
-  /** The pattern is given the task. */
+  /** Records that the task is assigned to this pattern. */
   const bind = (pattern: Node) => {
     if (pattern.name === 'VariableDefinition') tasks.add(pattern.from);
     if (pattern.name !== 'ObjectPattern') return;
@@ -94,7 +93,7 @@ export function readTask(tree: Tree, text: string, members: readonly TaskMember[
   for (const declaration of declarations)
     for (const [pattern, value] of initialised(declaration)) if (value.name === 'VariableName' && isTask(value)) bind(pattern);
 
-  /** What the expression asks of the task: `task.log`, or `log` where that was taken out of it. */
+  /** The member that an expression accesses: `task.log`, or `log` if it was destructured. */
   const memberOf = (expression: Node): Asked | undefined => {
     if (expression.name === 'VariableName') {
       const at = madeAt(expression);
@@ -144,13 +143,13 @@ export function readTask(tree: Tree, text: string, members: readonly TaskMember[
 
 const spanOf = ({ from, to }: Node) => ({ from, to });
 
-/** A use of a name that was taken out of the task. */
+/** A use of a name that was destructured from the task. */
 const takenAt = (tree: Tree, at: number, memberOf: (node: Node) => Asked | undefined) => {
   const node = tree.resolveInner(at, 1);
   return node.name === 'VariableName' ? memberOf(node) : undefined;
 };
 
-/** The scope in which a definition makes its name: a parameter's is its function, a function's own name lies around it. */
+/** The scope of a definition. A parameter belongs to its function, a function's name to the enclosing scope. */
 function scopeOf(definition: Node): Node {
   let node = definition.parent!;
   if (node.name === 'FunctionDeclaration') node = node.parent!;
@@ -158,7 +157,7 @@ function scopeOf(definition: Node): Node {
   return node;
 }
 
-/** The patterns of its parameters, in order. */
+/** The patterns of a function's parameters, in order. */
 function parametersOf(fn: Node): Node[] {
   const list = fn.getChild('ParamList');
   const patterns: Node[] = [];
@@ -173,7 +172,7 @@ function parametersOf(fn: Node): Node[] {
   return patterns;
 }
 
-/** What is exported as default, also where it is made before. */
+/** The default export, even if it is defined earlier. */
 function mainFunction(tree: Tree, of: (node: Node) => string, all: readonly Node[]): Node | undefined {
   const exported = tree.topNode.getChildren('ExportDeclaration').find((each) => each.getChild('default') !== null);
   const value = exported?.getChild('default')?.nextSibling;
@@ -203,7 +202,7 @@ function initialised(declaration: Node): (readonly [pattern: Node, value: Node])
   return pairs;
 }
 
-/** Null stands for what spreads: nobody knows how many that are. */
+/** null stands for a spread, whose length is unknown. */
 function argumentsOf(list: Node): (Node | null)[] {
   const given: (Node | null)[] = [];
   let spread = false;
@@ -230,16 +229,16 @@ const literals: Readonly<Record<string, string>> = {
   RegExp: 'regular expression',
 };
 
-/** What is wrong with a call of the member; undefined where nothing can be said against it. */
+/** An error message for an invalid call, or undefined. */
 function wrongCall({ name, type, parameters }: TaskMember, given: readonly (Node | null)[]): string | undefined {
   if (parameters === null) return `task.${name} is not a function: it is ${type}.`;
   const spreads = given.includes(null);
   const least = parameters.filter(({ optional, rest }) => !optional && !rest).length;
   const most = parameters.some(({ rest }) => rest) ? Number.POSITIVE_INFINITY : parameters.length;
   const says = `task.${name} is ${type}`;
-  if (!spreads && given.length < least) return `${says}: it is given ${given.length === 0 ? 'nothing' : `only ${given.length}`}.`;
-  if (!spreads && given.length > most)
-    return `${says}: it is given ${most === 0 ? `${given.length} where it takes nothing` : `${given.length}`}.`;
+  if (!spreads && given.length < least)
+    return `${says}: called with ${given.length === 0 ? 'no arguments' : `too few arguments (${given.length})`}.`;
+  if (!spreads && given.length > most) return `${says}: called with too many arguments (${given.length}).`;
   for (const [place, node] of given.entries()) {
     if (node === null) return undefined;
     const parameter: TaskParameter | undefined = parameters[place];
@@ -250,12 +249,12 @@ function wrongCall({ name, type, parameters }: TaskMember, given: readonly (Node
       literal !== undefined &&
       literal !== parameter.type
     )
-      return `${says}: ${parameter.name} is a ${parameter.type}, not a ${literal}.`;
+      return `${says}: ${parameter.name} must be a ${parameter.type}, not a ${literal}.`;
   }
   return undefined;
 }
 
-/** With the one that was probably meant. */
+/** The error message for an unknown member, with a suggestion if one is close. */
 export function unknownMember(name: string, members: readonly TaskMember[]): string {
   const near = members.find((member) => distance(member.name, name.toLowerCase()) <= Math.max(1, Math.floor(member.name.length / 3)));
   return near === undefined
@@ -263,7 +262,7 @@ export function unknownMember(name: string, members: readonly TaskMember[]): str
     : `task has no ${name}. Did you mean ${near.name}?`;
 }
 
-/** Letters to put in, leave out or change: Levenshtein's. */
+/** The Levenshtein distance. */
 function distance(a: string, b: string): number {
   let before = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {

@@ -5,13 +5,13 @@ const seen = (name: string, of: string | null = null): NameSeen => ({ name, from
 const said = (names: readonly NameSeen[], declared: readonly string[] = []) =>
   remarksOn(names, new Set(declared)).map(({ severity, message }) => `${severity}: ${message}`);
 
-describe('remarks on code', () => {
-  it('tell what the sandbox does not have, unless the code makes it itself', () => {
+describe('diagnostics for globals', () => {
+  it('warn about missing globals, unless the code declares them', () => {
     expect(said([seen('fetch')])[0]).toMatch(/^warning: There is no network/);
     expect(said([seen('fetch')], ['fetch'])).toEqual([]);
     expect(said([seen('fetch', 'mine'), seen('toString')])).toEqual([]);
   });
-  it('tell of randomness that no other run would repeat', () => {
+  it('flag unseeded randomness', () => {
     expect(said([seen('random', 'Math')])[0]).toMatch(/^info: Use task.random\(\)/);
     expect(said([seen('random', 'task')])).toEqual([]);
   });

@@ -1,6 +1,6 @@
-// What the editor knows of the code's surroundings: what the sandbox has, and what it does not have.
+// The globals that the sandbox has and lacks, for the editor's completion and diagnostics.
 
-/** Names that a page has and the sandbox has not, with what to do instead. */
+/** Globals that the sandbox lacks, with advice. */
 export const missingGlobals: Readonly<Record<string, string>> = {
   fetch: 'There is no network in the sandbox: put what the code needs into the input or the arguments.',
   XMLHttpRequest: 'There is no network in the sandbox: put what the code needs into the input or the arguments.',
@@ -9,10 +9,10 @@ export const missingGlobals: Readonly<Record<string, string>> = {
   require: 'The sandbox has no modules to require: paste what the code needs.',
   document: 'There is no page in the sandbox: code runs in a Worker.',
   window: 'There is no page in the sandbox: code runs in a Worker.',
-  localStorage: 'Nothing is kept between items: answer with what should last.',
-  indexedDB: 'Nothing is kept between items: answer with what should last.',
+  localStorage: 'Nothing persists between items: return the data as the result.',
+  indexedDB: 'Nothing persists between items: return the data as the result.',
   process: 'This is a browser, not Node: there is no `process`.',
-  Worker: 'Code in the sandbox starts no Workers: other items run beside it anyway.',
+  Worker: 'Code in the sandbox cannot start Workers: items already run in parallel.',
 };
 
 export interface Remark {
@@ -22,22 +22,22 @@ export interface Remark {
   readonly message: string;
 }
 
-/** Randomness and time that differ from run to run: two donors then never agree on a result. */
+/** These differ between runs, so two donors would never agree on a result. */
 const unlikeTwice: Readonly<Record<string, string>> = {
-  'Math.random': 'Use task.random(): it gives the same when the item is run again, so that results can be checked.',
-  'Date.now': 'Use task.now(): it gives the same when the item is run again, so that results can be checked.',
+  'Math.random': 'Use task.random(): it returns the same values when the item is run again, so that results can be checked.',
+  'Date.now': 'Use task.now(): it returns the same values when the item is run again, so that results can be checked.',
 };
 
-/** A name in the code, and what stands before it. */
+/** A name in the code, and the object it is accessed on. */
 export interface NameSeen {
   readonly name: string;
   readonly from: number;
   readonly to: number;
-  /** 'task' in `task.log`; null where nothing is asked of anything. */
+  /** 'task' in `task.log`; null for a plain variable. */
   readonly of: string | null;
 }
 
-/** Remarks on the names that code uses; `declared` are those that it makes itself. */
+/** Diagnostics for the names that the code uses. `declared` are the names it defines itself. */
 export function remarksOn(names: readonly NameSeen[], declared: ReadonlySet<string>): Remark[] {
   const remarks: Remark[] = [];
   for (const { name, from, to, of } of names) {
@@ -49,7 +49,7 @@ export function remarksOn(names: readonly NameSeen[], declared: ReadonlySet<stri
   return remarks;
 }
 
-/** What the sandbox has of what a Worker has: the editor completes from these. */
+/** The Worker globals that the sandbox provides. */
 const sandboxGlobals = (
   'Array ArrayBuffer BigInt BigInt64Array Boolean DataView Date Error Float32Array Float64Array Infinity Int16Array Int32Array Int8Array ' +
   'Intl JSON Map Math NaN Number Object Promise RangeError RegExp Set String Symbol TextDecoder TextEncoder TypeError URL URLSearchParams ' +
@@ -57,6 +57,6 @@ const sandboxGlobals = (
   'isFinite isNaN parseFloat parseInt structuredClone undefined'
 ).split(' ');
 
-/** Looked at for names only, never called. */
+/** Only inspected for completion, never called. */
 export const sandboxScope = (): Record<string, unknown> =>
   Object.fromEntries(sandboxGlobals.map((name) => [name, (globalThis as Record<string, unknown>)[name]]));

@@ -1,4 +1,4 @@
-// Which items a try-out runs: the first, one in the middle and the last where all are at hand, else the first of the file.
+// Picks the items of a trial: the first, middle and last, or the first three if only the start of a file is read.
 import { spread } from '../../kernel/lib/spread.ts';
 import { LineReader, linesIn, NotTextError } from '../../text/lines.ts';
 import type { ReadyInputs } from './input-draft.ts';
@@ -6,21 +6,21 @@ import type { ReadyInputs } from './input-draft.ts';
 export interface ChosenItems {
   readonly indices: readonly number[];
   readonly values: readonly unknown[];
-  /** Of how many; null where the file would have to be read whole to know. */
+  /** The total number of items; null if counting would mean reading the entire file. */
   readonly of: number | null;
 }
 
-/** So much of a file's text is looked at. */
+/** How much of a text file is read. */
 const headBytes = 1024 * 1024;
 
-/** Of a file or an object: its first bytes, and how many there are in all. */
+/** The first bytes of a file or an object, and its total size. */
 interface Beginning {
   readonly bytes: Uint8Array;
   readonly size: number;
 }
 export type Head = (object: string) => Promise<Beginning>;
 
-/** @throws Error with a sentence where the file cannot be read, is no text, or a generator gives nothing */
+/** @throws Error with a user-facing message if the file is unreadable or not text, or a generator yields nothing */
 export async function threeItems(
   inputs: ReadyInputs,
   head: Head,
@@ -48,7 +48,7 @@ export async function threeItems(
   const beginning = await head(inputs.object);
   if (chunkBytes === null) return firstLines(beginning);
   const { bytes, size } = beginning;
-  // Whole pieces only, but for a last one that is short.
+  // Complete chunks only, apart from a short final one.
   const of = Math.ceil(size / chunkBytes);
   const indices = [0, 1, 2].filter((i) => i < of && Math.min(size, (i + 1) * chunkBytes) <= bytes.length);
   return { indices, values: indices.map((i) => bytes.slice(i * chunkBytes, (i + 1) * chunkBytes)), of };
@@ -62,15 +62,18 @@ async function bytesOf(file: File, from: number, to: number): Promise<Uint8Array
   }
 }
 
-/** @throws Error with a sentence where it cannot be read */
+/** @throws Error with a user-facing message if the file cannot be read */
 export const beginningOf = async (file: File): Promise<Beginning> => ({ bytes: await bytesOf(file, 0, headBytes), size: file.size });
 
-/** The lines that are whole. @throws Error with a sentence for what is no text */
+/**
+ * The complete lines in the head.
+ * @throws Error with a user-facing message if the data is not text
+ */
 export function linesAtBeginning({ bytes, size }: Beginning): string[] {
   try {
     return bytes.length < size ? new LineReader().push(bytes) : linesIn(bytes);
   } catch (error) {
-    throw error instanceof NotTextError ? new Error(`${error.message} If it is no text, choose pieces instead of lines.`) : error;
+    throw error instanceof NotTextError ? new Error(`${error.message} For binary data, choose chunks instead of lines.`) : error;
   }
 }
 
@@ -81,8 +84,8 @@ function firstLines(beginning: Beginning): ChosenItems {
     const indices = spread(lines.length);
     return { indices, values: indices.map((i) => lines[i]), of: lines.length };
   }
-  if (lines.length === 0) throw new Error('The first line is longer than 1 MB: that is too long to try it here.');
+  if (lines.length === 0) throw new Error('The first line is longer than 1 MB, which is too long for a trial.');
   const values = lines.slice(0, 3);
-  // Lines are about as long as those at the beginning: how many there are is guessed.
+  // Estimate the number of lines from the mean length of the first ones.
   return { indices: values.map((_, i) => i), values, of: Math.round((size / bytes.length) * lines.length) };
 }

@@ -1,4 +1,4 @@
-// Runs a few items of a job that is not submitted yet, in this tab's sandbox. Components see plain values, no kernel.
+// Runs a few items of a draft in this tab's sandbox. Hides the kernel from the components.
 import { hexOf } from '../../kernel/lib/bytes.ts';
 import { pack } from '../../kernel/lib/packed.ts';
 import { cellsOf, encodeRow } from '../../kernel/lib/table-row.ts';
@@ -22,7 +22,7 @@ export interface TriedItem {
 }
 
 export interface Tried {
-  /** False: the code could not be loaded, and `message` says why. */
+  /** false if the code failed to load; `message` says why. */
   readonly loaded: boolean;
   readonly message: string;
   readonly items: readonly TriedItem[];
@@ -36,15 +36,15 @@ export interface TriedProgram extends Pick<JobSpec, 'seed' | 'redundancy'> {
 }
 
 export interface TrialSource {
-  /** Rejects with a sentence where nothing could be tried. */
+  /** Rejects with a user-facing message if the trial could not run. */
   run(program: TriedProgram, args: unknown, indices: readonly number[], values: readonly unknown[]): Promise<Tried>;
-  /** The items that a generator's body yields. Rejects with a sentence where it gives none. */
+  /** The items that a generator's body yields. Rejects with a user-facing message if there are none. */
   generate(body: string, args: unknown): Promise<readonly unknown[]>;
-  /** Who would be believed alone from the start of an adaptive job. */
+  /** The identities whose results an adaptive job would accept unconfirmed from the start. */
   trusted(): Promise<readonly string[]>;
 }
 
-/** Nobody waits longer for one item of a try-out; the job's own items may take longer. */
+/** The time limit per item in a trial. The job's own limit may be longer. */
 export const triedItemMsMax = 20_000;
 const generateMsMax = 60_000;
 type SharedHere = NonNullable<OwnProgram['shared']>[number];
@@ -68,7 +68,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     const { runtime, code, files } = program;
     const packed = pack(await Promise.all(values.map(encodeItem)));
     const buffers = [packed];
-    // Nothing is stored for a try-out: what is a file here goes along.
+    // A trial stores nothing: local files are sent with the request.
     const shared: SharedHere[] = [];
     for (const { role, path, bytes, from } of files) {
       if (from instanceof File) shared.push({ role, path, bytes, from: buffers.push(await bytesOf(from)) - 1 });
@@ -119,10 +119,9 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     );
     if (!answer.ok) throw new Error(answer.fault.message);
     const { ok, message, data } = answer.value.body;
-    if (!ok || data === null) throw new Error(`The generator of the input failed. ${message}`);
+    if (!ok || data === null) throw new Error(`The input generator failed. ${message}`);
     const items = decodeValue(answer.value.buffers[data]!);
-    if (!Array.isArray(items) || items.length === 0)
-      throw new Error('The generator of the input yielded no item: there is nothing to run.');
+    if (!Array.isArray(items) || items.length === 0) throw new Error('The input generator yielded no items: there is nothing to run.');
     return items;
   },
 });

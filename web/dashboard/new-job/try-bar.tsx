@@ -27,10 +27,7 @@ type State =
     }
   | { readonly kind: 'wrong'; readonly stamp: unknown; readonly sentence: string };
 
-/**
- * What stays in reach while one writes: a trial of three items, run here before anybody else sees them, and `children`, which hand the job over.
- * What the trial found stands above them, with how long all would take.
- */
+/** The sticky bar of the form: a button for a local trial of three items, and `children`, which submit the job. The trial's results and the estimated duration appear above them. */
 export function TryBar({
   draft,
   check,
@@ -88,7 +85,7 @@ export function TryBar({
   const stale = state.kind !== 'none' && state.stamp !== draft;
   return (
     <div className="card try-bar">
-      <section aria-label="Try it here">
+      <section aria-label="Trial run">
         <div className="try-outcome" aria-live="polite" aria-busy={under}>
           {state.kind === 'none' ? null : state.kind === 'under' ? (
             <p className="mute sm">Running three items in this tab …</p>
@@ -96,7 +93,7 @@ export function TryBar({
             <Notice tone="coral">{state.sentence}</Notice>
           ) : (
             <div className={stale ? 'stack stale' : 'stack'}>
-              {stale ? <p className="mute sm">Something has changed since: try again.</p> : null}
+              {stale ? <p className="mute sm">The job has changed since this trial: try again.</p> : null}
               <Forecast tried={state.tried} of={state.of} />
               <LongItemAdvice draft={draft} tried={state.tried} />
               <Outcome tried={state.tried} values={state.values} />
@@ -114,7 +111,7 @@ export function TryBar({
           type="button"
           className="btn ghost"
           disabled={under}
-          title="They run in this tab only, in the same locked box as everywhere. Nobody else sees them."
+          title="The items run only in this tab, in the same sandbox that donors use. Nothing is shared."
           onClick={() => void run()}
         >
           {state.kind === 'none' ? 'Try on three items here' : 'Try again'}
@@ -161,7 +158,7 @@ function Outcome({ tried, values }: { tried: Tried; values: ReadonlyMap<number, 
   );
 }
 
-/** What a program printed is read as it stands. */
+/** A program's output is shown verbatim. */
 function Value({ value }: { value: unknown }) {
   const output = programOutput(value);
   return (
@@ -178,15 +175,15 @@ function Value({ value }: { value: unknown }) {
   );
 }
 
-/** From three items and what the group offers now. */
+/** The job's estimated duration, from the trial and the cores that the group offers now. */
 function Forecast({ tried, of }: { tried: Tried; of: number | null }) {
   const cores = useSnapshot((snapshot) => coresOffered(snapshot.group?.members ?? []));
-  // Of an item that did not end here nobody knows how long it takes: no estimate, but what it may take in the job.
+  // An item that timed out gives no estimate, so explain the job's time limit instead.
   if (tried.items.some(({ error, tookMs }) => error?.name === 'TimeoutError' && tookMs >= triedItemMsMax))
     return (
       <p className="forecast sm">
-        Here an item has {duration(triedItemMsMax)}. <b>In the job each may take {duration(itemMsDefault)},</b> or what you write under
-        “Limits, priority and keeping”.
+        A trial allows each item {duration(triedItemMsMax)}. <b>In the job each may take {duration(itemMsDefault)},</b> or the value of
+        “Item timeout”.
       </p>
     );
   const took = tried.items.filter(({ error }) => error === null).map(({ tookMs }) => Math.max(0.05, tookMs));
@@ -195,8 +192,8 @@ function Forecast({ tried, of }: { tried: Tried; of: number | null }) {
   if (said === null)
     return (
       <p className="forecast sm">
-        <b>Nobody offers a core just now,</b> so all {plural(of, 'item')} would wait until somebody does. On one core like this it would
-        take {about(estimate(of, took, 1)!.likelyMs)}.
+        <b>No cores are available right now,</b> so all {plural(of, 'item')} would wait for a donor. On one core like this one, the job
+        would take {about(estimate(of, took, 1)!.likelyMs)}.
       </p>
     );
   const [from, to] = [about(said.fromMs), about(said.toMs)];

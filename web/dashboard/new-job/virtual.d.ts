@@ -1,20 +1,20 @@
-/** Made by sdk/remote/sdk-plugin.ts from what sdk/types.ts declares. */
+/** Generated from the declarations in sdk/types.ts by sdk/remote/sdk-plugin.ts. */
 declare module 'virtual:task-members' {
   export interface TaskParameter {
     readonly name: string;
     readonly type: string;
     readonly optional: boolean;
-    /** As many as one likes. */
+    /** A rest parameter. */
     readonly rest: boolean;
   }
 
   export interface TaskMember {
     readonly name: string;
-    /** As one would write it: `(fraction: number) => void`. */
+    /** In TypeScript syntax: `(fraction: number) => void`. */
     readonly type: string;
-    /** One sentence; '' where the declaration has none. */
+    /** One sentence; '' if the declaration has no comment. */
     readonly about: string;
-    /** null for what is not called. */
+    /** null if the member is not a function. */
     readonly parameters: readonly TaskParameter[] | null;
   }
 

@@ -2,12 +2,12 @@ import { useId } from 'react';
 import { runtimes, type Runtime } from '../../kernel/lib/runtimes.ts';
 import { runtimeForms } from './runtime-forms.ts';
 
-/** What one has written for the others stays. */
+/** Selects the runtime. The code written for the others is preserved. */
 export function WhatRuns({ runtime, onChange }: { runtime: Runtime; onChange: (runtime: Runtime) => void }) {
   const id = useId();
   return (
     <fieldset className="what-runs">
-      <legend>What runs</legend>
+      <legend>Runtime</legend>
       <div>
         {runtimes.map((each) => (
           <label key={each}>

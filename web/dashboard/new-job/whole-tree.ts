@@ -4,5 +4,5 @@ import type { Tree } from './task-check.ts';
 
 const parseMsMax = 500;
 
-/** The editor parses only as far as it had time for, and a tree that breaks off has errors that the code does not have. */
+/** The editor parses incrementally, and a partial tree contains spurious errors. */
 export const wholeTree = (state: EditorState): Tree => ensureSyntaxTree(state, state.doc.length, parseMsMax) ?? syntaxTree(state);

@@ -1,11 +1,8 @@
-// A question before something that cannot be taken back, or that moves the person elsewhere.
+// A confirmation dialog for actions that are irreversible or take the user elsewhere.
 import { useId, useLayoutEffect, useRef, type FormEvent, type ReactNode } from 'react';
 import { useCommand } from '../shell/deps.ts';
 
-/**
- * Modal: the rest of the page waits. Escape and "Not now" are `onNo`. `yes` is asked for once; what it rejects with is shown, and the
- * question stays. Mount it to ask, unmount it to stop asking.
- */
+/** Modal, and open while mounted. Escape and "Not now" call `onNo`. `yes` runs once at a time; if it rejects, the error is shown and the dialog stays open. */
 export function Confirm({
   title,
   action,
@@ -24,7 +21,7 @@ export function Confirm({
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
   const { run, busy, problem } = useCommand();
-  // Closed before it is taken away: then the browser gives the focus back to what had it.
+  // Close before unmounting, so that the browser restores the previous focus.
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
@@ -40,7 +37,7 @@ export function Confirm({
       className="card confirm"
       aria-labelledby={id}
       onCancel={(event) => {
-        // React decides what is shown: the browser must not close it behind its back.
+        // React controls visibility, so the browser must not close the dialog itself.
         event.preventDefault();
         onNo();
       }}

@@ -1,6 +1,6 @@
 import { count, plural } from '../view/format.ts';
 
-/** Filters a list as one types, and says how many of `all` are left. `noun`: what one of them is called. `more` follows the count. */
+/** A filter input that shows how many of `all` entries match. `noun` names one entry; `more` follows the count. */
 export function FilterField({
   value,
   change,

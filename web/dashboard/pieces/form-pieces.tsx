@@ -1,4 +1,4 @@
-// For short forms whose fields the browser keeps and checks.
+// Components for short, uncontrolled forms that the browser validates.
 import { useId, type InputHTMLAttributes, type ReactNode } from 'react';
 import { useCommand } from '../shell/deps.ts';
 
@@ -24,7 +24,7 @@ export const Problem = ({ children }: { children: string }) =>
     </p>
   );
 
-/** What was entered in the field of that name; '' for a box that is not ticked. */
+/** Returns a field's trimmed value; '' for an unticked checkbox. */
 export type Entered = (name: string) => string;
 
 export function enteredIn(form: HTMLFormElement): Entered {
@@ -32,7 +32,7 @@ export function enteredIn(form: HTMLFormElement): Entered {
   return (name) => ((data.get(name) as string | null) ?? '').trim();
 }
 
-/** Fields in a row that add something to a list. They are emptied when that has worked. */
+/** A row of fields that adds an entry to a list. The fields are reset on success. */
 export function AddForm({ action, add, children }: { action: string; add: (entered: Entered) => Promise<unknown>; children: ReactNode }) {
   const { run, busy, problem } = useCommand();
   return (
@@ -56,10 +56,13 @@ export function AddForm({ action, add, children }: { action: string; add: (enter
   );
 }
 
-/** The id in what somebody has pasted: a link, or a key in groups of digits. @throws Error that names `what` */
+/**
+ * Extracts the id from a pasted link, or from a key in groups of digits.
+ * @throws Error that names `what`
+ */
 export function pastedId(text: string, what: string): string {
   const form = /(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/i;
   const id = (form.exec(text) ?? form.exec(text.replaceAll(/\s/g, '')))?.[0];
-  if (id === undefined) throw new Error(`${what} has 64 hex digits.`);
+  if (id === undefined) throw new Error(`${what} must have 64 hex digits.`);
   return id.toLowerCase();
 }

@@ -6,13 +6,13 @@ interface MakeFormProps {
   readonly placeholder: string;
   readonly hint: string;
   readonly maxLength: number;
-  /** Whether what was typed can be made; nothing is asked of `make` before. */
+  /** Validates the name. The button is disabled until this returns true. */
   readonly isName: (name: string) => boolean;
-  /** What it throws or rejects with is shown as a sentence. */
+  /** An error that this throws or rejects with is shown to the user. */
   readonly make: (name: string) => Promise<void> | void;
 }
 
-/** One line that makes something by its name. */
+/** A one-line form that creates something from a name. */
 export function MakeForm({ label, placeholder, hint, maxLength, isName, make }: MakeFormProps) {
   const id = useId();
   const [name, setName] = useState('');
@@ -36,7 +36,7 @@ export function MakeForm({ label, placeholder, hint, maxLength, isName, make }: 
           onChange={(event) => setName(event.target.value)}
         />
         <button type="submit" className="btn ghost" disabled={!isName(name)}>
-          Make it
+          Create
         </button>
       </div>
       <span id={`${id}-hint`} className="hint">

@@ -1,6 +1,6 @@
 import { count } from '../view/format.ts';
 
-/** Turns the pages of a list of `rows`; nothing where they are one. `page` counts from 0. */
+/** Paging buttons; renders nothing for a single page. `page` is zero-based. */
 export function Pager({ rows, pageRows, page, turn }: { rows: number; pageRows: number; page: number; turn: (page: number) => void }) {
   if (rows <= pageRows) return null;
   return (
@@ -18,5 +18,5 @@ export function Pager({ rows, pageRows, page, turn }: { rows: number; pageRows: 
   );
 }
 
-/** The page that is there of the one wanted: a list may have become shorter meanwhile. */
+/** Clamps a page number, because the list may have shrunk. */
 export const pageThere = (rows: number, pageRows: number, wanted: number) => Math.min(wanted, Math.max(0, Math.ceil(rows / pageRows) - 1));

@@ -1,8 +1,7 @@
-// Small things that several pages draw.
+// Small shared components: badges, bars, peer names, empty states and skeletons.
 import { useId, type ReactNode } from 'react';
 import type { JobState } from '../../sdk/types.ts';
-import { count, ticking } from '../view/format.ts';
-import { roundTop, sparkPath, stepsShown, type Series } from '../view/samples-over-time.ts';
+import { count } from '../view/format.ts';
 import { nameOf } from '../../kernel/lib/names.ts';
 import { useSnapshot } from '../shell/deps.ts';
 
@@ -20,7 +19,7 @@ export const toneOfState: Record<JobState, Tone> = {
   cancelled: 'mute',
 };
 
-/** Says exactly one of queued, running, paused, done, failed, cancelled, and says it again when it changes. */
+/** A live region with exactly one of queued, running, paused, done, failed or cancelled. */
 export const JobStateBadge = ({ shown: { state, tone, beside } }: { shown: ShownState }) => (
   <span className="job-state">
     <span role="status" className={`pill ${tone}`}>
@@ -33,13 +32,13 @@ export const JobStateBadge = ({ shown: { state, tone, beside } }: { shown: Shown
 export interface ShownState {
   readonly state: Exclude<JobState, 'uploading'>;
   readonly tone: Tone;
-  /** What the word alone would leave out; '' where that is nothing. */
+  /** Detail shown beside the state, or ''. */
   readonly beside: string;
 }
 
 export interface Share {
   readonly tone: 'tide' | 'dusk' | 'coral';
-  /** 0 to 1 of the whole. */
+  /** A fraction from 0 to 1. */
   readonly share: number;
 }
 
@@ -56,57 +55,6 @@ export function Bar({ label, value, shares, thick = false }: { label: string; va
       {shares.map(({ tone, share }) => (
         <i key={tone} className={tone} style={{ width: `${Math.min(1, Math.max(0, share)) * 100}%` }} />
       ))}
-    </div>
-  );
-}
-
-/** A line over time: zero at the bottom, the top of the axis and the last value written beside it, the time it spans below. */
-export function Sparkline({
-  series,
-  label,
-  unit,
-  format,
-  empty,
-  topMin = 0,
-  ended = false,
-}: {
-  series: Series;
-  label: string;
-  unit: string;
-  format: (value: number) => string;
-  empty: string;
-  topMin?: number;
-  ended?: boolean;
-}) {
-  const [width, height] = [600, 96];
-  const top = roundTop([...series.values, topMin]);
-  const steps = stepsShown(series);
-  const path = sparkPath(series, width, height, top, steps);
-  const last = series.values.at(-1) ?? 0;
-  if (path === null) return <p className="spark-empty mute sm">{empty}</p>;
-  return (
-    <div
-      className="spark"
-      role="img"
-      aria-label={`${label}: ${format(last)} ${unit} ${ended ? 'at the end' : 'now'}, ${format(Math.max(...series.values))} at most`}
-    >
-      <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" aria-hidden="true">
-        <path className="spark-area" d={path.area} />
-        <path className="spark-line" d={path.line} vectorEffect="non-scaling-stroke" />
-      </svg>
-      <div className="spark-axis" aria-hidden="true">
-        <span className="mute">{Number.isInteger(top) ? count(top) : format(top)}</span>
-        <b style={{ top: `${Math.min(76, Math.max(22, (path.last[1] / height) * 100))}%` }}>
-          {format(last)} {unit}
-        </b>
-        <span className="mute">0</span>
-      </div>
-      <div className="spark-time mute" aria-hidden="true">
-        <span>
-          {ticking(steps * series.stepMs)} {ended ? 'before the end' : 'ago'}
-        </span>
-        <span>{ended ? 'the end' : 'now'}</span>
-      </div>
     </div>
   );
 }
@@ -137,7 +85,7 @@ export function BarChart({ title, bars, note }: { title: string; bars: readonly 
   );
 }
 
-/** What somebody calls themselves, in quotation marks, or their two words; those and the key are a hover away. */
+/** A user's chosen name in quotation marks, or else the generated two-word name. The tooltip has the generated name and the key. */
 export function PeerName({ identity, self }: { identity: string; self?: string | undefined }) {
   const own = useSnapshot((snapshot) => snapshot.ownNames[identity]);
   const words = nameOf(identity);
@@ -158,7 +106,7 @@ export const Empty = ({ title, children }: { title: string; children?: ReactNode
   </div>
 );
 
-/** Grey lines that keep the place of what is coming. */
+/** Grey placeholder lines for content that is loading. */
 export const Skeleton = ({ lines = 3, label = 'Loading' }: { lines?: number; label?: string }) => (
   <div className="skeleton" aria-busy="true" role="group" aria-label={label}>
     {Array.from({ length: lines }, (_, i) => (

@@ -1,6 +1,6 @@
 import type { JobManifest } from '../../kernel/protocol/job-manifest.ts';
 
-/** What a job is for, in its submitter's words. The link is a stranger's, so where it leads is said. */
+/** The submitter's description of a job's purpose. The link is untrusted, so its host is shown. */
 export function Purpose({ manifest }: { manifest: JobManifest | undefined }) {
   const purpose = manifest?.v === 1 ? undefined : manifest?.purpose;
   if (purpose === undefined) return null;

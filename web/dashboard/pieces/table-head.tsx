@@ -1,4 +1,4 @@
-/** What stands over a column, with its class where it has one; `unseen` is for those who listen, where the eye needs no words. */
+/** A column's label, with an optional class. An `unseen` label is only for screen readers. */
 export type Column = string | readonly [words: string, className: string] | { readonly unseen: string; readonly className?: string };
 
 export const TableHead = ({ columns }: { columns: readonly Column[] }) => (

@@ -4,7 +4,7 @@ import { gallery } from '../../samples/gallery.ts';
 import { guide } from '../guide/guide.tsx';
 import { Heading, Link } from '../shell/router.tsx';
 
-/** Whole jobs on real data, each ending in something to look at. */
+/** A gallery of complete jobs on real data, each with a visual result. */
 export function SamplesPage() {
   return (
     <>
@@ -13,8 +13,7 @@ export function SamplesPage() {
           <JobsCrumb />
           <Heading title="Samples">Six jobs that end in a picture</Heading>
           <p className="mute">
-            Open one, change what you like, and submit it. To start from your own code, see the{' '}
-            <Link to="/examples">examples of the SDK</Link>.
+            Open one, change what you like, and submit it. To start from your own code, see the <Link to="/examples">SDK examples</Link>.
           </p>
         </div>
       </div>

@@ -103,7 +103,7 @@ export class TimelineReader {
     });
   }
 
-  /** Fetches a few more of these deliveries, and forgets all others. */
+  /** Fetches a few more of these deliveries, and evicts all others. */
   async #fetch(deliveries: readonly Task[]): Promise<(Task[] | undefined)[]> {
     const wanted = deliveries.map(({ delivery, end }) => ({
       ...delivery!,

@@ -2,7 +2,7 @@ import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { Timeline, TimelineReader, View } from './reader.ts';
 
-/** Returns a reader for one job. What it has read is freed with it. */
+/** Returns a reader for one job. Its cache is freed with it. */
 export type TimelineSource = () => (summary: JobSummary, view: View) => Promise<Timeline>;
 
 export const timelineSource =

@@ -17,7 +17,7 @@ const legend: Readonly<Record<TaskState, string>> = {
   running: 'leased',
   straggler: `straggler (≥ ${stragglerFactor}× the median)`,
   incomplete: 'partly computed',
-  revoked: 'taken back',
+  revoked: 'revoked',
 };
 
 interface Cursor {

@@ -40,7 +40,7 @@ export const extentOf = (intervals: readonly Interval[]): Interval => ({
   end: intervals.reduce((max, { end }) => Math.max(max, end), -Infinity),
 });
 
-/** Authors' clocks differ, so each author's intervals are shifted together, by the least that puts them where they must have happened. */
+/** Authors' clocks differ, so each author's intervals are shifted together, by the smallest offset that puts them within `bounds`. */
 function aligned<T extends Interval & { readonly by: string }>(intervals: readonly T[], bounds: Interval): T[] {
   const clamp = (at: number) => Math.max(bounds.start, Math.min(bounds.end, at));
   return [...groupBy(intervals, ({ by }) => by).values()].flatMap((own) => {

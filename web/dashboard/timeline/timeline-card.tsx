@@ -13,7 +13,7 @@ const allDonorsGroupsMax = 24;
 
 const viewOf = (choice: string): View => (choice === 'group' || choice === 'donor' ? { by: choice } : { by: 'donor', group: choice });
 
-/** A job's speed-up, and who worked on it when. Give it the job's id as its key. */
+/** A job's speed-up, and who worked on it when. Use the job's id as the React key. */
 export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
   const { timelines, snapshots } = useDeps();
   const [read] = useState(timelines);

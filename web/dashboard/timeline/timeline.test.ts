@@ -36,14 +36,14 @@ test('surplus work does not raise the speed-up', () => {
   expect(serialMs(partTasks([part('a', 1_000), part('b', 1_000)], bounds), 1, 1)).toBe(1_000);
 });
 
-test('cores, idle time and stragglers are told apart', () => {
+test('computes busy cores, idle time and stragglers', () => {
   const tasks = partTasks([part('a', 1_000), part('a', 2_000), part('a', 4_000, 4_000), part('a', 9_000)], bounds);
   expect(lanesOf(tasks, 8).map((lane) => [lane.tracks, activeMs(lane)])).toEqual([[2, 5_000]]);
   expect(busyCores(tasks, bounds, 5)).toEqual([2, 1, 0, 0, 0.5]);
   expect(markStragglers(tasks, 1).map(({ state }) => state)).toEqual(['done', 'done', 'straggler', 'done']);
 });
 
-test('a task that is cut off keeps one core busy', () => {
+test('a clipped task still counts as one busy core', () => {
   expect(since(partTasks([part('a', 1_000), part('a', 6_000, 4_000)], bounds), 5_000)).toMatchObject([{ start: 5_000, cpuMs: 1_000 }]);
 });
 

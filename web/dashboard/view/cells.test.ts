@@ -6,7 +6,7 @@ import { cellsMax, cellsOf, tallyCells } from './cells.ts';
 const span = (first: number, end: number, state: Span['state'], by = ''): Span => ({ range: [first, end], state, by });
 
 describe('the parts grid', () => {
-  it('has one cell an item while there are few', () => {
+  it('has one cell per item in a small job', () => {
     expect(cellsOf(3, [span(0, 1, 'committed', 'a'), span(1, 2, 'claimed', 'b')]).map(({ state, by }) => [state, by])).toEqual([
       ['committed', 'a'],
       ['claimed', 'b'],
@@ -14,16 +14,16 @@ describe('the parts grid', () => {
     ]);
   });
 
-  it('shows what went wrong in a cell before anything else, and who did most of it', () => {
+  it('gives failures precedence, and names the main donor of a cell', () => {
     const [cell] = cellsOf(1_000, [span(0, 300, 'committed', 'a'), span(300, 301, 'failed', 'b'), span(301, 990, 'committed', 'c')], 1);
     expect(cell).toEqual({ range: [0, 1_000], state: 'failed', by: 'c' });
   });
 
-  it('tells a cell that is partly there from one that is all there', () => {
+  it('distinguishes partly from fully done cells', () => {
     expect(cellsOf(10, [span(0, 7, 'committed')], 2).map((cell) => cell.state)).toEqual(['committed', 'partly']);
   });
 
-  it('has no cell for no item', () => expect(cellsOf(0, [])).toEqual([]));
+  it('has no cells without items', () => expect(cellsOf(0, [])).toEqual([]));
 
   it('covers every item once, in bounded cells, from 1 item to 10 million', () => {
     fc.assert(

@@ -1,4 +1,4 @@
-// The parts grid: any number of items in a bounded number of cells, each a run of consecutive items.
+// Maps any number of items onto a bounded number of grid cells, each a range of consecutive items.
 import type { Span } from '../../sdk/types.ts';
 
 export const cellsMax = 432;
@@ -9,7 +9,7 @@ export interface Cell {
   /** [first, end) of the job's items. */
   readonly range: readonly [number, number];
   readonly state: CellState;
-  /** Identity of whoever did or does most of it; '' where nobody. */
+  /** The identity with the most items in this cell, or ''. */
   readonly by: string;
 }
 
@@ -21,7 +21,7 @@ interface Tally {
   most: number;
 }
 
-/** Cells in order. `spans` ascend and do not overlap; what they leave out waits. Wrong shows first, then what moves, then what is done. */
+/** `spans` must be sorted and disjoint; uncovered items are waiting. A cell's state is, by precedence, failed, running, then done. */
 export function cellsOf(items: number, spans: readonly Span[], max = cellsMax): Cell[] {
   const cells = Math.max(0, Math.min(items, max));
   const startOf = (cell: number) => Math.floor((cell * items) / cells);
@@ -53,7 +53,7 @@ function stateOf({ committed, failed, claimed }: Tally, size: number): CellState
   return committed > 0 ? 'partly' : 'waiting';
 }
 
-/** How many cells of each state: what the grid says to who cannot see it. */
+/** Counts the cells in each state, for the grid's accessible label. */
 export function tallyCells(cells: readonly Cell[]): Record<CellState, number> {
   const tally: Record<CellState, number> = { waiting: 0, claimed: 0, partly: 0, committed: 0, failed: 0 };
   for (const cell of cells) tally[cell.state]++;

@@ -1,4 +1,4 @@
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 
-/** Cores that compute in this tab: parts that only wait for one, or for their input, keep none busy. */
+/** The cores computing in this tab. Parts that wait for a core or for their input do not count. */
 export const coresBusy = (running: readonly Pick<Running, 'phase'>[]): number => running.filter(({ phase }) => phase === 'running').length;

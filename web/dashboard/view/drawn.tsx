@@ -1,4 +1,4 @@
-// What a job answers with, drawn: lines with bands, heat maps, images.
+// Renders a job's results as line charts, heat maps, images, SVG drawings and tables.
 import { lazy, Suspense, useEffect, useId, useRef } from 'react';
 import { Skeleton } from '../pieces/pieces.tsx';
 import { fileNameOf } from './export.ts';
@@ -16,17 +16,15 @@ const Chart = lazy(() =>
 );
 
 const NoChart = ({ label }: PlotChartProps) => (
-  <p className="mute sm">
-    A part of this page could not be loaded, so this is not drawn: {label}. Reload the page when the server can be reached.
-  </p>
+  <p className="mute sm">This chart could not be loaded: {label}. Reload the page when the server is reachable.</p>
 );
 
-/** Colours of several lines, told apart by their names beside them too. */
+/** Series colours. Legends also name each series, so colour is not the only cue. */
 export const lineColours = ['--tide', '--dusk', '--violet', '--coral', '--sea', '--moss', '--mute'] as const;
 export const colourOf = (place: number) => lineColours[Math.min(place, lineColours.length - 1)]!;
 
 export const Plot = (props: PlotChartProps) => (
-  <Suspense fallback={<Skeleton lines={Math.max(3, Math.floor(props.height / 30))} label="The chart is being drawn" />}>
+  <Suspense fallback={<Skeleton lines={Math.max(3, Math.floor(props.height / 30))} label="Loading the chart" />}>
     <Chart {...props} />
   </Suspense>
 );
@@ -73,7 +71,7 @@ export function LineFigure({ title, x, xLabel, yLabel, series, mark }: LineChart
         {mark === null ? null : (
           <span>
             <i className="line-mark" />
-            {figure(mark, 6)}, what is known
+            {figure(mark, 6)}, reference value
           </span>
         )}
       </p>
@@ -93,20 +91,20 @@ export function HeatMapFigure({ title, x, y, values, xLabel, yLabel, unit }: Hea
     const pixels = new ImageData(x.length, y.length);
     values.forEach((row, r) =>
       row.forEach((value, c) => {
-        // The first row of a picture is its top; the first of an axis its bottom.
+        // Image rows run top to bottom, but the y axis runs bottom to top.
         const at = ((y.length - 1 - r) * x.length + c) * 4;
         if (Number.isFinite(value)) pixels.data.set([...heatOf((value - least) / (most - least || 1)), 255], at);
       }),
     );
     context.putImageData(pixels, 0, 0);
   }, [x, y, values, least, most]);
-  // The middle one only where there is one between the ends.
+  // Both ends of the axis, and the middle value if there is one.
   const ends = (axis: readonly (number | string)[]) =>
     axis.length < 3 ? [...new Set([axis[0]!, axis.at(-1)!])] : [axis[0]!, axis[Math.floor((axis.length - 1) / 2)]!, axis.at(-1)!];
   return (
     <figure className="drawn heat" aria-labelledby={id}>
       <figcaption id={id}>
-        <h3>{title || 'By two settings'}</h3>
+        <h3>{title || 'Heat map'}</h3>
         <span className="sm mute">
           {said(least)} <i className="heat-scale" /> {said(most)} {unit}
         </span>
@@ -160,7 +158,7 @@ export function BitmapFigure({ title, width, height, rgba }: Bitmap) {
   );
 }
 
-/** In an image element nothing of it can run or load; on white, for which whoever drew it chose the colours. */
+/** In an `img` element the SVG can neither run scripts nor load resources. The background is white, as its author will have assumed. */
 export function DrawingFigure({ title, svg }: Drawing) {
   const named = /<title[^>]*>([^<]{1,300})/.exec(svg)?.[1];
   const address = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(svg)}`;

@@ -8,31 +8,31 @@ const ok = (index: number, value: unknown): Result => ({ index, value, by: ['aa'
 const csv = (results: Result[]) => [...csvPieces(results)].join('');
 
 describe('the CSV download', () => {
-  it('spreads objects over columns, and puts what is deeper into one cell as JSON', () => {
+  it('spreads objects over columns, and writes nested values as JSON', () => {
     expect(csv([ok(0, { a: 1, b: [1, 2] }), ok(1, { a: 'x', c: true })])).toBe(
       'index,a,b,c,error,by,took_ms\r\n0,1,"[1,2]",,,aa,1.235\r\n1,x,,true,,aa,1.235\r\n',
     );
   });
 
-  it('keeps one column for values that are no objects', () => {
+  it('uses one column for values that are not objects', () => {
     expect(csv([ok(0, 7), ok(1, 'two, "three"\nfour')])).toBe(
       'index,value,error,by,took_ms\r\n0,7,,aa,1.235\r\n1,"two, ""three""\nfour",,aa,1.235\r\n',
     );
   });
 
-  it('leaves a column of the value its name where we have one of that name too', () => {
+  it('renames a built-in column that clashes with a column of the value', () => {
     expect(csv([ok(0, { mean: 2, error: 0.1, item_error: 1 })])).toBe(
       'index,mean,error,item_error,item_item_error,by,took_ms\r\n0,2,0.1,1,,aa,1.235\r\n',
     );
   });
 
-  it('has lists of numbers as such, bytes as base64, and an empty cell for a date that is none', () => {
+  it('writes numeric arrays as lists, bytes as base64, and an invalid date as an empty cell', () => {
     expect(csv([ok(0, new Float32Array([0.5, 2])), ok(1, new Uint8Array([1, 2, 3]).buffer), ok(2, new Date('soon'))])).toBe(
       'index,value,error,by,took_ms\r\n0,"[0.5,2]",,aa,1.235\r\n1,"{""base64"":""AQID""}",,aa,1.235\r\n2,,,aa,1.235\r\n',
     );
   });
 
-  it('has files with their name and type, and minus zero', () => {
+  it('writes files with their name and type, and preserves negative zero', () => {
     const file = decodeValue(encodeValue(makeFile(Uint8Array.of(1, 2, 3), 'a.bin', { type: 'a/b' })));
     const results = [ok(0, file), ok(1, -0)];
     expect(csv(results)).toBe(
@@ -46,14 +46,14 @@ describe('the CSV download', () => {
     expect(csv([failed])).toBe('index,value,error,by,took_ms\r\n3,,"no, never",aa bb,2\r\n');
   });
 
-  it("lets no spreadsheet run a stranger's formula, and leaves negative numbers alone", () => {
+  it('escapes spreadsheet formulas, but not negative numbers', () => {
     expect(csv([ok(0, '=cmd()'), ok(1, -4)])).toContain("0,'=cmd(),");
     expect(csv([ok(1, -4)])).toContain('1,-4,');
   });
 });
 
 describe('the JSON download', () => {
-  it('is one JSON text that parses back, bytes and big integers included', () => {
+  it('is valid JSON, including bytes and big integers', () => {
     const text = [
       ...jsonPieces(
         { id: 'j', name: 'n', state: 'done', items: 2 },
@@ -71,7 +71,7 @@ describe('the JSON download', () => {
     });
   });
 
-  it('loses no number that JSON has no word for, and no bytes', () => {
+  it('preserves bytes, and numbers without a JSON form', () => {
     const value = {
       none: Number.NaN,
       all: new Float64Array([1.5, -Infinity]),
@@ -83,7 +83,7 @@ describe('the JSON download', () => {
     });
   });
 
-  it('is a JSON text without any result too', () => {
+  it('is valid JSON without results', () => {
     expect(JSON.parse([...jsonPieces({ id: 'j', name: 'n', state: 'queued', items: 2 }, [], undefined)].join(''))).toMatchObject({
       results: [],
     });

@@ -1,4 +1,4 @@
-// Results as files. JSON carries everything; CSV one row a result, objects spread over columns.
+// Serialises results as JSON, NDJSON or CSV. JSON has every field; CSV has one row per result, with objects spread over columns.
 import type { Result } from '../../sdk/types.ts';
 import { columnsOf, csvLine } from '../../text/csv.ts';
 import { plain } from '../../text/plain.ts';
@@ -10,10 +10,7 @@ export interface ExportHead {
   readonly items: number;
 }
 
-/**
- * A JSON text in pieces: `{ job, results, reduced? }`. What JSON has no word for: bytes become `{ "base64": … }`, other typed arrays
- * and sets lists, maps lists of pairs, files `{ "name": …, "type": …, "base64": … }`, and big integers, NaN and the infinities strings.
- */
+/** Yields `{ job, results, reduced? }` as JSON. Values without a JSON form are converted: bytes to `{ "base64": … }`, other typed arrays and sets to lists, maps to lists of pairs, files to `{ "name": …, "type": …, "base64": … }`, and big integers, NaN and infinities to strings. */
 export function* jsonPieces(head: ExportHead, results: Iterable<Result>, reduced: unknown): Generator<string> {
   yield `{"job":${JSON.stringify(head)},\n"results":[`;
   let first = true;
@@ -26,15 +23,12 @@ export function* jsonPieces(head: ExportHead, results: Iterable<Result>, reduced
   yield '}\n';
 }
 
-/** One result a line, as JSON. */
+/** One JSON result per line. */
 export function* ndjsonPieces(results: Iterable<Result>): Generator<string> {
   for (const result of results) yield `${JSON.stringify(result, plain)}\n`;
 }
 
-/**
- * CSV after RFC 4180 in pieces: index, the value's own columns (or `value`), error, by, took_ms. Where the value has a column of that name,
- * it keeps it, and ours is item_error: of two with one name, programs read one.
- */
+/** Yields RFC 4180 CSV: index, the value's columns (or `value`), error, by, took_ms. If the value has a column of the same name, ours gets the prefix `item_`, because programs read only one of two equally named columns. */
 export function* csvPieces(results: readonly Result[]): Generator<string> {
   const columns = columnsOf(results.flatMap((result) => ('error' in result ? [] : [result.value])));
   const ours = (name: string): string => (columns?.includes(name) ? ours(`item_${name}`) : name);
@@ -61,7 +55,7 @@ export function* csvPieces(results: readonly Result[]): Generator<string> {
   }
 }
 
-/** A name that every file system takes. */
+/** A file name that is valid on every file system. */
 export function fileNameOf(name: string, ending: string): string {
   const kept = name
     .normalize('NFKD')

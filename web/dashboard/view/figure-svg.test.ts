@@ -3,13 +3,13 @@ import { chartSvg, heatSvg, ticksOf } from './figure-svg.ts';
 
 const isWhole = (text: string) => text.startsWith('<svg ') && text.trimEnd().endsWith('</svg>') && !text.includes('NaN');
 
-describe('figures for a paper', () => {
-  it('have round numbers at their axes', () => {
+describe('SVG figures', () => {
+  it('have round axis ticks', () => {
     expect(ticksOf(0, 1, 5)).toEqual([0, 0.2, 0.4, 0.6, 0.8, 1]);
     expect(ticksOf(-7, 12, 5)).toEqual([-5, 0, 5, 10]);
   });
 
-  it('draw lines with gaps, points and a band, each by its name', () => {
+  it('draw named lines with gaps, points and a band', () => {
     const text = chartSvg({
       x: [1, 2, 3],
       series: [
@@ -30,7 +30,7 @@ describe('figures for a paper', () => {
     expect(text).not.toContain('>low<');
   });
 
-  it('draw what has one value only, and nothing at all', () => {
+  it('handle a single value and no values', () => {
     const one = { name: 'one', y: [5], colour: '--tide', kind: 'bars' } as const;
     expect(isWhole(chartSvg({ x: [2], series: [one], xLabel: 'x', yLabel: 'items', zero: true }))).toBe(true);
     expect(isWhole(chartSvg({ x: [], series: [{ ...one, y: [], kind: 'line' }], xLabel: 'x', yLabel: 'y' }))).toBe(true);

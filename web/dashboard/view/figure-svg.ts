@@ -1,4 +1,4 @@
-// Charts and heat maps as SVG for a paper: white ground, black letters, axes with names. Pure, but for the fonts of whoever opens it.
+// Renders charts and heat maps as SVG for publication: white background, black text, labelled axes. Pure; fonts are the viewer's.
 import type { PlotSeries } from './plot-chart.tsx';
 import { heatOf } from './heat.ts';
 import { roundStep } from './histogram.ts';
@@ -30,7 +30,7 @@ const inkOf = (colour: string) => inks[colour] ?? '#5b6966';
 const escaped = (text: string) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 const place = (value: number) => String(Math.round(value * 10) / 10);
 
-/** Round numbers from `least` to `most`, about `wanted` of them. */
+/** About `tickCount` round numbers from `min` to `max`. */
 export function ticksOf(least: number, most: number, wanted: number): number[] {
   const step = roundStep((most - least) / wanted);
   const first = Math.ceil(least / step - 1e-9);
@@ -145,7 +145,7 @@ export function heatSvg({ x, y, values, xLabel, yLabel, unit }: HeatMap): string
   const cells = values.flatMap((row, r) =>
     row.map((value, c) =>
       Number.isFinite(value)
-        ? // A hair wider than it is: between neighbours nothing shines through.
+        ? // Slightly oversized, so that no seams show between cells.
           `<rect x="${place(left + c * wide)}" y="${place(top + (y.length - 1 - r) * high)}" width="${place(wide + 0.2)}" height="${place(high + 0.2)}" fill="rgb(${heatOf((value - least) / (most - least || 1)).join()})"/>`
         : '',
     ),

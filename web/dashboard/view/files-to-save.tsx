@@ -6,7 +6,7 @@ import { blobOf } from './program-output.ts';
 
 const shownMax = 50;
 
-/** Files of a result, to be saved one by one. */
+/** Lists the files of a result, each with a Save button. */
 export function FilesToSave({ files }: { files: readonly (readonly [path: string, file: FileLike])[] }) {
   if (files.length === 0) return null;
   return (

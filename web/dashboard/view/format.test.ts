@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { rowOf } from '../../kernel/lib/table-row.ts';
 import { about, bytes, count, duration, items, numberFormats, percent, plural, pretty, rate, short, ticking, timeLeft } from './format.ts';
 
-describe('numbers as a person says them', () => {
-  it('writes them as the person’s language does', () => {
+describe('number formatting', () => {
+  it('follows the locale', () => {
     const german = numberFormats('de-DE');
     expect([german.count(43_200), german.decimal(1.25, 1), german.decimal(1_234.5, 2)]).toEqual(['43.200', '1,3', '1.234,50']);
     expect(numberFormats('fr').decimal(0.5, 1)).toBe('0,5');
@@ -14,7 +14,7 @@ describe('numbers as a person says them', () => {
     expect([numberFormats('en').figure(12_345, 3), german.figure(0.001_234, 2)]).toEqual(['12\u202f300', '0,0012']);
   });
 
-  it('groups digits and agrees with the noun', () => {
+  it('groups digits and pluralises the noun', () => {
     expect(count(43_200)).toBe('43\u202f200');
     expect(plural(1, 'part')).toBe('1 part');
     expect(plural(0, 'part')).toBe('0 parts');
@@ -33,9 +33,9 @@ describe('numbers as a person says them', () => {
     [187_200_000, '2 d 4 h'],
     [-1, '–'],
     [Number.NaN, '–'],
-  ])('says %d ms as %s', (ms, said) => expect(duration(ms)).toBe(said));
+  ])('formats %d ms as %s', (ms, said) => expect(duration(ms)).toBe(said));
 
-  it('rounds a guess as one says it', () =>
+  it('rounds estimates coarsely', () =>
     expect([0, 12_000, 54_000, 170_000, 4_000_000, 400_000_000].map(about)).toEqual([
       'a few seconds',
       '20 s',
@@ -45,7 +45,7 @@ describe('numbers as a person says them', () => {
       '5 days',
     ]));
 
-  it('ticks in whole seconds', () => {
+  it('shows live durations in whole seconds', () => {
     expect(ticking(8_400)).toBe('8 s');
     expect(ticking(252_000)).toBe('4 min 12 s');
   });
@@ -60,9 +60,9 @@ describe('numbers as a person says them', () => {
     [7_300, 'about 3 h left'],
     [400_000, 'about 5 days left'],
     [Number.POSITIVE_INFINITY, 'time left not known yet'],
-  ])('says %s seconds left as %s', (seconds, said) => expect(timeLeft(seconds)).toBe(said));
+  ])('formats %s seconds left as %s', (seconds, said) => expect(timeLeft(seconds)).toBe(said));
 
-  it('says bytes in units of a thousand, and rates with as many digits as mean something', () => {
+  it('formats byte sizes, and rates with significant digits only', () => {
     expect([0, 640, 222_300_000, 1_180_000_000, 2 ** 30, 1_048_000].map(bytes)).toEqual([
       '0 B',
       '640 B',
@@ -74,13 +74,13 @@ describe('numbers as a person says them', () => {
     expect([0, 0.04, 1.27, 20.6, 1_204.4].map(rate)).toEqual(['0', '0.04', '1.3', '21', '1\u202f204']);
   });
 
-  it('never says that all is done before it is', () => {
+  it('never rounds up to 100 percent', () => {
     expect(percent(0.99999)).toBe('99.9\u202f%');
     expect(percent(0.00001)).toBe('0.1\u202f%');
     expect(percent(1)).toBe('100\u202f%');
   });
 
-  it('names items by their number, a run by its ends', () => {
+  it('formats an item by its index, and a range by its ends', () => {
     expect(items([17, 18])).toBe('#17');
     expect(items([120, 240])).toBe('#120 – 239');
   });
@@ -102,8 +102,8 @@ describe('numbers as a person says them', () => {
   });
 });
 
-describe('a value to read', () => {
-  it('is JSON over lines, without the bytes of data', () => {
+describe('multi-line values', () => {
+  it('are indented JSON without binary data', () => {
     expect(pretty({ a: [1], rgba: new Uint8Array(2_048), m: new Map([['k', 2n]]) })).toBe(
       '{\n  "a": [\n    1\n  ],\n  "rgba": "(2 kB of data)",\n  "m": [\n    [\n      "k",\n      "2n"\n    ]\n  ]\n}',
     );
@@ -113,7 +113,7 @@ describe('a value to read', () => {
   });
 });
 
-it('shows a table row in column order, with numbers as written', () => {
+it('show a table row in column order, with numbers as written', () => {
   const row = rowOf([
     { column: 'version', value: 1.1, text: '1.10', float: true },
     { column: '2020', value: 'a', text: 'a', float: false },

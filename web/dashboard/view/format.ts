@@ -1,4 +1,4 @@
-// Numbers and durations as a person would say them. Units follow after a space.
+// Formats numbers, durations, sizes and values for display. A space precedes each unit.
 import { bytesIn, isNumbers } from '../../kernel/lib/bytes-in.ts';
 import { isFile, isPicture } from '../../kernel/lib/files.ts';
 import { cellsOf } from '../../kernel/lib/table-row.ts';
@@ -6,13 +6,13 @@ import type { TableCell } from '../../kernel/lib/table-cell.ts';
 
 export interface NumberFormats {
   count(n: number): string;
-  /** With so many digits behind the decimal sign. */
+  /** With `digits` decimal places. */
   decimal(n: number, digits: number): string;
-  /** With at most so many digits that mean something: 12 300, 0.00123. */
+  /** With at most `digits` significant digits: 12 300, 0.00123. */
   figure(n: number, digits: number): string;
 }
 
-/** As the person's language writes numbers. In English thin spaces group digits, as in tables of science, so that no comma is taken for a decimal one. */
+/** Follows the user's locale. English groups digits with thin spaces, as scientific tables do, so that no comma is mistaken for a decimal comma. */
 export function numberFormats(locale: string): NumberFormats {
   const english = /^en\b/i.test(locale);
   const of = (digits: number) =>
@@ -32,7 +32,7 @@ const formats = numberFormats(typeof navigator === 'undefined' ? 'en' : navigato
 
 /** 43200 -> '43 200'. */
 export const count = formats.count;
-/** 12345 of 3 digits -> '12 300'. */
+/** 12345 with 3 significant digits -> '12 300'. */
 export const figure = formats.figure;
 const { decimal } = formats;
 
@@ -56,7 +56,7 @@ export function duration(ms: number): string {
   return hours % 24 === 0 ? `${days} d` : `${days} d ${hours % 24} h`;
 }
 
-/** A guess, rounded as one would say it: 'a few seconds', '40 s', '3 min', '2 h', '4 days'. */
+/** A roughly rounded duration: 'a few seconds', '40 s', '3 min', '2 h', '4 days'. */
 export function about(ms: number): string {
   const seconds = ms / 1000;
   if (seconds < 8) return 'a few seconds';
@@ -66,12 +66,12 @@ export function about(ms: number): string {
   return `${Math.ceil(seconds / 86_400)} days`;
 }
 
-/** Whole seconds below a minute: for what ticks while one looks at it. */
+/** Whole seconds below a minute, for durations that update live. */
 export function ticking(ms: number): string {
   return ms < 60_000 ? `${Math.max(0, Math.round(ms / 1000))} s` : duration(ms);
 }
 
-/** How long a job still takes: rounded up, because being early pleases. */
+/** A job's remaining time, rounded up: finishing early is better than late. */
 export function timeLeft(etaSeconds: number | null): string {
   if (etaSeconds === null || !Number.isFinite(etaSeconds)) return 'time left not known yet';
   if (etaSeconds < 1) return 'almost there';
@@ -84,7 +84,7 @@ export function timeLeft(etaSeconds: number | null): string {
   return `about ${Math.ceil(hours / 24)} days left`;
 }
 
-/** 0 B, 640 kB, 212 MB, 1.1 GB; a step is 1024, as limits and memory are counted, and whole numbers stay whole. */
+/** 0 B, 640 kB, 212 MB, 1.1 GB. Units step by 1024, like limits and memory, and integers get no decimals. */
 export function bytes(n: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   let value = Math.max(0, n);
@@ -103,7 +103,7 @@ export function rate(perSecond: number): string {
   return perSecond < 9.95 ? decimal(perSecond, 1) : count(perSecond);
 }
 
-/** Never says 100 before all is there, nor 0 once something is. */
+/** Never rounds up to 100 or down to 0. */
 export function percent(share: number): string {
   if (share >= 1) return '100\u202f%';
   if (share <= 0) return '0\u202f%';
@@ -115,14 +115,14 @@ export function items(range: readonly [number, number]): string {
   return range[1] - range[0] <= 1 ? `#${count(range[0])}` : `#${count(range[0])} – ${count(range[1] - 1)}`;
 }
 
-/** A value on one line, at most `max` characters; bytes by their number, as nobody reads them. */
+/** A value on one line of at most `max` characters. Binary data is shown as its size. */
 export function short(value: unknown, max = 90): string {
   const fields = cellsOf(value)?.map((cell) => `${cell.column}: ${asWritten(cell)}`);
   const text = fields ? `{ ${fields.join(', ')} }` : inline(value, 0);
   return text.length > max ? `${text.slice(0, max - 1)}…` : text;
 }
 
-/** A value as JSON over several lines, cut where nobody reads on; bytes by their number. */
+/** A value as indented JSON, truncated at `max` characters. Binary data is shown as its size. */
 export function pretty(value: unknown, max = 8_000): string {
   if (typeof value === 'string') return value.slice(0, max);
   if (typeof value !== 'object') return inline(value, 0);
@@ -144,7 +144,7 @@ export function pretty(value: unknown, max = 8_000): string {
 /** A number in an input table keeps its spelling, such as 1.10. */
 const asWritten = ({ value, text }: TableCell) => (typeof value === 'number' ? text : JSON.stringify(value));
 
-/** A file or a picture, by what people know of it. */
+/** Describes a file by name and size, or a picture by its dimensions. */
 function heldIn(value: unknown): string | undefined {
   if (isFile(value)) return `${value.name ?? (value.type || 'a file')}, ${bytes(value.size)}`;
   return isPicture(value) ? `a picture of ${value.width} × ${value.height}` : undefined;
@@ -155,7 +155,7 @@ function inline(value: unknown, depth: number): string {
   if (typeof value === 'string') return depth === 0 ? value.slice(0, 400) : JSON.stringify(value.slice(0, 200));
   if (typeof value === 'bigint') return `${value}n`;
   if (typeof value !== 'object' || value === null) return Object.is(value, -0) ? '-0' : String(value);
-  // One that is none has no ISO form, and asking for it throws.
+  // `toISOString` throws for an invalid date.
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? String(value) : value.toISOString();
   const held = heldIn(value);
   if (held !== undefined) return held;

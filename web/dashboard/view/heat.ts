@@ -1,4 +1,4 @@
-/** Sea to sand: even steps of lightness, so that it reads in grey too. */
+/** Dark blue to sand, in even steps of lightness, so that it also works in greyscale. */
 const scale = [
   [11, 32, 44],
   [15, 92, 104],
@@ -7,7 +7,7 @@ const scale = [
   [250, 232, 160],
 ] as const;
 
-/** The colour of a share from 0 to 1. */
+/** The colour for a fraction from 0 to 1. */
 export function heatOf(share: number): readonly [number, number, number] {
   const place = Math.min(0.999_999, Math.max(0, share)) * (scale.length - 1);
   const [from, to] = [scale[Math.floor(place)]!, scale[Math.floor(place) + 1]!];

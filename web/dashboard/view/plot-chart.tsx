@@ -1,4 +1,4 @@
-// uPlot, in the colours of the page. Fetched when a chart is first drawn.
+// A uPlot chart in the page's colours. Loaded lazily with the first chart.
 import { useEffect, useRef } from 'react';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
@@ -6,11 +6,11 @@ import { figure } from './format.ts';
 
 export interface PlotSeries {
   readonly name: string;
-  /** As many as `x`; NaN where there is nothing. */
+  /** As long as `x`; NaN marks a gap. */
   readonly y: ArrayLike<number>;
-  /** A custom property of the page, such as '--tide'. */
+  /** A CSS custom property, such as '--tide'. */
   readonly colour: string;
-  /** 'edge' is that of a band: seen by what it fills. */
+  /** 'edge' is the boundary of a filled band. */
   readonly kind: 'line' | 'area' | 'points' | 'bars' | 'edge';
 }
 
@@ -18,7 +18,7 @@ export interface PlotChartProps {
   readonly label: string;
   readonly x: ArrayLike<number>;
   readonly series: readonly PlotSeries[];
-  /** Places of two series between which the space is filled. */
+  /** Indices of two series between which the area is filled. */
   readonly bands?: readonly (readonly [upper: number, lower: number])[];
   readonly xLabel: string;
   readonly yLabel: string;
@@ -26,17 +26,17 @@ export interface PlotChartProps {
   /** The vertical axis begins at zero. */
   readonly zero?: boolean;
   readonly mark?: number | null;
-  readonly sayX?: (x: number) => string;
+  readonly formatX?: (x: number) => string;
 }
 
-/** Digits of the numbers at an axis. */
+/** Significant digits of axis labels. */
 const axisDigits = 6;
 
 export function PlotChart(props: PlotChartProps) {
   const host = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot | null>(null);
   const { x, series, label, xLabel, yLabel, height } = props;
-  // Another shape needs another chart; other figures only need to be drawn.
+  // A new shape needs a new uPlot instance; new data only needs a redraw.
   const shape = JSON.stringify([
     series.map(({ name, colour, kind }) => [name, colour, kind]),
     props.bands ?? [],
@@ -76,17 +76,17 @@ export function PlotChart(props: PlotChartProps) {
 
 const dataOf = ({ x, series }: PlotChartProps): uPlot.AlignedData => [
   Float64Array.from(x),
-  // A gap is null to uPlot; NaN would stretch the axis.
+  // uPlot represents a gap as null; NaN would stretch the axis.
   ...series.map(({ y }) => Array.from(y, (value) => (Number.isFinite(value) ? value : null))),
 ];
 
 function optionsOf(
-  { x: places, series, bands, xLabel, yLabel, height, zero, mark, sayX }: PlotChartProps,
+  { x: places, series, bands, xLabel, yLabel, height, zero, mark, formatX }: PlotChartProps,
   element: HTMLElement,
 ): uPlot.Options {
   const style = getComputedStyle(element);
   const colour = (name: string) => style.getPropertyValue(name).trim();
-  // Bars stand for ranges that touch, so hardly anything is between them; a single one would be a wall.
+  // Bars cover adjacent ranges, so they almost touch. A single bar is capped, or it would fill the chart.
   const barPixelsMax = places.length > 1 ? Infinity : 100;
   const barWidth = series.some(({ kind }) => kind === 'bars') ? (places.length > 1 ? places[1]! - places[0]! : 1) : 0;
   const font = `12px ${style.fontFamily}`;
@@ -117,7 +117,7 @@ function optionsOf(
         label: xLabel,
         labelSize: 18,
         size: 30,
-        values: (_, ticks) => ticks.map((tick) => (sayX === undefined ? figure(tick, axisDigits) : sayX(tick))),
+        values: (_, ticks) => ticks.map((tick) => (formatX === undefined ? figure(tick, axisDigits) : formatX(tick))),
       },
       { ...axis, label: yLabel, labelSize: 18, size: 62, values: (_, ticks) => ticks.map((tick) => figure(tick, axisDigits)) },
     ],
@@ -160,7 +160,7 @@ function optionsOf(
   };
 }
 
-/** With room above and below, and never nothing. */
+/** An axis range with padding at both ends. Never empty. */
 function rangeOf(least: number, most: number, zero: boolean): [number, number] {
   if (!Number.isFinite(least) || !Number.isFinite(most)) return [0, 1];
   const low = zero ? Math.min(0, least) : least;

@@ -1,19 +1,19 @@
-// What a command line gives for an item, to be read as text and files. Strangers computed it, so its shape is looked at first.
+// Reads a program's result as text and files. Results are untrusted, so the shape is validated first.
 import { bytesIn } from '../../kernel/lib/bytes-in.ts';
 import { fileBytes, filesIn, isFile, makeFile, type FileLike } from '../../kernel/lib/files.ts';
 
 const encoder = new TextEncoder();
-/** What is longer is a file to be saved as well. */
+/** Longer output is also offered as a file. */
 export const shownCharactersMax = 8_000;
 
 export interface ProgramOutput {
-  /** What it printed: bytes where that is no text. */
+  /** Bytes if the output is not text. */
   readonly stdout: string | Uint8Array;
-  /** What it wrote, by path. */
+  /** The files that the program wrote, by path. */
   readonly files: readonly (readonly [path: string, file: FileLike])[];
 }
 
-/** null for every other value. */
+/** null if the value is not a program's output. */
 export function programOutput(value: unknown): ProgramOutput | null {
   if (typeof value !== 'object' || value === null || !('exitCode' in value) || !('stdout' in value) || !('files' in value)) return null;
   const { stdout, files } = value;
@@ -24,7 +24,7 @@ export function programOutput(value: unknown): ProgramOutput | null {
     : { stdout: printed, files: Object.entries(files).filter((entry): entry is [string, FileLike] => isFile(entry[1])) };
 }
 
-/** What stands for a value where there is room for a line or a few: of a program what it printed, or what it wrote. */
+/** What to show for a result in limited space. For a program, its output, or else the files it wrote. */
 export function gist(value: unknown): unknown {
   const output = programOutput(value);
   if (output === null) return value;
@@ -47,6 +47,6 @@ export function filesOf(value: unknown): readonly (readonly [path: string, file:
 
 export const blobOf = (file: FileLike): Blob => new Blob([new Uint8Array(fileBytes(file)!)], { type: file.type });
 
-/** An error as one reads it: Python's traceback ends with what was wrong, so nothing is said before it. */
+/** Formats an error. A Python traceback already ends with the name and message. */
 export const errorText = ({ name, message, stack }: { readonly name: string; readonly message: string; readonly stack: string }): string =>
   stack.startsWith('Traceback') ? stack : `${name}: ${message}${stack === '' ? '' : `\n${stack}`}`;

@@ -1,4 +1,4 @@
-// Results as files of a ZIP: bytes by what they are, text as text, everything else as JSON.
+// Converts results to ZIP entries: bytes with a detected extension, strings as text, everything else as JSON.
 import { bytesIn } from '../../kernel/lib/bytes-in.ts';
 import { fileBytes, isFile } from '../../kernel/lib/files.ts';
 import type { Result } from '../../sdk/types.ts';
@@ -18,7 +18,7 @@ const magic: readonly (readonly [ending: string, ...begins: number[]])[] = [
 
 const imageTypes: Readonly<Record<string, string>> = { png: 'image/png', jpg: 'image/jpeg', gif: 'image/gif' };
 
-/** The type of bytes that begin as a picture does; null for others. */
+/** The MIME type of an image, from its magic bytes; null for other data. */
 export const imageTypeOf = (bytes: Uint8Array): string | null => imageTypes[endingOf(bytes)] ?? null;
 
 const endingOf = (bytes: Uint8Array) => magic.find(([, ...begins]) => begins.every((byte, i) => bytes[i] === byte))?.[0] ?? 'bin';
@@ -28,7 +28,7 @@ const bytesOf = (value: unknown): Uint8Array<ArrayBuffer> | null => {
   return bytes === undefined ? null : new Uint8Array(bytes);
 };
 
-/** A stranger may have chosen the name: one file in this folder, no way out of it. */
+/** Names are untrusted, so they must not be able to leave the folder. */
 const safe = (name: string) =>
   name
     .normalize('NFC')
@@ -36,10 +36,7 @@ const safe = (name: string) =>
     .replace(/^[.\s]+/, '')
     .slice(0, 120);
 
-/**
- * The files of a result; `items` says how wide numbers are. A value `{ name, bytes }` or `{ name, text }` chooses its name. What a program
- * printed is a text, and beside it, in a folder of the item, is what it wrote.
- */
+/** The ZIP entries of one result. `items` sets the padding of the index. A value `{ name, bytes }` or `{ name, text }` chooses its own name. A program's output becomes a text file, and the files it wrote go into a folder for the item. */
 export function zippedFiles(result: Result, items: number): ZipEntry[] {
   const output = 'error' in result ? null : programOutput(result.value);
   if (output === null) return [fileOf(result, items)];
@@ -52,7 +49,7 @@ export function zippedFiles(result: Result, items: number): ZipEntry[] {
   return output.stdout.length === 0 && written.length > 0 ? written : [printed, ...written];
 }
 
-/** How each result was checked; no file for a job that was not. */
+/** How each result was checked; no file for an unchecked job. */
 export function checksFile(results: readonly Result[]): ZipEntry[] {
   if (results.every(({ checked }) => checked === undefined)) return [];
   const rows = [['index', 'checked', 'by'], ...results.map(({ index, checked, by }) => [index, checked, by.join(' ')])];

@@ -56,7 +56,7 @@ describe('a drawing and a table of a reduced value', () => {
     },
   );
 
-  it('has a column for each name that a row has', () => {
+  it('has a column for each key of any row', () => {
     const rows = [
       { month: 'May', rain: 40 },
       { month: 'June', dry: true },
@@ -74,14 +74,14 @@ describe('a drawing and a table of a reduced value', () => {
     expect(summaryOf(Array.from({ length: 1_000 }, (_, n) => ({ n })))?.tables[0]).toMatchObject({ all: 1_000, rows: { length: rowsMax } });
   });
 
-  it.each([[[{ a: [1] }]], [[{}]], [[{ a: 1 }, 2]], ['see <svg>']])('does not take %j for one', (value) =>
+  it.each([[[{ a: [1] }]], [[{}]], [[{ a: 1 }, 2]], ['see <svg>']])('does not treat %j as either', (value) =>
     expect(summaryOf(value)).toBeNull(),
   );
 });
 
 describe('pictures of a reduced value', () => {
   const heatmap = { x: [1, 2], y: ['a'], values: [[3, 4]], xLabel: 'n' };
-  it('is a heat map where it has two axes and a number for each pair', () => {
+  it('detects a heat map from two axes and a full grid of numbers', () => {
     expect(summaryOf({ best: 4, heatmap })).toMatchObject({ heatmaps: [{ ...heatmap, title: '', unit: '' }], figures: [['best', 4]] });
     expect(summaryOf(heatmap)?.heatmaps).toHaveLength(1);
     for (const wrong of [
@@ -99,7 +99,7 @@ describe('pictures of a reduced value', () => {
       expect(heatMapOf({ ...heatmap, ...wrong })).toBeNull();
   });
 
-  it('is a line chart where lines are as long as their axis, with bands where both edges are', () => {
+  it('detects a line chart if the series match the axis, with a band if both edges exist', () => {
     const lines = {
       x: [0, 1],
       series: [
@@ -119,7 +119,7 @@ describe('pictures of a reduced value', () => {
     expect(lineChartOf({ x: [], series: [] })).toBeNull();
   });
 
-  it('is an image where the bytes fit the size', () => {
+  it('detects an image if the bytes match the size', () => {
     const image = { width: 2, height: 1, rgba: new Uint8Array(8) };
     expect(summaryOf({ image })?.images).toMatchObject([{ width: 2, height: 1 }]);
     expect(bitmapOf({ ...image, height: 2 })).toBeNull();
@@ -128,7 +128,7 @@ describe('pictures of a reduced value', () => {
 
 describe('tiles', () => {
   const rgba = new Uint8Array(16);
-  it('takes a tile whose bytes fit its size, and nothing else', () => {
+  it('accepts only a tile whose bytes match its size', () => {
     expect(tileOf({ x: 0, y: 4, width: 2, height: 2, rgba })).not.toBeNull();
     expect(tileOf({ x: 0, y: 4, width: 3, height: 2, rgba })).toBeNull();
     expect(tileOf({ x: -1, y: 4, width: 2, height: 2, rgba })).toBeNull();
@@ -136,7 +136,7 @@ describe('tiles', () => {
     expect(tileOf({ x: 0, y: 0, width: 0, height: 0, rgba: new Uint8Array(0) })).toBeNull();
   });
 
-  it('needs a whole picture of a size that a browser can hold', () => {
+  it('requires a picture size that a browser can hold', () => {
     expect(pictureSize({ width: 1536, height: 1024 })).toEqual({ width: 1536, height: 1024 });
     expect(pictureSize({ width: 1e6, height: 1e6 })).toBeNull();
     expect(pictureSize({ width: '2', height: 2 })).toBeNull();

@@ -1,15 +1,15 @@
-// What results look like they are: counts to chart, tiles of a picture, or just values.
+// Detects drawable shapes in results: bar charts, line charts, heat maps, tables, images and tiles.
 
 export type Pair = readonly [label: string, value: number];
 
 export interface Chart {
-  /** '' where the whole value is the chart. */
+  /** '' if the entire value is the chart. */
   readonly title: string;
   /** Largest first, at most `barsMax`. */
   readonly bars: readonly Pair[];
   readonly all: number;
 }
-/** A picture of numbers by two settings: `values[row][column]`, rows by `y`. */
+/** A grid of numbers: `values[row][column]`, with rows along `y`. */
 export interface HeatMap {
   readonly title: string;
   readonly x: readonly (number | string)[];
@@ -19,7 +19,7 @@ export interface HeatMap {
   readonly yLabel: string;
   readonly unit: string;
 }
-/** Lines over one axis, each with a band where it has one. */
+/** Lines over one axis, each with an optional band. */
 export interface LineChart {
   readonly title: string;
   readonly x: readonly number[];
@@ -30,7 +30,7 @@ export interface LineChart {
     readonly y: readonly number[];
     readonly band: { readonly low: readonly number[]; readonly high: readonly number[] } | null;
   }[];
-  /** A value to draw a line at: what is known to be true. */
+  /** A known reference value, drawn as a horizontal line. */
   readonly mark: number | null;
 }
 export interface Bitmap {
@@ -39,7 +39,7 @@ export interface Bitmap {
   readonly height: number;
   readonly rgba: Uint8Array | Uint8ClampedArray;
 }
-/** An SVG image, as its text. */
+/** An SVG image, as source text. */
 export interface Drawing {
   readonly title: string;
   readonly svg: string;
@@ -59,9 +59,9 @@ export interface Summary {
   readonly heatmaps: readonly HeatMap[];
   readonly lines: readonly LineChart[];
   readonly images: readonly Bitmap[];
-  /** Numbers beside the charts: 'totalWords' -> 'total words'. */
+  /** Numbers shown beside the charts. Keys become labels: 'totalWords' -> 'total words'. */
   readonly figures: readonly Pair[];
-  /** What it says in words, beside something drawn. */
+  /** Strings shown beside the charts. */
   readonly texts: readonly (readonly [label: string, text: string])[];
 }
 export interface TileShape {
@@ -73,7 +73,7 @@ export interface TileShape {
 }
 
 export const barsMax = 20;
-/** A canvas beyond this is refused by browsers or by memory. */
+/** Browsers refuse larger canvases, or run out of memory. */
 const pictureSideMax = 16_384;
 
 const isPair = (value: unknown): value is Pair =>
@@ -99,11 +99,7 @@ const spaced = (key: string) =>
     .replace(/([a-z0-9])([A-Z])/g, '$1 $2')
     .toLowerCase();
 
-/**
- * What of a reduced value can be drawn, or null where nothing can: the text of an SVG; a list of objects as a table; pairs or an object of
- * numbers as bars; in an object also `{ x, y, values }` as a heat map, `{ x, series: [{ name, y, low, high }] }` as lines with bands,
- * `{ width, height, rgba }` as an image, plain numbers as figures, and texts.
- */
+/** The drawable parts of a reduced value, or null if there are none. SVG text becomes a drawing, a list of objects a table, and pairs or an object of numbers a bar chart. `{ x, y, values }` is a heat map, `{ x, series: [{ name, y, low, high }] }` a line chart with bands, and `{ width, height, rgba }` an image. An object may contain any of these, plus plain numbers and strings. */
 export function summaryOf(reduced: unknown): Summary | null {
   const whole = pairsOf(reduced);
   if (whole !== null) return { ...noSummary, charts: [chartOf('', whole)] };
@@ -140,7 +136,7 @@ export const rowsMax = 100;
 const tableColumnsMax = 20;
 
 export function drawingOf(value: unknown, title = ''): Drawing | null {
-  // Programs that plot put an XML declaration, a DOCTYPE and comments before it.
+  // Plotting programs put an XML declaration, a DOCTYPE and comments first.
   return typeof value === 'string' && /^\s*(<\?xml|<!DOCTYPE svg|<!--|<svg[\s>])/.test(value) && /<svg[\s>]/.test(value.slice(0, 4_000))
     ? { title, svg: value }
     : null;
@@ -158,7 +154,7 @@ function tableOf(value: unknown, title = ''): Table | null {
     : { title, columns, rows: rows.map((row) => columns.map((column) => row[column] ?? null)), all: value.length };
 }
 
-/** Cells of a heat map, points of a line: more than a screen can show. */
+/** Limits for heat maps and lines, both more than a screen can show. */
 const cellsMax = 250_000;
 const pointsMax = 200_000;
 
@@ -219,7 +215,7 @@ export function bitmapOf(value: unknown): Bitmap | null {
   return { title: textOf(fields.title), ...size, rgba };
 }
 
-/** The whole picture's size where the job's arguments name one. */
+/** The size of the complete picture, if the job's arguments specify one. */
 export function pictureSize(args: unknown): { width: number; height: number } | null {
   if (typeof args !== 'object' || args === null || !('width' in args) || !('height' in args)) return null;
   const { width, height } = args;
@@ -227,7 +223,7 @@ export function pictureSize(args: unknown): { width: number; height: number } | 
   return fits(width) && fits(height) && width * height <= 2 ** 27 ? { width, height } : null;
 }
 
-/** A tile whose bytes fit its size. Strangers computed it, so nothing about it is believed. */
+/** Validates an untrusted value as a tile whose bytes match its size. */
 export function tileOf(value: unknown): TileShape | null {
   if (typeof value !== 'object' || value === null || !('rgba' in value)) return null;
   const { x, y, width, height, rgba } = value as Partial<Record<keyof TileShape, unknown>>;

@@ -3,10 +3,10 @@ import { useCommand } from '../shell/deps.ts';
 import type * as FigureSvg from './figure-svg.ts';
 import { fileNameOf } from './export.ts';
 
-/** As sharp as print at the width of a page. */
+/** Print resolution at the width of a page. */
 const pngScale = 3;
 
-/** A figure as a file: SVG to work on, PNG to paste. `draw` is asked when it is wanted. */
+/** Buttons that save a figure as SVG or PNG. `draw` is only called on a click. */
 export function SaveFigure({ name, draw }: { name: string; draw: (svg: typeof FigureSvg) => string }) {
   const { run, busy, problem } = useCommand();
   const put = async (ending: 'svg' | 'png') => {
@@ -41,6 +41,8 @@ async function pngOf(svg: Blob): Promise<Blob> {
   canvas.height = image.naturalHeight * pngScale;
   canvas.getContext('2d')!.drawImage(image, 0, 0, canvas.width, canvas.height);
   return new Promise((resolve, reject) =>
-    canvas.toBlob((png) => (png === null ? reject(new Error('This browser could not make a PNG of it: save it as SVG.')) : resolve(png))),
+    canvas.toBlob((png) =>
+      png === null ? reject(new Error('This browser could not create a PNG. Save the figure as SVG instead.')) : resolve(png),
+    ),
   );
 }
