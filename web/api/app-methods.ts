@@ -5,32 +5,29 @@ import type { AppSettings, RestartOptions, UpgradeOptions } from './app-spec.ts'
 import type { Method } from './method.ts';
 
 export interface AppMethods {
-  /** Searches the network for it, without calling it. Rejects with 'not-found'. */
+  /** Searches the network for the app without calling it. Rejects with code 'not-found'. */
   find(): Promise<AppInfo>;
-  /** Each call is done once, in the order in which this page makes them. Rejects with what the app throws, or with why nobody answers. */
+  /** Each call runs exactly once, in the order in which this page makes them. Rejects with the app's error, or with the reason why it does not respond. */
   call(value: unknown): Promise<unknown>;
-  /** Calls that deviate from those before, as far as this page has watched them. */
+  /** Anomalies among the calls that this page has observed. */
   findings(): Promise<Finding[]>;
-  /** By its owner: replaces the code between two calls. Rejects if the new version does not start; the old one then goes on. */
+  /** Owner only. Replaces the code between two calls. Rejects if the new version does not start; the old one then keeps running. */
   upgrade(code: AppSource, options?: UpgradeOptions): Promise<Upgraded>;
-  /** By its owner. The state stays. */
+  /** Owner only. Changes the settings and preserves the state. */
   configure(settings: AppSettings): Promise<void>;
-  /** By its owner: a new credential, which replaces any of that name. It is stored nowhere. */
+  /** Owner only. Returns a new credential, which replaces any of the same name. The credential is not stored anywhere. */
   grant(name: string): Promise<string>;
-  /** By its owner: lets this identity call without a credential. */
+  /** Owner only. Lets this identity call without a credential. */
   allow(name: string, identity: string): Promise<void>;
-  /** By its owner: takes back what `grant` or `allow` gave. */
+  /** Owner only. Revokes the access given by `grant` or `allow`. */
   revoke(name: string): Promise<void>;
-  /** By its owner: another tab takes over, after the app was copied there while it ran. */
+  /** Owner only. Copies the running app to another tab, which then takes over. */
   move(to?: string): Promise<{ readonly to: string }>;
-  /** By its owner: the copies that run, the primary first. */
+  /** Owner only. Lists the running replicas, the primary first. */
   copies(): Promise<AppCopy[]>;
-  /** By its owner: it is forgotten everywhere. */
+  /** Owner only. Ends the app and deletes its data everywhere. */
   end(): Promise<void>;
-  /**
-   * By its owner, when most of its keepers are gone for good: begins a new history from the best log that is online, without the calls that
-   * only the others have. Rejects if there is none.
-   */
+  /** Owner only, for when most keepers are permanently gone. Starts a new history from the most complete log that is online, and loses the calls that only other logs have. Rejects if no log is online. */
   restart(options?: RestartOptions): Promise<void>;
 }
 
@@ -43,11 +40,11 @@ export const appMethods: Readonly<Record<AppMethod, Method>> = {
   call: { arity: 1 },
   findings: { costly: true },
   upgrade: { arity: 2, costly: true },
-  configure: { arity: 1, costly: true, http: { summary: 'Changes its settings', body: 'AppSettings' } },
+  configure: { arity: 1, costly: true, http: { summary: "Changes the app's settings", body: 'AppSettings' } },
   grant: {
     arity: 1,
     costly: true,
-    http: { summary: 'Invites a caller', body: callerName, returns: { type: 'string', description: 'Their credential, shown only once.' } },
+    http: { summary: 'Invites a caller', body: callerName, returns: { type: 'string', description: 'The credential, shown only once.' } },
   },
   allow: { arity: 2, costly: true },
   revoke: { arity: 1, costly: true, http: { summary: 'Revokes an invitation', body: callerName } },
@@ -56,7 +53,7 @@ export const appMethods: Readonly<Record<AppMethod, Method>> = {
   restart: {
     arity: 1,
     costly: true,
-    http: { summary: 'Continues from the best log online, when most replicas are gone for good', body: 'AppRestart', bodyIsOptional: true },
+    http: { summary: 'Restarts from the best log online, after most replicas are lost', body: 'AppRestart', bodyIsOptional: true },
   },
-  end: { costly: true, http: { summary: 'Ends it and deletes its data' } },
+  end: { costly: true, http: { summary: 'Ends the app and deletes its data' } },
 };

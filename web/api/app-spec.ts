@@ -8,9 +8,9 @@ import { anything, boolean, date, integer, oneOf, parseNumber, secondsFlag, type
 /** What the owner can change while the app runs. */
 export interface AppSettings {
   readonly name?: string;
-  /** How many people are to keep it, 1 to 7. Default: 3. */
+  /** How many donors keep a replica, 1 to 7. Default: 3. */
   readonly replicas?: number;
-  /** How long one call may take. Default: 10 000. */
+  /** The time limit of one call. Default: 10 000. */
   readonly callMs?: number;
   readonly memoryMiB?: number;
   /** What a JavaScript app gets as `task.args`. Everybody in the group can read it. */
@@ -19,13 +19,13 @@ export interface AppSettings {
   readonly access?: 'anybody' | 'invited';
 }
 
-/** What is left out stays as it is. */
+/** Omitted options stay unchanged. */
 export interface UpgradeOptions extends Pick<AppSettings, 'args'> {
   /** The programs of a command line, compiled for WASI, by name. */
   readonly programs?: Readonly<Record<string, SharedData>>;
   /** Files that the app may read. */
   readonly shared?: Readonly<Record<string, SharedData>>;
-  /** Hears what takes long, such as preparing a program. */
+  /** Receives status messages during slow steps, such as preparing a program. */
   readonly onStatus?: (sentence: string) => void;
 }
 
@@ -35,17 +35,17 @@ export interface HostOptions extends AppSettings, UpgradeOptions {
 }
 
 export interface RestartOptions {
-  /** If no keeper is online, go on from the last snapshot and lose all calls since. */
+  /** If no keeper is online, continue from the last snapshot and lose all later calls. */
   readonly fromSnapshot?: boolean;
-  /** Go back to the best log of this history, which an earlier restart has replaced. */
+  /** Return to the most complete log of this history, which an earlier restart replaced. */
   readonly history?: number;
 }
 
 export const appSettings = {
-  name: { schema: v.string(), expected: 'a string', description: 'The name that people see.', flag: { usage: '--name <name>' } },
+  name: { schema: v.string(), expected: 'a string', description: 'The display name.', flag: { usage: '--name <name>' } },
   replicas: {
     ...integer(1, appMembersMax),
-    description: 'How many donors keep it. Default: 3.',
+    description: 'The number of replicas. Default: 3.',
     flag: { usage: '--replicas <n>', parse: parseNumber },
   },
   callMs: {
@@ -61,15 +61,15 @@ export const appSettings = {
   args: { ...anything, description: 'task.args for every call.' },
   access: {
     ...oneOf(['anybody', 'invited']),
-    description: 'Who may call it.',
-    flag: { usage: '--invited', parse: () => 'invited', help: 'Only you and those with a credential may call it.' },
+    description: 'Who may call the app.',
+    flag: { usage: '--invited', parse: () => 'invited', help: 'Only you and callers with a credential may call the app.' },
   },
 } as const satisfies OptionsOf<AppSettings>;
 
 export const upgradeOptions = {
   args: appSettings.args,
   programs: { ...filesByName, description: 'The WebAssembly programs that a command line calls, by name.' },
-  shared: { ...filesByName, description: 'Files that it may read, by path.' },
+  shared: { ...filesByName, description: 'Files that the app may read, by path.' },
 } as const satisfies OptionsOf<Omit<UpgradeOptions, 'onStatus'>>;
 
 export const hostOptions = {
@@ -81,12 +81,12 @@ export const hostOptions = {
 export const restartOptions = {
   fromSnapshot: {
     ...boolean,
-    description: 'If no keeper is online, go on from the last snapshot and lose all calls since.',
+    description: 'If no keeper is online, continue from the last snapshot and lose all later calls.',
     flag: { usage: '--from-snapshot', parse: () => true },
   },
   history: {
     ...integer(1, 2 ** 31),
-    description: 'Go back to the best log of this history, which an earlier restart has replaced.',
+    description: 'Return to the best log of this history, which an earlier restart replaced.',
     flag: { usage: '--history <n>', parse: parseNumber },
   },
 } as const satisfies OptionsOf<RestartOptions>;

@@ -1,4 +1,4 @@
-// The ways in which data is given to a job or an app.
+// Types and schemas of the data that a job or an app takes: inputs, files and code.
 import * as v from 'valibot';
 import type { ObjectId } from '../kernel/lib/ids.ts';
 import type { TableOptions } from '../text/table-options.ts';
@@ -12,7 +12,7 @@ export interface ObjectRef {
   readonly type: string;
 }
 
-/** A file as it is given: stored already, or still to be. */
+/** A file's contents, or a reference to an object that is already stored. */
 export type SharedData = ObjectRef | Blob | Uint8Array | string;
 
 export type Inputs =
@@ -21,12 +21,9 @@ export type Inputs =
   /** One item for each line of a text in UTF-8. */
   | { readonly lines: ObjectRef }
   | { readonly chunks: ObjectRef; readonly bytes: number }
-  /**
-   * One item for each row of a CSV or TSV, given as a file or as its text: an object by column, with numbers, texts, and null for an empty
-   * cell.
-   */
+  /** One item for each row of a CSV or TSV, passed as a file or as text. An item is an object keyed by column name, with numbers, strings, and null for an empty cell. */
   | ({ readonly table: Blob | string | ObjectRef } & TableOptions)
-  /** One item for each file. `input.files` of a form will do. */
+  /** One item for each file. Accepts `input.files` of a form. */
   | { readonly files: ArrayLike<Blob> };
 
 export const objectRefSchema = v.custom((given) => isObject(given) && 'object' in given);

@@ -1,4 +1,4 @@
-// A donor's limits, for those who set them on the command line.
+// A donor's limits as options, with their command-line flags.
 import { limitsSchema, type Limits } from '../kernel/protocol/contracts/resources.ts';
 import { parseNumber, type Flag, type Option, type OptionsOf } from './option.ts';
 

@@ -32,7 +32,7 @@ async function settled<T>({ clock }: TestGroup, work: Promise<T>): Promise<T> {
   return work;
 }
 
-test('each option gives the manifest that it always gave', async () => {
+test('each option produces its recorded manifest', async () => {
   const lines: string[] = [];
   for (const [name, options] of Object.entries(cases)) {
     const group = new TestGroup({ seed: 'golden', script: (index) => ({ ms: 1, value: index }) });

@@ -12,21 +12,17 @@ export interface JobMethods<Value = unknown> {
   resume(): Promise<void>;
   cancel(): Promise<void>;
   setPriority(priority: number): Promise<void>;
-  /** Changes what stands between the programs of a job and their machine, also for items that run. Only for a job submitted with `layers`. */
+  /** Replaces the job's layers, also for running items. Only for a job submitted with `layers`. */
   setLayers(layers: readonly LayerSpec[]): Promise<void>;
-  /** Moves a running item to the fastest free donor. Resolves as the move begins; false if the item does not run, or saves no state. */
+  /** Moves a running item to the fastest free donor. Resolves when the move starts; false if the item is not running or saves no state. */
   move(index: number): Promise<boolean>;
-  /**
-   * Adds more input to an open job, after what it has. Resolves with the index of the first new item once the input is acknowledged. Its
-   * place and indices stay the same from then on, unless another tab of the same identity appended at the same moment; then it may come
-   * after that tab's input. Rejects with code 'job-ended' and "The job is closed." if the job is closed.
-   */
+  /** Appends input to an open job. Resolves with the index of the first new item once the input is acknowledged. The indices are final, unless another tab of the same identity appended concurrently; then this input may move behind that tab's. Rejects with code 'job-ended' and "The job is closed." if the job is closed. */
   append(inputs: Inputs | readonly unknown[]): Promise<number>;
-  /** The job takes no more input after this. */
+  /** Closes an open job to further input. */
   close(): Promise<void>;
   /** Runs all failed items again, or the items listed, even if they have a result. */
   retry(indices?: readonly number[]): Promise<void>;
-  /** The results in [from, from + max) that there are so far, in input order. */
+  /** The results available so far in [from, from + max), in input order. */
   peek(from: number, max: number): Promise<Result<Value>[]>;
   /** The input values of items [from, from + max), in order; `undefined` for an input that cannot be fetched now. */
   inputs(from: number, max: number): Promise<unknown[]>;
@@ -34,16 +30,13 @@ export interface JobMethods<Value = unknown> {
   encodedInputs(from: number, max: number): Promise<unknown[]>;
   /** The same items as table cells, in column order and with their text as written; null for an item that is not a table row. */
   cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]>;
-  /** At most `overviewSpansMax` spans (10 000). If there are more, neighbours in the same state are joined. */
+  /** The state of each range of items, in at most 10 000 spans. If there are more, adjacent spans in the same state are merged. */
   overview(): Promise<Overview>;
-  /**
-   * Who works on the job, and who does not and why. This asks every member of the group, and takes up to two seconds if one does not
-   * answer.
-   */
+  /** Which members work on the job, and why the others do not. Queries every member of the group, and takes up to two seconds if one does not respond. */
   standing(): Promise<Standing>;
   /** Items whose time, system calls, memory or output stand out, the largest deviation first. */
   findings(): Promise<Finding[]>;
-  /** The modules that the job runs, as they were given. `reduce` is null if there is no such step. */
+  /** The job's source code as submitted. `reduce` is null if the job has no reduce step. */
   source(): Promise<{
     readonly runtime: Runtime;
     readonly code: string;
@@ -58,11 +51,11 @@ const integer = { type: 'integer' };
 const object = { type: 'object' };
 
 export const jobMethods: Readonly<Record<JobMethod, Method>> = {
-  pause: { http: { summary: 'Pauses it' } },
-  resume: { http: { summary: 'Resumes it' } },
-  cancel: { http: { summary: 'Cancels it; its results are lost' } },
-  setPriority: { arity: 1, http: { path: 'priority', summary: 'Sets its priority among your own jobs, from -100 to 100', body: integer } },
-  setLayers: { arity: 1, http: { path: 'layers', summary: 'Replaces its layers', body: { type: 'array', items: object } } },
+  pause: { http: { summary: 'Pauses the job' } },
+  resume: { http: { summary: 'Resumes the job' } },
+  cancel: { http: { summary: 'Cancels the job and drops its results' } },
+  setPriority: { arity: 1, http: { path: 'priority', summary: 'Sets the priority among your jobs, from -100 to 100', body: integer } },
+  setLayers: { arity: 1, http: { path: 'layers', summary: 'Replaces the layers', body: { type: 'array', items: object } } },
   move: { arity: 1, http: { summary: 'Moves a running item to the fastest free donor', body: integer, returns: { type: 'boolean' } } },
   append: { arity: 1 },
   close: { http: { summary: 'Closes an open job to further input' } },
@@ -74,8 +67,8 @@ export const jobMethods: Readonly<Record<JobMethod, Method>> = {
   inputs: { arity: 2, paged: true },
   encodedInputs: { arity: 2, paged: true },
   cells: { arity: 2, paged: true },
-  overview: { http: { verb: 'get', summary: 'The state of each range of items, and who has contributed', returns: object } },
-  standing: { costly: true, http: { verb: 'get', summary: 'Who works on it, and who does not and why', returns: 'Standing' } },
-  findings: { costly: true, http: { verb: 'get', summary: 'Items that stand out', returns: { type: 'array', items: object } } },
-  source: { http: { verb: 'get', summary: 'Its code', returns: object } },
+  overview: { http: { verb: 'get', summary: 'The state of each item range, and the contributors', returns: object } },
+  standing: { costly: true, http: { verb: 'get', summary: 'Who works on the job, and why others do not', returns: 'Standing' } },
+  findings: { costly: true, http: { verb: 'get', summary: 'Anomalous items', returns: { type: 'array', items: object } } },
+  source: { http: { verb: 'get', summary: 'The source code', returns: object } },
 };

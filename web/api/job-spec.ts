@@ -29,16 +29,13 @@ export interface JobSpec {
    * command line.
    */
   readonly code: string | ObjectRef;
-  /** What the code is written for. Default: 'js'. */
+  /** The runtime that runs the code. Default: 'js'. */
   readonly runtime?: Runtime;
-  /**
-   * Files that every item may read, by their path: `await task.text('population.csv')`. Python and programs find them in their working
-   * folder.
-   */
+  /** Files that every item may read, by path: `await task.text('population.csv')`. Python and compiled programs find them in their working directory. */
   readonly shared?: Readonly<Record<string, SharedData>>;
   /** Wheels for a Python job: Files or stored objects, under their own names. */
   readonly packages?: readonly (File | ObjectRef)[];
-  /** What a command line runs: WebAssembly programs (WASI preview 1), by the name that it calls them. */
+  /** The WebAssembly programs (WASI preview 1) that a command line calls, by name. */
   readonly programs?: Readonly<Record<string, SharedData>>;
   readonly inputs: Inputs;
   /** More input may be appended until the job is closed. `inputs` may then be empty: `{ items: [] }`. */
@@ -51,11 +48,7 @@ export interface JobSpec {
   readonly reduce?: string;
   readonly signal?: AbortSignal;
   readonly expiresAt?: Date;
-  /**
-   * How many different people must agree on each result, up to 5. 'adaptive': two, and later on one whose answers have agreed with others'
-   * often enough, with spot checks. 'intervals': samples of a long compiled program are repeated. 'audited': donors compute each item once,
-   * and your own machine recomputes a random sample. Default: 1, and nothing is checked.
-   */
+  /** How many donors must agree on each result, up to 5. 'adaptive': two at first, then one, with spot checks, once that donor's results have matched others' often enough. 'intervals': sampled intervals of a long compiled program are repeated. 'audited': donors compute each item once, and your own machine recomputes a random sample. Default: 1, and nothing is checked. */
   readonly redundancy?: number | 'adaptive' | 'intervals' | 'audited';
   /** With 'audited': a job with this share of wrong results passes less than 1 time in 20. Default: 0.01, which takes a sample of 370. */
   readonly wrongMax?: number;
@@ -65,26 +58,20 @@ export interface JobSpec {
    */
   readonly compare?: { readonly close?: number; readonly module?: string; readonly sameEngine?: true };
   readonly priority?: number;
-  /** What the job is for: a sentence or two, and an https link. It is shown to the people whose machines compute it. */
+  /** What the job is for: a sentence or two, and an https link. Shown to the donors who compute it. */
   readonly purpose?: { readonly text: string; readonly link?: string };
   /**
    * Makes the job's random numbers repeatable: with the same seed, each item draws the same numbers in every run. An integer or a string;
    * `42` and `'42'` are the same seed. Default: every job draws different numbers.
    */
   readonly seed?: number | string;
-  /** How many items may fail before the job does. Default: all of them. */
+  /** How many items may fail before the job fails. Default: all of them. */
   readonly failuresMax?: number;
-  /**
-   * `itemMs`: the longest that one item may take. `totalMs`: how much processor time all items together may take; after that the job ends
-   * as failed, with the results it has. `memoryMiB`: how large a WebAssembly memory may grow; donors who allow less do not run the job.
-   */
+  /** `itemMs`: the time limit of one item. `totalMs`: the limit on the processor time of all items together; when it is reached, the job fails and keeps its results so far. `memoryMiB`: how large a WebAssembly memory may grow; donors who allow less do not run the job. */
   readonly limits?: { readonly itemMs?: number; readonly totalMs?: number; readonly memoryMiB?: number };
-  /**
-   * Whether items save their state by `task.checkpoint`. Default: whether the code mentions it. For a command line: whether its programs can be stopped at any instant.
-   * Default: where an item may take over a minute.
-   */
+  /** Whether items save their state with `task.checkpoint`. Default: true if the code mentions it. For a command line: whether its programs can be stopped at any instant. Default: true if an item may take over a minute. */
   readonly checkpoints?: boolean;
-  /** What stands between a compiled job's programs and the files and clock they find, outermost first. */
+  /** Layers that intercept a compiled program's access to files and the clock, outermost first. */
   readonly layers?: readonly LayerSpec[];
 }
 
@@ -95,15 +82,15 @@ export const jobOptions = {
     schema: v.pipe(v.string(), v.trim(), v.minLength(1), v.maxLength(limits.jobNameCharsMax)),
     expected: text(limits.jobNameCharsMax).expected,
     required: true,
-    description: 'The name that people see.',
+    description: 'The display name.',
     flag: { usage: '--name <name>' },
   },
   code: { ...code, required: true, description: 'A module, or a command line for "wasi".' },
-  runtime: { ...oneOf(runtimes), description: 'What the code is written for. Default: js.' },
+  runtime: { ...oneOf(runtimes), description: 'The runtime that runs the code. Default: js.' },
   inputs: { ...inputs, required: true, description: 'The items. The code runs once for each.' },
   open: { ...boolean, description: 'More input may be appended until the job is closed.' },
   args: { ...anything, description: 'task.args for every item.' },
-  reduce: { schema: v.string(), expected: 'the source of a module', description: 'A module that makes one value of all results.' },
+  reduce: { schema: v.string(), expected: 'the source of a module', description: 'A module that combines all results into one value.' },
   shared: { ...filesByName, description: 'Files that every item may read, by path.' },
   packages: { schema: v.array(dataSchema), expected: 'a list of wheels', description: 'Wheels for Python.' },
   programs: { ...filesByName, description: 'The WebAssembly programs that a command line calls, by name.' },
@@ -115,7 +102,7 @@ export const jobOptions = {
   },
   priority: {
     ...integer(-limits.priorityMax, limits.priorityMax),
-    description: 'Its priority among your own jobs. Default: 0.',
+    description: 'The priority among your own jobs. Default: 0.',
     flag: { usage: '--priority <n>', parse: parseNumber },
   },
   failuresMax: {
@@ -124,7 +111,7 @@ export const jobOptions = {
     flag: { usage: '--failures-max <n>', parse: parseNumber },
   },
   limits: {
-    description: 'What the job may use.',
+    description: 'Resource limits.',
     fields: {
       itemMs: {
         ...integer(1, limits.itemMsMax),
@@ -186,7 +173,7 @@ export const jobOptions = {
     schema: layerSpecsSchema,
     explain: explainLayers,
     expected: `a list of at most ${layersMax} layers, such as { "kind": "deny", "path": "/data" }`,
-    description: 'What stands between compiled programs and their files, outermost first.',
+    description: 'Layers that intercept the file access of compiled programs, outermost first.',
     flag: { usage: '--layers <json>', parse: JSON.parse },
   },
   purpose: {
@@ -196,7 +183,7 @@ export const jobOptions = {
       link: {
         schema: v.pipe(v.string(), v.regex(purposeLinkForm), v.maxLength(purposeLinkCharsMax)),
         expected: 'a link that begins with https://',
-        description: 'Where donors can read more about it.',
+        description: 'A page where donors can read more about the job.',
         flag: { usage: '--purpose-link <url>' },
       },
     },
@@ -212,9 +199,9 @@ export const jobOptions = {
   },
 } as const satisfies OptionsOf<Omit<JobSpec, 'signal'>>;
 
-/** What is wrong with a job's options; undefined if nothing is. Takes whatever a script gives, so the types may be wrong. */
+/** Returns the first error in a job's options, or undefined. The argument may come from untyped code. */
 export function jobSpecProblem(spec: JobSpec): string | undefined {
-  if (!isObject(spec)) return 'A job is described by one object: { name, code, inputs }.';
+  if (!isObject(spec)) return 'A job must be an object: { name, code, inputs }.';
   const { signal: _, ...options } = spec;
   return optionsProblem(jobOptions, options) ?? runtimeProblem(spec) ?? checkingProblem(spec);
 }

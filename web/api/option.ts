@@ -1,4 +1,4 @@
-// What an option is. Validation, the OpenAPI description and the command line's flags all follow from tables of these.
+// Option descriptors and their validation. The OpenAPI description and the command-line flags are also derived from tables of these.
 import * as v from 'valibot';
 
 export interface Flag {
@@ -6,7 +6,7 @@ export interface Flag {
   readonly usage: string;
   /** Turns the flag's text into the option's value. Default: the text as written. */
   readonly parse?: (text: string) => unknown;
-  /** Replace the option's description and domain, where the flag's unit differs. */
+  /** `help` and `expected` override the option's own texts when the flag has another unit. */
   readonly help?: string;
   readonly expected?: string;
 }
@@ -16,7 +16,7 @@ export interface Domain {
   readonly schema: v.GenericSchema;
   /** Completes "must be ...". */
   readonly expected: string;
-  /** A sentence that says where in a compound value the fault is. */
+  /** Returns a message that locates the error within a compound value. */
   readonly explain?: (value: unknown) => string | undefined;
 }
 
@@ -63,7 +63,7 @@ export const date: Domain = {
   expected: 'a Date',
 };
 
-/** Text that is no number is left as it is, for options that also take words. */
+/** Leaves non-numeric text unchanged, for options that also take keywords. */
 export const parseNumber = (given: string): number | string => (given.trim() === '' || Number.isNaN(Number(given)) ? given : Number(given));
 
 /** A flag in seconds for an option in milliseconds. */
@@ -85,7 +85,7 @@ export function valueProblem(label: string, { schema, expected, explain }: Domai
   return detail === undefined ? problem : `${problem} ${detail}`;
 }
 
-/** The first thing that is wrong with the options in `given`; undefined if nothing is. An undefined option counts as absent. */
+/** Returns the first error in `given`, or undefined. An undefined option counts as absent. */
 export function optionsProblem(options: Options, given: object, prefix = ''): string | undefined {
   const [unknown] = Object.entries(given).find(([name, value]) => value !== undefined && !Object.hasOwn(options, name)) ?? [];
   if (unknown !== undefined) return `Unknown option "${prefix}${unknown.slice(0, 40)}".`;

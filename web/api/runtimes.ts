@@ -3,7 +3,7 @@ import { defaultRuntime, type Runtime } from '../kernel/lib/runtimes.ts';
 
 export { defaultRuntime, type Runtime };
 
-/** Those whose code is source text. The others take a command line. */
+/** Runtimes whose code is source text. The others take a command line. */
 export type SourceRuntime = Exclude<Runtime, 'wasi'>;
 
 export interface RuntimeDescriptor {

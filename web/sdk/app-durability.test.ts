@@ -1,4 +1,4 @@
-// Apps outlive the tabs that keep them: whole kernels on a virtual clock, whose stores survive a crash.
+// Apps outlive the tabs that keep them: full kernels on a virtual clock, whose stores survive a crash.
 import { expect, test, vi } from 'vitest';
 import type { PeerId } from '../kernel/lib/ids.ts';
 import { failure, unwrap } from '../kernel/lib/outcome.ts';
@@ -47,7 +47,7 @@ test('any majority wakes the app without its owner, even if the tabs were closed
   expect(await done((await start(last!.name)).lull.app(app.id).call(31))).toBe(31);
 });
 
-test('in a large group the members wake it without those who hold the slices of its snapshot', async () => {
+test('in a large group, the members wake the app without the holders of its snapshot slices', async () => {
   const world = await hosted(7);
   const { app, done, clock, start } = world;
   for (const n of upTo(12)) await done(app.call(String(n).repeat(60_000)));
@@ -74,7 +74,7 @@ test('members that come back into different groups find each other', async () =>
   expect(await done((await start('stranger')).lull.app(app.id).call(31))).toBe(31);
 });
 
-test('a store node votes and runs nothing, and with one donor wakes the app', async () => {
+test('a store node votes without running the app, and wakes it with a single donor', async () => {
   const world = await hosted(3);
   const { app, done, clock, start, group } = world;
   const store = await start('store', { profileRole: 'store' });
@@ -121,7 +121,7 @@ test('a member that was replaced while it was away discards its log, and so do a
   expect((await Promise.all(donors.map(logKeys))).flat()).toEqual([]);
 });
 
-test('a stranger cannot talk a returning member out of its log', async () => {
+test('a stranger cannot make a returning member discard its log', async () => {
   const world = await hosted(3);
   const { app, done, clock, start, donors, owner } = world;
   await written(world);
@@ -140,7 +140,7 @@ test('a stranger cannot talk a returning member out of its log', async () => {
   expect(await done(member.lull.app(app.id).call('all'))).toEqual(upTo(30));
 });
 
-/** Replaces the keepers one by one, so that nobody whom the owner has named is left. Returns the new ones. */
+/** Replaces the keepers one by one, until none that the owner named is left. Returns the new ones. */
 async function replaceKeepers({ group, clock, start, app }: World, keepers: readonly World['owner'][]) {
   const successors = [];
   for (const keeper of keepers) {
@@ -186,7 +186,7 @@ test('keepers whom the owner has never seen prove themselves to a caller, and to
   expect(await done(again.call('all'))).toEqual([1, 2]);
 });
 
-test('a certificate is good only for its holder, and the owner cuts its chain short', async () => {
+test('a certificate is valid only for its holder, and the owner shortens its chain', async () => {
   const world = await hosted(3);
   const { app, done, start, group, clock, owner, donors } = world;
   await group.crash(owner);
@@ -218,7 +218,7 @@ test('a member that comes back and knows none of the remaining members joins the
   expect(await done(back.lull.app(app.id).call('all'))).toEqual([1]);
 });
 
-test('a call is not answered while the disk is full, and the app says why', async () => {
+test('a call gets no response while the disk is full, and the app reports why', async () => {
   const world = await hosted(1);
   const { app, done, start, group, donors } = world;
   await done(app.call(1));
@@ -236,7 +236,7 @@ test('a call is not answered while the disk is full, and the app says why', asyn
   expect(await done(app.call('all'))).toEqual([1, 2, 3]);
 });
 
-test('a restart is refused while no log is online, and then takes the best one and fences the others', async () => {
+test('a restart is refused while no log is online, then uses the best log and fences the others', async () => {
   const world = await hosted(5, { replicas: 5 });
   const { app, done, clock, start, group, owner } = world;
   await written(world);
@@ -257,7 +257,7 @@ test('a restart is refused while no log is online, and then takes the best one a
   expect(await done(again.call('all'))).toEqual(upTo(32));
 });
 
-test('a restart that came too early can be taken back, and so can that', async () => {
+test('a premature restart can be undone, and so can the undo', async () => {
   const world = await hosted(3);
   const { app, done, clock, start, group } = world;
   const [ahead, other, stale] = keepersOf(world);
@@ -331,7 +331,7 @@ test.each([false, true])('a returning log without further calls is not reported 
   expect([await done(app.call('size')), app.info!.history, app.info!.warning]).toEqual([1, 2, '']);
 });
 
-test('a restart does not go back to a fenced log unasked', async () => {
+test('a restart does not return to a fenced log unless requested', async () => {
   const world = await hosted(2, { replicas: 1 });
   const { app, done, group, primary, start, clock } = world;
   await written(world);
@@ -347,7 +347,7 @@ test('a restart does not go back to a fenced log unasked', async () => {
   expect(await done(app.call('all'))).toEqual(upTo(30));
 });
 
-test('when all keepers are gone for good, the owner can choose the last snapshot', async () => {
+test('the owner can restart from the last snapshot when all keepers are permanently gone', async () => {
   const world = await hosted(2, { replicas: 1 });
   const { app, done, group, primary } = world;
   await written(world);
@@ -370,7 +370,7 @@ test('an app of a release without logs on disk restarts from its snapshot', asyn
   expect(await done(again.call('all'))).toEqual(upTo(20));
 });
 
-test('a state that has not changed is not stored again, and one that has is dropped', async () => {
+test('an unchanged state is not stored again, and a superseded one is dropped', async () => {
   const { app, done, clock, primary } = await hosted(2);
   const states = async () => {
     await clock.advance(35_000);
@@ -388,7 +388,7 @@ test('a state that has not changed is not stored again, and one that has is drop
   expect(await done(app.call('size'))).toBe(2);
 });
 
-test('replicas that diverge are reported unasked, and reset to the state of the primary', async () => {
+test('diverging replicas are reported automatically and reset to the state of the primary', async () => {
   const { app, done, clock, group, primary } = await hosted(3);
   await done(app.call('drift'));
   const answered = await done(app.call('all'));
@@ -400,7 +400,7 @@ test('replicas that diverge are reported unasked, and reset to the state of the 
   expect(app.info!.problem).toBe('');
 });
 
-test('an app that keeps data outside its state is told so, and wakes from its log', async () => {
+test('an app with data outside its state gets a warning, and wakes from its log', async () => {
   const { app, done, clock } = await hosted(1);
   await done(app.call('count'));
   await clock.until(() => app.info!.asleep, 90_000);
@@ -424,7 +424,7 @@ test.each([
   expect(await done(app.call(read))).toBe(2);
 });
 
-test('variables that no call has read yet outlast sleep, and new settings that would lose them are refused', async () => {
+test('unread variables survive sleep, and new settings that would lose them are refused', async () => {
   const { app, done, clock } = await hosted(1);
   await done(app.call('note'));
   await clock.until(() => app.info!.asleep, 90_000);
@@ -447,23 +447,26 @@ test('new settings that reset a variable which no call has read leave a warning'
 const limitStorage = ({ done }: World, { bus }: World['owner'], storageMiB: number) =>
   done(bus.ask(resourcesContract, 'limits', 'update', { storageMiB }));
 
-test.each([1, 3])('with %i replicas, logs stay within the storage limit, and the app goes on when a donor has room', async (replicas) => {
-  const world = await hosted(replicas, { replicas });
-  const { app, done, donors, start } = world;
-  // With three, the primary has room, but no majority.
-  const limited = donors.filter((donor) => replicas === 1 || donor !== world.primary());
-  for (const donor of limited) await limitStorage(world, donor, 3);
-  let size = (await done(app.call('spoil'))) as number;
-  const filling = async () => {
-    while (size < 30) size = (await done(app.call(large))) as number;
-  };
-  await expect(filling()).rejects.toThrow(/storage limit is reached/);
-  for (const { storage } of limited) expect((await storage.estimate()).usedBytes).toBeLessThan(3 * 2 ** 20);
-  for (const n of upTo(limited.length)) await start(`donor with room ${n}`);
-  expect(await done(app.call('size'))).toBe(size);
-});
+test.each([1, 3])(
+  'with %i replicas, logs stay within the storage limit, and the app resumes when a donor has capacity',
+  async (replicas) => {
+    const world = await hosted(replicas, { replicas });
+    const { app, done, donors, start } = world;
+    // With three, the primary has room, but no majority.
+    const limited = donors.filter((donor) => replicas === 1 || donor !== world.primary());
+    for (const donor of limited) await limitStorage(world, donor, 3);
+    let size = (await done(app.call('spoil'))) as number;
+    const filling = async () => {
+      while (size < 30) size = (await done(app.call(large))) as number;
+    };
+    await expect(filling()).rejects.toThrow(/storage limit is reached/);
+    for (const { storage } of limited) expect((await storage.estimate()).usedBytes).toBeLessThan(3 * 2 ** 20);
+    for (const n of upTo(limited.length)) await start(`donor with room ${n}`);
+    expect(await done(app.call('size'))).toBe(size);
+  },
+);
 
-test('calls in flight when a majority lowers its limit do not keep the app from moving on', async () => {
+test('calls in flight do not block the move of an app whose majority lowers its storage limit', async () => {
   const world = await hosted(3);
   const { app, done, clock, donors, start } = world;
   let size = (await done(app.call('spoil'))) as number;
@@ -479,7 +482,7 @@ test('calls in flight when a majority lowers its limit do not keep the app from 
   expect(await done(app.call('size'))).toBeGreaterThanOrEqual(size);
 });
 
-test('a donor without storage to spare is not chosen, and one who lowers the limit hands the app on', async () => {
+test('a donor without spare storage is not chosen, and one who lowers the limit hands the app over', async () => {
   const world = await hosted(2, { replicas: 1 });
   const { app, done, clock, primary, owner } = world;
   await done(app.call(1));

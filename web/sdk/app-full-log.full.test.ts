@@ -1,4 +1,4 @@
-// An app whose log has grown to its limits: whole kernels on a virtual clock.
+// An app whose log has grown to its limits: full kernels on a virtual clock.
 import { expect, test } from 'vitest';
 import { hosted } from './testing/hosted-app.ts';
 

@@ -1,4 +1,4 @@
-// Checks what the owner of an app gives, stores its code and files, and makes the fields of its manifest. Throws LullError.
+// Validates an app's options, stores its code and files, and builds its manifest. Throws LullError.
 import { appSettings, restartOptions } from '../api/app-spec.ts';
 import { optionsProblem } from '../api/option.ts';
 import { hexOf } from '../kernel/lib/bytes.ts';
@@ -10,7 +10,7 @@ import type { AppSettings, AppSource, HostOptions, RestartOptions, UpgradeOption
 import { checkedExpiry, checkOptions } from './argument-checks.ts';
 import { badInput } from './errors.ts';
 import { givenFiles, isRef } from './given-files.ts';
-import type { KernelHost } from './lull.ts';
+import type { KernelHost } from './host/kernel-host.ts';
 import { bytesOfObject, idIn, manifestOf, putObject } from './objects.ts';
 import { checkPrograms } from './program-check.ts';
 import { storedFiles } from './shared-files.ts';
@@ -44,13 +44,12 @@ export async function firstManifest(host: KernelHost, code: AppSource, options: 
   };
 }
 
-/** Only those that are given. */
+/** Validates the options of `app.restart()`. */
 export function restartOf(given: RestartOptions = {}): RestartOptions {
   checkOptions(given);
   const problem = optionsProblem(restartOptions, given);
   if (problem !== undefined) throw badInput(problem);
-  if (given.fromSnapshot === true && given.history !== undefined)
-    throw badInput('A restart goes on from a snapshot or from a history, not both.');
+  if (given.fromSnapshot === true && given.history !== undefined) throw badInput('A restart takes "fromSnapshot" or "history", not both.');
   return given;
 }
 
@@ -76,24 +75,25 @@ function encodedArgs(args: unknown): Uint8Array {
     const encoded = encodeValue(args);
     if (encoded.length <= appArgsBytesMax) return encoded;
   } catch (error) {
-    throw badInput(`args cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
+    throw badInput(`"args" cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
   }
-  throw badInput(`args may have at most ${appArgsBytesMax / 1024} KiB. Give larger data as a shared file.`);
+  throw badInput(`"args" must be at most ${appArgsBytesMax / 1024} KiB. Pass larger data as a shared file.`);
 }
 
-/** Stores a version's code, programs and files. Those of `app` stay where the options name none. */
+/** Stores a version's code, programs and files. Programs or files that the options omit are carried over from `app`. */
 export async function storedImage(
   host: KernelHost,
   app: Pick<AppManifest, 'name' | 'runtime' | 'expires' | 'shared'>,
   code: AppSource,
-  { programs, shared, onStatus: say = () => undefined }: UpgradeOptions,
+  { programs, shared, onStatus = () => undefined }: UpgradeOptions,
 ): Promise<Pick<AppManifest, 'code' | 'codeHash' | 'shared'>> {
   const isCompiled = app.runtime === 'wasi';
   const kept = (app.shared ?? []).filter(({ role }) => (role === 'data' ? shared : programs) === undefined);
   const given = givenFiles({ programs: programs ?? {}, shared: shared ?? {} });
   const keptPrograms = kept.filter(({ role }) => role !== 'data').map(({ path, object }) => [path, { object } as ObjectRef] as const);
   if (isCompiled) await checkCommand(code, programs ?? Object.fromEntries(keptPrograms));
-  else if (programs !== undefined) throw badInput('A JavaScript app cannot become a compiled one. Host that as a new app.');
+  else if (programs !== undefined)
+    throw badInput('A JavaScript app cannot be upgraded to a compiled program. Host the program as a new app.');
   const source = isRef(code) ? code : sourceOf(code);
 
   const { signal } = new AbortController();
@@ -102,9 +102,9 @@ export async function storedImage(
   const rewrite: Rewrite = async (...asked) => {
     const made = await host.rewrite?.(...asked);
     if (made?.ok) return made;
-    throw badInput(`The program ${made?.problem ?? 'cannot be prepared here.'} So it cannot run as an app.`);
+    throw badInput(`The program ${made?.problem ?? 'cannot be prepared here.'} It cannot run as an app.`);
   };
-  const prepared = await withStoppablePrograms(given, { checkpoints: true }, { rewrite, read, say, signal });
+  const prepared = await withStoppablePrograms(given, { checkpoints: true }, { rewrite, read, onStatus, signal });
 
   const bus = host.bus();
   const expiresAt = new Date(app.expires);
@@ -117,8 +117,9 @@ export async function storedImage(
 }
 
 async function checkCommand(code: AppSource, programs: NonNullable<UpgradeOptions['programs']>): Promise<void> {
-  if (typeof code !== 'string') throw badInput('A compiled app is a command line, such as "sqlite3 notes.db".');
+  if (typeof code !== 'string') throw badInput('The code of a compiled app must be a command line, such as "sqlite3 notes.db".');
   await checkPrograms({ code, programs });
   const { takesItem, from, to } = parseCommandLine(code);
-  if (takesItem || from || to) throw badInput('An app reads its calls and prints its answers, so its command line has no {}, < or >.');
+  if (takesItem || from || to)
+    throw badInput('An app reads calls from stdin and responds on stdout, so its command line cannot use {}, < or >.');
 }

@@ -1,9 +1,9 @@
-// Many calls to an app, one behind the other, without waiting for each answer.
+// Pipelines calls to an app: sends them in order without waiting for each response.
 
-/** Calls that are made and whose answers have not been read. */
+/** The limit on calls that were sent and whose responses have not been read. */
 const aheadMax = 256;
 
-/** The answers in order, each as soon as it is there. Throws at the first call that fails; some calls behind it may have been made. */
+/** Yields the responses in order as they arrive. Throws at the first failed call; some later calls may already have been sent. */
 export async function* streamOf(
   call: (value: unknown) => Promise<unknown>,
   calls: Iterable<unknown> | AsyncIterable<unknown>,

@@ -1,13 +1,13 @@
-// Apps in the public API: programs that several people keep alive.
+// The public types of apps: long-running programs that several donors replicate.
 import type { AppMethods } from '../api/app-methods.ts';
 import type { HostOptions } from '../api/app-spec.ts';
 import type { ObjectRef } from './types.ts';
 
 export type { AppSettings, HostOptions, RestartOptions, UpgradeOptions } from '../api/app-spec.ts';
 
-/** What a call sees beside its value. Clock and random numbers are the same on every machine that keeps the app. */
+/** The context of a call. The clock and random numbers are the same on every replica. */
 export interface CallTask {
-  /** The identity of whoever calls. */
+  /** The caller's identity. */
   readonly caller: string;
   /** What the owner has set as `args`. */
   readonly args: unknown;
@@ -21,11 +21,11 @@ export interface CallTask {
 // oxlint-disable-next-line typescript/no-explicit-any -- the state has the form that the app gives it
 export type OnCall<Call = any, Answer = unknown, State = any> = (call: Call, state: State, task: CallTask) => Answer;
 
-/** `save` and `restore` are for state that is no plain data, such as a database in WebAssembly. They are sent as text, like `onCall`. */
+/** `save` and `restore` handle state that is not plain data, such as a database in WebAssembly. They are sent as text, like `onCall`. */
 export interface AppCode {
   readonly onCall: OnCall;
   readonly save?: (state: never) => unknown;
-  /** After an upgrade it gets what the version before has saved. */
+  /** After an upgrade, receives what the previous version saved. */
   readonly restore?: (saved: never, task: Omit<CallTask, 'caller'>) => unknown;
 }
 
@@ -34,7 +34,7 @@ export type AppSource = OnCall | AppCode | string | ObjectRef;
 
 export interface Upgraded {
   readonly version: number;
-  /** What the new version goes on from. Another compiled program cannot take the memory of the old one, so it gets its files. */
+  /** What the new version starts from. A compiled program cannot use the memory of the old one, so it gets only the files. */
   readonly from: 'state' | 'files';
 }
 
@@ -52,14 +52,14 @@ export interface AppInfo {
   /** Whether the owner has ended it. */
   readonly ended: boolean;
   readonly asleep: boolean;
-  /** The tabs that keep it, the one that answers first. */
+  /** The tabs that keep a replica, the primary first. */
   readonly members: readonly string[];
-  /** How many people are to keep it. */
+  /** The requested number of replicas. */
   readonly replicas: number;
   readonly runtime: 'js' | 'wasi';
-  /** 1, and one more with each upgrade. */
+  /** Starts at 1 and increases with each upgrade. */
   readonly version: number;
-  /** 1, and one more with each restart. */
+  /** Starts at 1 and increases with each restart. */
   readonly history: number;
   /** The object with the module's text or the command line. */
   readonly code: string;
@@ -73,30 +73,30 @@ export interface AppInfo {
   readonly access: 'anybody' | 'invited';
   /** The names given to `grant` and `allow`. */
   readonly callers: readonly string[];
-  /** Whether this tab keeps it. */
+  /** Whether this tab keeps a replica. */
   readonly here: boolean;
-  /** Why it cannot answer now, or cannot be saved; '' if all is well. */
+  /** Why the app cannot respond or cannot be saved; '' if there is no problem. */
   readonly problem: string;
-  /** What its owner should know although it answers, such as data outside `state`; '' if nothing. */
+  /** A warning for the owner, such as data held outside `state`; '' if there is none. */
   readonly warning: string;
 }
 
 export interface App extends AppMethods {
   readonly id: string;
-  /** Undefined while this tab has not heard of it. */
+  /** Undefined until this tab has learned of the app. */
   readonly info: AppInfo | undefined;
-  /** Makes the calls without waiting for each answer, and yields the answers in order. Throws at the first call that fails. */
+  /** Sends the calls without waiting for each response, and yields the responses in order. Throws at the first failed call. */
   stream(calls: Iterable<unknown> | AsyncIterable<unknown>): AsyncIterable<unknown>;
 }
 
 export interface Apps {
-  /** Keeps a program alive in the tabs of several people who donate. Resolves when somebody keeps it. */
+  /** Runs an app, replicated in the tabs of several donors. Resolves when a donor keeps it. */
   host(code: AppSource, options?: HostOptions): Promise<App>;
   app(id: string, options?: { readonly credential?: string | undefined }): App;
   /** The apps known so far: this group's, your own, and those that this page has opened. */
   apps(): AppInfo[];
   /** Like `apps`, after searching the whole network for your own. */
   findApps(): Promise<AppInfo[]>;
-  /** Calls the listener at once and after each change, until the returned function is called. */
+  /** Calls the listener immediately and after each change, until the returned function is called. */
   onApps(listener: (apps: AppInfo[]) => void): () => void;
 }

@@ -12,7 +12,7 @@ const inputOf = (items: number): JobInput => ({ kind: 'range', items, offset: 0 
 const upTo = (items: number): Inputs => ({ range: [0, items] });
 const manifestItems = 10;
 
-/** A ledger whose chain a test may turn to another branch, as an append from elsewhere would. */
+/** A fake ledger whose chain a test can switch to another branch, as a concurrent append would. */
 class World {
   chain: { event: EventId; input: JobInput }[] = [];
   open = true;
@@ -88,7 +88,7 @@ class World {
 }
 
 describe('appends', () => {
-  it('go behind what came meanwhile', async () => {
+  it('follow concurrent appends of other tabs', async () => {
     const world = new World();
     let others = 2;
     world.before = () => {
@@ -99,12 +99,12 @@ describe('appends', () => {
     expect(world.queued).toBe(1);
   });
 
-  it('that lost their place to another tab are appended again behind it, in order and once, without a new upload', async () => {
+  it('are repeated once, in order and without a new upload, when another tab displaces them', async () => {
     const world = new World();
     for (const items of [1, 2, 3]) await world.appends.append(upTo(items));
     await world.appends.check(true);
     expect(world.sizes).toEqual([1, 2, 3]);
-    // Another tab's append behind the first one counts: the second and the third do not any more.
+    // Another tab's append after the first one wins, which displaces the second and the third.
     const [first] = world.chain;
     world.chain = [first!];
     world.add(inputOf(50));
@@ -114,7 +114,7 @@ describe('appends', () => {
     expect(world.sizes).toEqual([1, 50, 2, 3]);
   });
 
-  it('keep their order also where one lost its place before the next was appended', async () => {
+  it('keep their order when one is displaced before the next is appended', async () => {
     const world = new World();
     await world.appends.append(upTo(1));
     world.chain = [];
@@ -123,7 +123,7 @@ describe('appends', () => {
     expect(world.sizes).toEqual([50, 1, 2]);
   });
 
-  it('to a closed job are refused, and one that lost its place to a close is said to be too late', async () => {
+  it('are refused by a closed job, and reported as too late when a close displaces them', async () => {
     const world = new World();
     await world.appends.append(upTo(1));
     world.chain = [];
@@ -139,7 +139,7 @@ describe('appends', () => {
     });
   });
 
-  it('a job that was closed here is closed again when an append that did not know of it goes first', async () => {
+  it('close the job again when a concurrent append displaces the close', async () => {
     const world = new World();
     await world.appends.close();
     world.open = true;
@@ -148,7 +148,7 @@ describe('appends', () => {
     expect([world.open, world.sizes]).toEqual([false, [5]]);
   });
 
-  it('whose input could not be uploaded do not hold up those after them', async () => {
+  it('continue after one fails to upload', async () => {
     const world = new World();
     const failing = world.appends.append({ lines: {} as ObjectRef });
     const next = world.appends.append(upTo(2));
@@ -157,7 +157,7 @@ describe('appends', () => {
     expect(world.sizes).toEqual([2]);
   });
 
-  it('of lists that are given together go as one, each told where it begins; what cannot be sent is refused alone', async () => {
+  it('are batched, each resolving with its own index, and an unsendable one fails alone', async () => {
     const world = new World();
     const { appends } = world;
     const lists = Array.from({ length: 1_000 }, (_, i) => ({ items: [i, i] }));
@@ -169,7 +169,7 @@ describe('appends', () => {
     expect(world.items).toBe(manifestItems + 2_002);
   });
 
-  it('that are asked for after a close come after it', async () => {
+  it('are not batched ahead of an earlier close', async () => {
     const world = new World();
     const { appends } = world;
     const first = appends.append({ items: ['a'] });
@@ -179,7 +179,7 @@ describe('appends', () => {
     expect(world.sizes).toEqual([1]);
   });
 
-  it('say what is wrong where the refusal is not about their place', async () => {
+  it('report a refusal that is not caused by a race', async () => {
     const world = new World();
     world.before = () => {
       throw new Error('A job takes input at most 2000 times; append more of it at once.');

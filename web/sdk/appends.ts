@@ -1,6 +1,4 @@
-// Appends more input to an open job. Lists that are given together, or while another append is under way, are sent as one, because a job
-// accepts only so many appends. If two tabs of one identity append at the same moment, only one of the appends counts
-// (services/ledger/chain.ts). The other tab notices, and appends its input again behind it.
+// Appends input to an open job. Lists passed in the same tick, or while another append is in flight, are batched, because a job accepts a limited number of appends. If two tabs of one identity append concurrently, only one append counts (services/ledger/chain.ts); the other tab detects this and appends its input again.
 import type { EventId, JobId } from '../kernel/lib/ids.ts';
 import type { FaultCode } from '../kernel/lib/outcome.ts';
 import { appendsPerJobMax } from '../kernel/limits.ts';
@@ -14,16 +12,16 @@ import type { UploadedInput } from './inputs.ts';
 import type { Inputs } from './types.ts';
 import { withoutCulprits } from './without-culprits.ts';
 
-/** How often another tab may be faster before this one gives up. Each try goes behind the append that won. */
+/** How many races against other tabs this one may lose before it gives up. Each retry follows the append that won. */
 const triesMax = 32;
-/** How many items are sent together, if they come from several lists. */
+/** The limit on items in a batch that combines several lists. */
 const itemsTogetherMax = 65_536;
 
 type Setting = Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>;
 
 interface Appended {
   readonly input: JobInput;
-  /** null until it has been appended for the first time. */
+  /** Null until the first append event is written. */
   event: EventId | null;
   /** The index of its first item. */
   first: number;
@@ -36,52 +34,49 @@ interface Wanted {
 }
 
 interface Together {
-  readonly wanted: Wanted[];
+  readonly requests: Wanted[];
   items: number;
 }
 
 export class Appends {
-  /** What this tab has appended, in order. It is looked after for as long as the page lives. */
+  /** This tab's appends, in order. They are tracked for the life of the page. */
   readonly #own: Appended[] = [];
-  /** One at a time, in the order of the calls. */
+  /** Serialises operations in call order. */
   #turn: Promise<unknown> = Promise.resolve();
   #wantsClosed = false;
   #checking = false;
   #again = false;
 
-  /** What will go with the next append, whose turn has not come yet. */
+  /** The batch that has not started yet, and still accepts lists. */
   #together: Together | undefined;
 
   constructor(
     private readonly bus: () => Bus,
     private readonly job: () => JobId,
-    /** Stores whatever has to be stored. @throws LullError */
+    /** Uploads the input if it needs storing. @throws LullError */
     private readonly upload: (inputs: Inputs) => Promise<UploadedInput>,
-    /** Called when input of this tab lost its place after it was appended, and the job is closed by now. */
+    /** Called when an acknowledged append of this tab was displaced and the job has closed since. */
     private readonly tooLate: () => void,
-    /** Called when perhaps nobody else holds what was appended. */
+    /** Called when no other store has acknowledged the appended input. */
     private readonly heldHereOnly: () => void,
   ) {}
 
-  /**
-   * Resolves with the index of the first item, once the append is acknowledged and counts. @throws LullError 'job-ended' if the job is
-   * closed
-   */
+  /** Resolves with the index of the first item once the append is acknowledged and counts. @throws LullError 'job-ended' if the job is closed */
   append(inputs: Inputs): Promise<number> {
     return new Promise((done, failed) => {
-      const wanted: Wanted = { inputs, done, failed };
+      const request: Wanted = { inputs, done, failed };
       const items = listOf(inputs)?.length ?? 0;
       if (items > 0 && this.#together !== undefined && this.#together.items + items <= itemsTogetherMax) {
-        this.#together.wanted.push(wanted);
+        this.#together.requests.push(request);
         this.#together.items += items;
         return;
       }
-      const together: Together = { wanted: [wanted], items };
+      const together: Together = { requests: [request], items };
       this.#together = items > 0 ? together : undefined;
       void this.#inTurn(async () => {
         if (this.#together === together) this.#together = undefined;
         await withoutCulprits(
-          together.wanted,
+          together.requests,
           (some) => this.#append(some),
           ({ failed }, error) => failed(error),
         );
@@ -89,10 +84,10 @@ export class Appends {
     });
   }
 
-  async #append(wanted: readonly Wanted[]): Promise<void> {
-    const inputs = wanted.length === 1 ? wanted[0]!.inputs : { items: wanted.flatMap((each) => listOf(each.inputs)!) };
+  async #append(requests: readonly Wanted[]): Promise<void> {
+    const inputs = requests.length === 1 ? requests[0]!.inputs : { items: requests.flatMap((each) => listOf(each.inputs)!) };
     let first = await this.#place(await this.upload(inputs));
-    for (const { inputs: own, done } of wanted) {
+    for (const { inputs: own, done } of requests) {
       done(first);
       first += listOf(own)?.length ?? 0;
     }
@@ -104,7 +99,7 @@ export class Appends {
     try {
       await this.#settle();
     } catch (error) {
-      // Whoever is told that it failed may try again, so the first attempt must not find its place later after all.
+      // The caller may retry after this error, so the failed attempt must never be appended later.
       if (this.#own.includes(one)) this.#own.splice(this.#own.indexOf(one), 1);
       throw error;
     }
@@ -116,12 +111,12 @@ export class Appends {
   /** Resolves once the job is closed, even if it was closed before. */
   async close(): Promise<void> {
     this.#wantsClosed = true;
-    // What is asked for after this call comes after it.
+    // Later appends must not join a batch that precedes the close.
     this.#together = undefined;
     await this.#inTurn(() => this.#close());
   }
 
-  /** The batches have changed. Input of this tab that has lost its place gets another. */
+  /** Call when the job's batches have changed. Appends this tab's displaced input again. */
   async check(open: boolean): Promise<void> {
     if (this.#own.length === 0 && !(this.#wantsClosed && open)) return;
     this.#again = true;
@@ -133,7 +128,7 @@ export class Appends {
         await this.#inTurn(() => this.#repair());
       }
     } catch {
-      // The next change brings it up again.
+      // The next change triggers a retry.
     } finally {
       this.#checking = false;
     }
@@ -150,11 +145,11 @@ export class Appends {
     if (this.#wantsClosed) await this.#close();
   }
 
-  /** Appends whatever has no place or has lost it, in order, so that earlier input stays earlier. Returns whether there was any. */
+  /** Writes all unwritten or displaced appends, in their original order. Returns whether there were any. */
   async #settle(): Promise<boolean> {
     let placed = false;
     for (let vain = 0; vain < triesMax;) {
-      // In this order, so that the append is refused if the tail has changed in the meantime.
+      // Read the tail first, so that the append is refused if the tail changes in between.
       const { open, tail, items } = await this.#detail();
       const next = (await this.#lost())[0];
       if (next === undefined) return placed;
@@ -174,14 +169,14 @@ export class Appends {
       next.first = items;
       placed = true;
     }
-    throw new LullError('conflict', 'Other tabs append all the time: the input found no place. Try again.');
+    throw new LullError('conflict', 'The input could not be appended, because other tabs keep appending to the job. Try again.');
   }
 
-  /** This tab's appends that do not count, in order. */
+  /** This tab's appends that are unwritten or displaced, in order. */
   async #lost(): Promise<Appended[]> {
     const own = this.#own.slice(-appendsPerJobMax);
     const events = own.flatMap(({ event }) => (event === null ? [] : [event]));
-    // Each went behind those before it, so if the last one counts, all do.
+    // Each append follows the earlier ones, so if the last one counts, all do.
     const lost = events.length > 0 && (await this.#countingOf(events.slice(-1))).size === 0;
     const counting = lost ? await this.#countingOf(events) : new Set(events);
     return own.filter(({ event }) => event === null || !counting.has(event));
@@ -189,10 +184,10 @@ export class Appends {
 
   async #countingOf(batches: EventId[]): Promise<ReadonlySet<EventId>> {
     const answer = await this.bus().ask(ledgerContract, 'batches', 'lookup', { job: this.job(), batches });
-    return new Set(valueOf(answer, 'The ledger did not answer').body.counting);
+    return new Set(valueOf(answer, 'The ledger did not respond').body.counting);
   }
 
-  /** The job is closed, so input without a place gets none. */
+  /** Drops the pending appends of a closed job. */
   async #giveUp(): Promise<void> {
     const lost = await this.#lost();
     for (const one of lost) this.#own.splice(this.#own.indexOf(one), 1);
@@ -205,24 +200,25 @@ export class Appends {
       if (!open) return;
       const written = await this.#set({ close: { after: tail } });
       if (!written.ok && !(await this.#lostRace(written.fault.code, tail))) valueOf(written, 'The job could not be closed');
-      if (tries >= triesMax) throw new LullError('conflict', 'Other tabs append all the time: the job could not be closed. Try again.');
+      if (tries >= triesMax)
+        throw new LullError('conflict', 'The job could not be closed, because other tabs keep appending to it. Try again.');
     }
   }
 
-  /** Whether it was refused because another tab was faster. */
+  /** Whether the event was refused because another tab appended or closed first. */
   async #lostRace(code: FaultCode, tail: EventId | null): Promise<boolean> {
     if (code !== 'refused') return false;
     const now = await this.#detail();
     return now.tail !== tail || !now.open;
   }
 
-  /** Queues the first parts at once, so that nobody has to wait for work. Otherwise the steward would do it a moment later. */
+  /** Queues the first parts immediately, so that donors need not wait for the steward to do it. */
   async #queue(): Promise<void> {
     await this.bus().ask(schedulerContract, 'jobs', 'submit', { job: this.job() }, { timeoutMs: 30_000 });
   }
 
   async #detail() {
-    return valueOf(await this.bus().ask(ledgerContract, 'decisions', 'get', { job: this.job() }), 'The ledger did not answer').body;
+    return valueOf(await this.bus().ask(ledgerContract, 'decisions', 'get', { job: this.job() }), 'The ledger did not respond').body;
   }
 
   #set(change: Setting) {

@@ -1,4 +1,4 @@
-// Apps through the public API, over whole kernels on a virtual clock.
+// Apps through the public API, on full kernels with a virtual clock.
 import { expect, test } from 'vitest';
 import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
@@ -13,7 +13,7 @@ import { lullOf } from './testing/lull-of.ts';
 
 const hashesOf = async (app: App) => (await app.copies()).map(({ hash }) => hash);
 
-test('an upgrade and new settings reach all copies under load, and those that come later', async () => {
+test('an upgrade and new settings reach all replicas under load, including later ones', async () => {
   const { app, done, underLoad } = await hosted(4);
   await underLoad(async () => {
     expect(await done(app.upgrade('second'))).toEqual({ version: 2, from: 'state' });
@@ -26,7 +26,7 @@ test('an upgrade and new settings reach all copies under load, and those that co
   expect(await done(app.call('code'))).toEqual(['second', 7]);
 });
 
-test('a version that does not start is refused, and the old one goes on', async () => {
+test('a version that does not start is refused, and the old one keeps running', async () => {
   const { app, done, underLoad, donors } = await hosted(2);
   await underLoad(async () => {
     await expect(done(app.upgrade('unloadable'))).rejects.toThrow(/SyntaxError.*goes on as it was/);
@@ -37,7 +37,7 @@ test('a version that does not start is refused, and the old one goes on', async 
   expect(donors.map(({ sandbox }) => sandbox.alive())).toEqual([1, 1]);
 });
 
-test('only those invited may call, until it is taken back', async () => {
+test('only invited callers may call, until their access is revoked', async () => {
   const { app, done, start } = await hosted(1, { access: 'invited' });
   const credential = await done(app.grant('guest'));
   const guest = await start('guest');
@@ -72,7 +72,7 @@ test('a pass that names an invited key without its signature is refused', async 
   expect(answer).toMatchObject({ fault: { message: 'That pass was made for somebody else.' } });
 });
 
-test('an app that nobody calls sleeps without a sandbox, and wakes with its state and its usage even after its primary has gone', async () => {
+test('an idle app sleeps without a sandbox, and wakes with its state and usage even after its primary has left', async () => {
   const { app, done, clock, donors, group, primary, owner } = await hosted(3);
   await done(app.call('before'));
   await clock.advance(62_000);
@@ -92,7 +92,7 @@ test('an app that nobody calls sleeps without a sandbox, and wakes with its stat
   );
 });
 
-test('of a group that is cut in two, one side answers and the other says why not', async () => {
+test('in a partitioned group, one side responds and the other reports why it cannot', async () => {
   const { app, done, group, owner, donors, primary, clock } = await hosted(3);
   await done(app.call('before'));
   const alone = primary();
@@ -109,7 +109,7 @@ test('of a group that is cut in two, one side answers and the other says why not
   expect(await done(there.call('all'))).toEqual(['before', 'meanwhile']);
 });
 
-test.each([1, 3])('a donor who presses Stop is left at once, of %i replicas', async (replicas) => {
+test.each([1, 3])('an app with %i replicas immediately leaves a donor who presses Stop', async (replicas) => {
   const { clock, primary, underLoad, done } = await hosted(Math.max(2, replicas), { replicas });
   const waitedMs = await underLoad(async () => {
     const { bus, sandbox, lull } = primary();
@@ -138,7 +138,7 @@ test('a replica that was removed while it campaigned in a higher term becomes a 
   expect(await done(hashesOf(app))).toHaveLength(3);
 });
 
-test('an only copy is moved in the midst of calls, with a stop shorter than its start', async () => {
+test('a sole replica moves during calls, with a pause shorter than its start-up time', async () => {
   const { app, done, clock, primary, underLoad } = await hosted(2, { replicas: 1 });
   const before = primary();
   expect(await underLoad(() => done(app.move()))).toBeLessThan(150);
@@ -212,7 +212,7 @@ test('a stranger can neither pose as the primary nor write to the log', async ()
   expect(await done(app.call('all'))).toEqual(['first']);
 });
 
-test('callers hear why code does not load, and a state that does not restore never replaces the log', async () => {
+test('callers get the cause of a load failure, and a state that fails to restore never replaces the log', async () => {
   const { app, done, owner, clock } = await hosted(1, {}, 'unloadable');
   await expect(done(app.call(1))).rejects.toThrow(/cannot be loaded. SyntaxError/);
   await done(app.end());
@@ -224,7 +224,7 @@ test('callers hear why code does not load, and a state that does not restore nev
   expect(await done(other.call(2))).toBe(2);
 });
 
-test('the apps of a donor take turns on its one core, and rest by its share of time', async () => {
+test("apps share a donor's single core, and respect its share of time", async () => {
   const { app, done, owner, donors, clock } = await hosted(1, { callMs: 1_000 });
   const apps = [app, await done(owner.lull.host('second', { callMs: 1_000 }))];
   await done(Promise.all(apps.map((one) => one.call(1))));
@@ -234,7 +234,7 @@ test('the apps of a donor take turns on its one core, and rest by its share of t
   expect(clock.now() - beganAt).toBeGreaterThan(3_000);
 });
 
-test('a stream yields its answers in order, up to the first call that fails', async () => {
+test('a stream yields responses in order, up to the first failed call', async () => {
   const { app, done } = await hosted(1, { callMs: 500 });
   const answers: unknown[] = [];
   const reading = async () => {

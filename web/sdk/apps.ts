@@ -1,4 +1,4 @@
-// Hosts apps and calls them.
+// Implements the apps part of the public API: hosting, calling and managing apps.
 import { bytesOfHex, hexOf } from '../kernel/lib/bytes.ts';
 import { identityId, isHex64, isPeerId, type IdentityId, type PeerId } from '../kernel/lib/ids.ts';
 import { decodeValue, encodeWithFiles } from '../kernel/lib/value-codec.ts';
@@ -12,19 +12,19 @@ import { streamOf } from './app-stream.ts';
 import type { App, AppInfo, Apps } from './app-types.ts';
 import { badInput, LullError, valueOf } from './errors.ts';
 import { findingsOfApp } from './findings.ts';
-import type { KernelHost } from './lull.ts';
+import type { KernelHost } from './host/kernel-host.ts';
 import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 
-/** The service gives up earlier, and says why. */
+/** Longer than the service's own timeout, whose error names the cause. */
 const patiently = { timeoutMs: callTimeoutMsMax };
-/** Tells a credential from the ids beside it, which are no secrets. */
+/** Distinguishes a credential, which is secret, from ids of the same length. */
 const credentialPrefix = 'lullkey_';
 
 export function createApps(host: KernelHost): Apps {
   let known = new Map<string, AppInfo>();
   const listeners = new Set<(apps: AppInfo[]) => void>();
   const apps = () => [...known.values()].filter(({ ended }) => !ended);
-  /** `host.bus()` asks again when the kernel is replaced, and a call would then be done twice. */
+  /** Calls use the current kernel directly: `host.bus()` resends after a restart, which would run a call twice. */
   let kernel: Bus;
   host.onKernel((bus) => {
     kernel = bus;
@@ -34,7 +34,7 @@ export function createApps(host: KernelHost): Apps {
     });
   });
 
-  /** Reading the files in a call takes time, and the call behind it must not overtake it. */
+  /** Preserves call order, because reading the files in a call takes time. */
   let lastInLine: Promise<unknown> = host.started;
   const inLine = <T>(prepare: () => Promise<T>): Promise<T> => {
     const prepared = lastInLine.then(prepare);
@@ -50,7 +50,7 @@ export function createApps(host: KernelHost): Apps {
       const [data, pass] = await inLine(() => Promise.all([encoding, passFor?.(host.bus().self.identity)]));
       const request = { app: id, call: 0, ...(pass && { pass }) };
       const answered = await kernel.ask(appsContract, 'calls', 'create', request, { buffers: [data], ...patiently });
-      const { body, buffers } = valueOf(answered, 'The app did not answer');
+      const { body, buffers } = valueOf(answered, 'The app did not respond');
       const answer = decodeValue(buffers[body.data]!);
       if (!body.ok) throw new LullError('refused', String(answer));
       return answer;
@@ -64,7 +64,7 @@ export function createApps(host: KernelHost): Apps {
         await host.started;
         const found = await host.bus().ask(appsContract, 'apps', 'lookup', { app: id }, patiently);
         const info = known.get(id);
-        if (info === undefined) throw new LullError('not-found', found.ok ? 'That app has just expired.' : found.fault.message);
+        if (info === undefined) throw new LullError('not-found', found.ok ? 'The app has just expired.' : found.fault.message);
         return info;
       },
       call,
@@ -82,7 +82,7 @@ export function createApps(host: KernelHost): Apps {
       );
     },
     app(id, options) {
-      if (!isHex64(id)) throw badInput("An app's id has 64 hex digits.");
+      if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
       return appOf(id, options?.credential);
     },
     apps,
@@ -104,7 +104,7 @@ function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' |
   const revise = async (change: AppChange, failed = 'The app could not be changed') =>
     valueOf(await (await bus()).ask(appsContract, 'revisions', 'create', { app, change }, patiently), failed).body.manifest;
   const allow: App['allow'] = async (name, identity) => {
-    if (!isHex64(identity)) throw badInput('An identity has 64 hex digits.');
+    if (!isHex64(identity)) throw badInput('An identity must be 64 hex digits.');
     await revise({ allow: { name: callerName(name), key: identityId(identity) } });
   };
   return {
@@ -124,30 +124,30 @@ function ownersMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' |
     allow,
     revoke: async (name) => void (await revise({ revoke: callerName(name) })),
     async move(to) {
-      if (to !== undefined && !isPeerId(to)) throw badInput('An app is moved to a tab, by its id: lull.self.peer there.');
+      if (to !== undefined && !isPeerId(to)) throw badInput('The target of a move must be a peer id: lull.self.peer in that tab.');
       const request = { app, to: (to ?? null) as PeerId | null };
       return valueOf(await (await bus()).ask(appsContract, 'moves', 'create', request, patiently), 'The app could not be moved').body;
     },
     async copies() {
-      return valueOf(await (await bus()).ask(appsContract, 'copies', 'query', { app }, patiently), 'The copies could not be compared').body
-        .copies;
+      return valueOf(await (await bus()).ask(appsContract, 'copies', 'query', { app }, patiently), 'The replicas could not be compared')
+        .body.copies;
     },
     async end() {
-      // Its counters end with it. Reading them files the final statement.
+      // The app's counters end with it. Reading them records the final statement.
       await (await bus()).ask(usageContract, 'statements', 'query', { of: app });
       valueOf(await (await bus()).ask(appsContract, 'apps', 'delete', { app }, patiently), 'The app could not be ended');
     },
     async restart(options) {
       const request = { app, ...restartOf(options) };
-      valueOf(await (await bus()).ask(appsContract, 'apps', 'replace', request, patiently), 'The app could not be started again');
+      valueOf(await (await bus()).ask(appsContract, 'apps', 'replace', request, patiently), 'The app could not be restarted');
     },
   };
 }
 
-/** The credential's pass for an identity, signed once. @throws LullError 'bad-input' */
+/** Returns a function that signs, and caches, the credential's pass for an identity. @throws LullError 'bad-input' */
 function passes(host: KernelHost, app: string, credential: string): (identity: IdentityId) => Promise<Pass> {
   const secret = String(credential).trim().slice(credentialPrefix.length);
-  if (!isHex64(secret)) throw badInput(`That is no credential: one is "${credentialPrefix}" and 64 hex digits.`);
+  if (!isHex64(secret)) throw badInput(`Invalid credential: expected "${credentialPrefix}" followed by 64 hex digits.`);
   const made = new Map<IdentityId, Pass>();
   return async (identity) => {
     if (!made.has(identity)) {
@@ -165,7 +165,7 @@ function signerOf(host: KernelHost, seed: Uint8Array<ArrayBuffer>): Promise<Sign
 
 function callerName(name: unknown): string {
   if (typeof name === 'string' && name.trim() !== '' && name.length <= callerNameCharsMax) return name.trim();
-  throw badInput(`A caller's name is a text of 1 to ${callerNameCharsMax} characters.`);
+  throw badInput(`A caller's name must be a string of 1 to ${callerNameCharsMax} characters.`);
 }
 
 const infoOf = ({ id, manifest, history, standing, here, problem, warning }: AppView): AppInfo => ({
@@ -193,7 +193,7 @@ const infoOf = ({ id, manifest, history, standing, here, problem, warning }: App
   warning,
 });
 
-/** A stranger has signed them: garbage there must not break the list of apps. */
+/** The args are untrusted: invalid ones must not break the list of apps. */
 function argsIn(encoded: Uint8Array | undefined): unknown {
   try {
     return encoded && decodeValue(encoded);
@@ -206,6 +206,6 @@ async function encodedCall(value: unknown): Promise<Uint8Array> {
   try {
     return await encodeWithFiles(value, callBytesMax);
   } catch (error) {
-    throw badInput(`That call cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
+    throw badInput(`The call cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
   }
 }

@@ -12,29 +12,29 @@ const isSignal = (given: unknown): given is AbortSignal =>
 /** Options that map, put, get and connect have in common. @throws LullError 'bad-input' */
 export function checkOptions(given: unknown): void {
   if (given === undefined) return;
-  if (!isObject(given)) throw badInput('Options are one object, such as { signal }.');
+  if (!isObject(given)) throw badInput('Options must be an object.');
   const { signal, expiresAt } = given as { readonly signal?: unknown; readonly expiresAt?: unknown };
-  if (signal !== undefined && signal !== null && !isSignal(signal))
-    throw badInput('signal is an AbortSignal: the signal of an AbortController.');
-  if (expiresAt !== undefined && Object.prototype.toString.call(expiresAt) !== '[object Date]') throw badInput('expiresAt is a Date.');
+  if (signal !== undefined && signal !== null && !isSignal(signal)) throw badInput('"signal" must be an AbortSignal.');
+  if (expiresAt !== undefined && Object.prototype.toString.call(expiresAt) !== '[object Date]')
+    throw badInput('"expiresAt" must be a Date.');
 }
 
 /** When the job expires, in ms since 1970. @throws LullError 'bad-input' */
 export function checkedExpiry(spec: Pick<JobSpec, 'expiresAt'>, now: number): number {
   const expires = spec.expiresAt?.getTime() ?? now + jobLifeMsDefault;
-  if (!(expires > now)) throw badInput('The job would have expired already.');
-  if (expires > now + jobLifeMsMax) throw badInput(`A job lives at most ${jobLifeMsMax / 86_400_000} days.`);
+  if (!(expires > now)) throw badInput('"expiresAt" must be in the future.');
+  if (expires > now + jobLifeMsMax) throw badInput(`"expiresAt" must be at most ${jobLifeMsMax / 86_400_000} days from now.`);
   return expires;
 }
 
-/** A stretch of a job's items, as `peek` and `inputs` take it. @throws LullError 'bad-input' */
+/** Validates the arguments of `peek` and `inputs`. @throws LullError 'bad-input' */
 export function checkStretch(from: number, max: number): void {
   if ([from, max].every((value) => Number.isSafeInteger(value) && value >= 0)) return;
-  throw badInput('A stretch of items is two whole numbers: where it begins, and how many at most.');
+  throw badInput('"from" and "max" must be non-negative integers.');
 }
 
-/** @throws LullError 'bad-input' if it is no list of items */
+/** @throws LullError 'bad-input' unless `indices` is undefined or a list of item indices */
 export function checkIndices(indices: readonly number[] | undefined): void {
   if (indices === undefined || (Array.isArray(indices) && indices.every((index) => Number.isSafeInteger(index) && index >= 0))) return;
-  throw badInput('Which items? A list of their indices, such as [0, 7].');
+  throw badInput('Item indices must be a list of non-negative integers, such as [0, 7].');
 }

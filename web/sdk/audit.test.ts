@@ -1,4 +1,4 @@
-// Audited jobs over whole kernels, through the public API.
+// Audited jobs on full kernels, through the public API.
 import { expect, test, vi } from 'vitest';
 import { auditReason, auditRunningReason } from '../kernel/lib/audit-reason.ts';
 import { scriptedSandbox, type Scripted } from '../kernel/testing/scripted-sandbox.ts';
@@ -64,7 +64,7 @@ test("a mismatch voids its author's results and accuses nobody", async () => {
   expect((await net.settle(job.overview())).caught ?? []).toEqual([]);
 });
 
-test('liars who keep coming back under new identities fail the job, and none of their results is handed out', async () => {
+test('liars who keep returning under new identities fail the job, and none of their results is returned', async () => {
   const net = await TestNetwork.open('sybils', {
     groups: 1,
     size: 2,
@@ -97,7 +97,7 @@ test('in a job that is recomputed in full, an unsteady item fails alone', async 
   expect(results.filter((result) => 'error' in result)).toMatchObject([{ index: 7, checked: 'disputed' }]);
 });
 
-test("an odd answer of the submitter's machine voids nothing", async () => {
+test("a deviating result from the submitter's machine voids nothing", async () => {
   const seen = new Set<number>();
   const net = await open((index, tab) => ({ ms: 20, value: tab === 'tab 0' && !seen.has(index) && seen.add(index) ? -1 : 3 * index }));
   const job = await net.map(200, audited);

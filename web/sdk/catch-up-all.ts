@@ -1,11 +1,11 @@
-// A page that has just been loaded knows only some of its group's jobs, and would add up too little. This fetches the rest.
+// Fetches all of the group's jobs from other members. A freshly loaded page knows only some, so its lists and totals would be incomplete.
 import type { JobId, PeerId } from '../kernel/lib/ids.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../kernel/service.ts';
 import { catchUp } from './catch-up.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 
-/** One may be new itself. */
+/** More than one, because a member may have just joined too. */
 const membersAsked = 2;
 
 export async function catchUpAll(bus: Bus): Promise<void> {

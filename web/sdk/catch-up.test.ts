@@ -1,4 +1,4 @@
-// Two ledgers that never met, and the one asking the other.
+// One ledger catches up with another that it has never synced with.
 import { expect, it } from 'vitest';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../kernel/service.ts';
@@ -6,14 +6,14 @@ import { TestGroup } from '../kernel/testing/test-group.ts';
 import { catchUp } from './catch-up.ts';
 import { lullOf } from './testing/lull-of.ts';
 
-it('a job that was just met stands as it does where it came from', async () => {
+it('a newly found job reaches the same state as on its source', async () => {
   const script = (index: number) => ({ ms: 5, value: index });
   const there = new TestGroup({ seed: 'there', script });
   const submitter = await there.start('submitter');
   const { bus } = submitter.kernel;
   const lull = lullOf(there, submitter);
   const job = await there.clock.finish(lull.submit({ name: 'long', code: 'export default (n) => n', inputs: { range: [0, 1_000] } }));
-  // More than one answer holds.
+  // More events than fit in one reply.
   for (let priority = 0; priority < 600; priority++) await there.clock.finish(job.setPriority(priority % 100));
   await there.clock.finish(job.cancel());
   const id = job.id as never;

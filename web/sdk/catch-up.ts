@@ -1,5 +1,4 @@
-// Fetches what has happened to a job so far from a member that was there. Otherwise a job that was just found would look new until the
-// ledgers have compared themselves.
+// Fetches a job's events from a member. Without this, a job that was just found would look new until the next ledger sync.
 import type { JobId, PeerId } from '../kernel/lib/ids.ts';
 import { eventsPerExchangeMax, eventsPerJobMax } from '../kernel/limits.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
@@ -8,10 +7,7 @@ import type { Bus } from '../kernel/service.ts';
 const roundsMax = Math.ceil(eventsPerJobMax / eventsPerExchangeMax);
 const zeroDigest = '0'.repeat(64);
 
-/**
- * Returns whether there were any news. What `peer` does not give, or this ledger does not accept, comes later when the ledgers compare
- * themselves.
- */
+/** Returns whether there were new events. Events that `peer` omits, or this ledger rejects, arrive with a later sync. */
 export async function catchUp(bus: Bus, job: JobId, peer: PeerId): Promise<'some' | 'none' | 'no answer'> {
   let news: 'some' | 'none' = 'none';
   for (let round = 0; round < roundsMax; round++) {

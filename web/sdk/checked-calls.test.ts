@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { lullOf } from './testing/lull-of.ts';
 
-test('calls that wait for each other are all answered in an adaptive job, also once donors are believed alone', async () => {
+test('sequential calls all resolve in an adaptive job, even once donors are trusted alone', async () => {
   const group = new TestGroup({ seed: 'checked calls', script: (index) => ({ ms: 50, value: index * index }) });
   const peers = [];
   for (const name of ['submitter', 'a', 'b', 'c']) peers.push(await group.start(name));

@@ -1,17 +1,17 @@
-// What the options `redundancy` and `compare` become in a job's manifest.
+// Maps the options `redundancy` and `compare` to manifest fields.
 import { mathFingerprint } from '../kernel/lib/math-fingerprint.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { isStoppableWith, type Checking, type JobManifest, type SharedFile } from '../kernel/protocol/job-manifest.ts';
 import type { Bus } from '../kernel/service.ts';
 import type { JobSpec } from './types.ts';
 
-/** A program that could not be made stoppable has no intervals, so two people compute all of it. */
+/** A program that could not be made stoppable has no intervals, so two donors compute all of it. */
 export const redundancyOf = ({ redundancy = 1 }: JobSpec, files: readonly SharedFile[]): JobManifest['redundancy'] =>
   redundancy === 'intervals' && !isStoppableWith(files) ? 2 : redundancy;
 
 export async function checkingFields(bus: Bus, { redundancy = 1, compare = {} }: JobSpec): Promise<Checking> {
   if (redundancy === 1) return {};
-  // Whoever has a good record in the submitter's earlier jobs is believed from the start.
+  // Donors with a good record in the submitter's earlier jobs are trusted from the start.
   const reply = redundancy === 'adaptive' ? await bus.ask(ledgerContract, 'people', 'lookup', {}) : undefined;
   const known = reply?.ok ? reply.value.body.known : [];
   return {

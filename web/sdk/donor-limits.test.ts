@@ -1,4 +1,4 @@
-// Jobs and apps share a donor's cores and share of time. Whole kernels on a virtual clock, watched from their sandboxes.
+// Jobs and apps share a donor's cores and share of time. Full kernels on a virtual clock, observed from their sandboxes.
 import { expect, test } from 'vitest';
 import type { Sandbox } from '../kernel/platform.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
@@ -88,7 +88,7 @@ test('with two cores, an app takes one from a long item and keeps it between cal
   expect(Math.max(...waits)).toBeLessThan(3_000);
 });
 
-test('on one core, an item that is longer than the pauses between calls ends all the same', async () => {
+test('on one core, an item finishes even if it is longer than the pauses between calls', async () => {
   const { peak } = await (await donorWith({ cores: 1, shareOfTime: 100 }, 12_000)).runBoth(2, 3_000);
   expect(peak).toBe(1);
 });
@@ -115,7 +115,7 @@ test('loading the code counts against the share of time', async () => {
   expect(startedAt[1]! - startedAt[0]!).toBeGreaterThanOrEqual(2 * itemMs + loadMs);
 });
 
-test('a donor who is interrupted again and again hands over states for at most a fifth of its upload allowance', async () => {
+test('a repeatedly interrupted donor spends at most a fifth of its upload allowance on handovers', async () => {
   const network = await TestNetwork.open('hand-overs', { groups: 0 });
   const scripted = scriptedSandbox(network.clock, () => ({ steps: 600, stepMs: 1_000, seed: 7 }));
   const state = new Uint8Array(2 ** 20);

@@ -1,4 +1,4 @@
-// What the public API throws. The message is one sentence for a person, the code is for programs.
+// The errors that the public API throws. The message is for users, the code for programs.
 import { unwrap, type FaultCode, type Outcome } from '../kernel/lib/outcome.ts';
 import type { ItemFailure } from './types.ts';
 
@@ -17,9 +17,7 @@ export class LullError extends Error {
 
 export const badInput = (sentence: string, options?: ErrorOptions): LullError => new LullError('bad-input', sentence, options);
 
-/**
- * One item that has failed for good. The message names the item, the stack is from where it ran, and the cause is the failure as it came.
- */
+/** A permanently failed item. The message names the item, the stack comes from the donor, and the cause is the original failure. */
 export class ItemError extends Error {
   override readonly name = 'ItemError';
   declare readonly cause: ItemFailure;
@@ -32,12 +30,14 @@ export class ItemError extends Error {
   }
 }
 
-/** The value of an outcome, or a LullError with the fault's code. `doing` says what went wrong, for the message. */
+/** Unwraps an outcome, or throws a LullError with the fault's code. `context` prefixes the message. */
 export function valueOf<T>(outcome: Outcome<T>, doing: string): T {
   if (outcome.ok) return unwrap(outcome);
   throw new LullError(outcome.fault.code, `${doing}: ${outcome.fault.message}`);
 }
 
+export const abortedError = (): LullError => new LullError('aborted', 'The operation was aborted.');
+
 export function throwIfAborted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw new LullError('aborted', 'It was called off.');
+  if (signal?.aborted) throw abortedError();
 }

@@ -1,4 +1,4 @@
-// Brings a job into this tab's ledger, from this group or any other, with what has happened to it so far.
+// Finds a job by its id, in any group, and loads its manifest and events into this tab's ledger.
 import type { JobId, PeerId } from '../kernel/lib/ids.ts';
 import type { Clock } from '../kernel/platform.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
@@ -16,14 +16,14 @@ export interface FindHost {
   readonly clock: Clock;
   /** The other members that are alive. */
   others(): PeerId[];
-  /** A page that has just been loaded may still meet members that know the job. */
+  /** Whether the page has just loaded, and may still meet members that know the job. */
   isNew(): boolean;
 }
 
 /** @throws LullError 'not-found' */
 export async function findJob(host: FindHost, job: JobId): Promise<JobSummary> {
   const lookUp = async () =>
-    valueOf(await host.bus().ask(ledgerContract, 'jobs', 'query', {}), 'The ledger did not answer').body.jobs.find(({ id }) => id === job);
+    valueOf(await host.bus().ask(ledgerContract, 'jobs', 'query', {}), 'The ledger did not respond').body.jobs.find(({ id }) => id === job);
   const findAbroad = async () => (await host.bus().ask(ledgerContract, 'finds', 'lookup', { job }, { timeoutMs: findTimeoutMs })).ok;
   const until = host.clock.now() + announceMs;
   let source: PeerId | undefined;
@@ -35,11 +35,11 @@ export async function findJob(host: FindHost, job: JobId): Promise<JobSummary> {
     source = await Promise.any([abroad, ...host.others().map((peer) => fetchFrom(host.bus(), job, peer))]).catch(() => undefined);
     summary = await lookUp();
     if (summary !== undefined) break;
-    if (!host.isNew() && host.clock.now() >= until) throw new LullError('not-found', 'Nobody who is here now knows that job.');
+    if (!host.isNew() && host.clock.now() >= until) throw new LullError('not-found', 'Job not found: no online peer has it.');
     await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
   }
   if (summary.away && !isFollowed) await findAbroad();
-  // Who is asked first may have gone a moment ago.
+  // The first peer may have just left, so fall back to the others.
   for (const peer of new Set([...(source === undefined ? [] : [source]), ...host.others()]))
     if ((await catchUp(host.bus(), job, peer)) !== 'no answer') break;
   return (await lookUp()) ?? summary;
@@ -49,6 +49,6 @@ export async function findJob(host: FindHost, job: JobId): Promise<JobSummary> {
 async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
   const signed = valueOf(await bus.ask(ledgerContract, 'jobs', 'get', { job }, { peer }), 'The member does not have the job').body;
   const kept = valueOf(await bus.ask(ledgerContract, 'jobs', 'insert', signed), 'The job was refused').body;
-  if (kept.job !== job) throw new LullError('not-found', 'The member sent another job.');
+  if (kept.job !== job) throw new LullError('not-found', 'The member sent a different job.');
   return peer;
 }

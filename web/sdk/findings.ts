@@ -1,4 +1,4 @@
-// job.findings() and app.findings(): what stands out, in words.
+// Implements job.findings() and app.findings(): fetches anomalies and formats a message for each.
 import type { JobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';

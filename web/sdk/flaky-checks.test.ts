@@ -1,4 +1,4 @@
-// Checked jobs among honest donors, when the function is flaky or donors come and go: over whole kernels, through the public API.
+// Checked jobs among honest donors, when the function is flaky or donors come and go: on full kernels, through the public API.
 import { expect, test, vi } from 'vitest';
 import { chained, type Scripted } from '../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../kernel/testing/seeded-random.ts';
@@ -49,7 +49,7 @@ test('a nondeterministic job ends early and says so', async () => {
   expect(net.runs).toBeLessThan(2_000);
 });
 
-test("the submitter's odd answer does not beat the donors", async () => {
+test("the submitter's deviating result does not beat the donors", async () => {
   const odd = new Set<number>();
   const script = (index: number, tab: string) => ({
     ms: 500,
@@ -82,7 +82,7 @@ async function longItem(script: (tab: string) => Scripted = () => work) {
   return { net, job, give, a, b, c, d };
 }
 
-test('a long item goes on in its lanes when its donors change', async () => {
+test('a long item continues in its lanes when its donors change', async () => {
   const { net, job, give, c, d } = await longItem();
   for (const tab of [c, d, c, d]) await give(tab, 10_000);
   expect(job.state).toBe('done');

@@ -1,13 +1,10 @@
-// Ways to read all results of a job.
+// Collects or folds all results of a job. Shared by local and remote job handles.
 import { wasStopped } from '../kernel/lib/job-ends.ts';
 import { ItemError, LullError } from './errors.ts';
 import { hintAtLogs } from './log-hint.ts';
 import type { Job, ReduceOptions, Result } from './types.ts';
 
-/**
- * Passes results on. If the job failed without any, it throws, because otherwise a loop would end as if there had been nothing to do.
- * @throws LullError 'job-ended' with the reason
- */
+/** Passes results through, but throws if the job failed without any: a loop would otherwise end as if the job had no items. @throws LullError 'job-ended' with the job's reason */
 export async function* orItsReason(job: Pick<Job, 'state' | 'reason'>, results: AsyncIterable<Result>): AsyncGenerator<Result, void> {
   let came = false;
   for await (const result of results) {
@@ -17,7 +14,7 @@ export async function* orItsReason(job: Pick<Job, 'state' | 'reason'>, results: 
   if (!came && job.state === 'failed') throw new LullError('job-ended', job.reason || 'The job failed.');
 }
 
-/** The part of a job that reading needs, here or in a page of another site. */
+/** The subset of a job handle that these functions need. */
 type ReadJob = Pick<Job, 'id' | 'state' | 'reason' | 'progress'> & AsyncIterable<Result>;
 
 const progressEvery = 1_000;
@@ -37,7 +34,7 @@ function refuseIncomplete(job: ReadJob, results: number): void {
   if (results < items) throw new LullError('job-ended', `The job stopped before all of its ${items} items had a result.`);
 }
 
-/** In input order, once all are there. */
+/** Resolves with all results in input order. */
 export async function allResults(
   job: ReadJob,
   onProgress?: ReduceOptions['onProgress'],
@@ -52,7 +49,7 @@ export async function allResults(
       if (all.length % progressEvery === 0 || all.length === items) onProgress(all.length, items);
     }
   } catch (error) {
-    // A job that was handed over and then failed has the results it has, even if there are none.
+    // A job that failed after submission returns the results that it has, even if there are none.
     if (!(error instanceof LullError && error.code === 'job-ended')) throw error;
   }
   return all;

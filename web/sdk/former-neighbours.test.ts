@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { TestNetwork } from './testing/test-network.ts';
 
-test('no group seems cut off when new groups take the place of its neighbours', { timeout: 60_000 }, async () => {
+test('no group appears cut off when new groups replace its neighbours', { timeout: 60_000 }, async () => {
   const net = await TestNetwork.open('growing', { groups: 5, size: 1 });
   const cutOff = new Set<string>();
   for (const { kernel } of net.tabs)

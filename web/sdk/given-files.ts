@@ -1,4 +1,4 @@
-// The files that all items of a job read, as the submitter gives them: checked before anything is stored.
+// Lists and validates a job's shared files, programs and packages before any is stored.
 import { isSharedPath } from '../kernel/lib/shared-path.ts';
 import { sharedFilesMax } from '../kernel/limits.ts';
 import type { SharedFile } from '../kernel/protocol/job-manifest.ts';
@@ -11,7 +11,7 @@ export interface GivenFile {
   readonly data: SharedData;
 }
 
-/** @throws LullError 'bad-input' for what is no file, or has no place */
+/** @throws LullError 'bad-input' for invalid data or an invalid path */
 export function givenFiles({ shared = {}, programs = {}, packages = [] }: Pick<JobSpec, 'shared' | 'programs' | 'packages'>): GivenFile[] {
   const files: GivenFile[] = [
     ...Object.entries(shared).map(([path, data]) => ({ role: 'data' as const, path, data })),
@@ -23,14 +23,12 @@ export function givenFiles({ shared = {}, programs = {}, packages = [] }: Pick<J
     })),
   ];
   if (files.length > sharedFilesMax)
-    throw new LullError('too-large', `A job shares at most ${sharedFilesMax} files; these are ${files.length}.`);
+    throw new LullError('too-large', `A job may share at most ${sharedFilesMax} files; this one has ${files.length}.`);
   for (const { role, path, data } of files) {
-    if (role === 'package' && path === '') throw badInput('A package is a File or a stored object that has the name of its wheel.');
+    if (role === 'package' && path === '') throw badInput("A package must be a File or a stored object with the wheel's file name.");
     if (!isSharedPath(path))
-      throw badInput(
-        `"${path.slice(0, 100)}" is no path for a shared file: it is like data/map.csv, without "..", and does not begin with "/".`,
-      );
-    if (!isData(data)) throw badInput(`The shared file "${path}" is a Blob, bytes, a text, or what put() gave for it.`);
+      throw badInput(`Invalid shared file path "${path.slice(0, 100)}": use a relative path such as data/map.csv, without "..".`);
+    if (!isData(data)) throw badInput(`The shared file "${path}" must be a Blob, bytes, a string, or the result of put().`);
   }
   return files;
 }

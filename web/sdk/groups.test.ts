@@ -14,7 +14,7 @@ const member = (peer: string, status: 'alive' | 'suspect', state: 'idle' | null)
 });
 const view = { group: hex('1'), members: [member('p', 'alive', 'idle'), member('q', 'suspect', 'idle'), member('r', 'alive', null)] };
 
-it('tells of the own group at once, and of what each of its members is up to', () => {
+it('lists the own group immediately, with the state of each member', () => {
   const [own, ...others] = groupInfos(view as unknown as GroupView, undefined);
   expect(others).toEqual([]);
   expect(own).toMatchObject({ group: hex('1'), self: true, reachable: true, bridges: [], spareWorkers: 0 });
@@ -26,7 +26,7 @@ it('tells of the own group at once, and of what each of its members is up to', (
   expect(own!.members[0]!.name).toMatch(/^[a-z]+-[a-z]+$/);
 });
 
-it('tells of neighbours as they said last, and by which links', () => {
+it('lists neighbours as last reported, with their bridges', () => {
   const neighbour = {
     group: hex('2'),
     members: [

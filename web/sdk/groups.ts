@@ -1,10 +1,10 @@
-// The groups in the form of the public API: this page's own, and the neighbours that it has bridges to.
+// Builds the result of lull.groups(): this page's group, and the neighbours that it has bridges to.
 import { groupNameOf, nameOf } from '../kernel/lib/names.ts';
 import type { GroupsView, Neighbour } from '../kernel/protocol/contracts/groups.ts';
 import type { GroupView } from '../kernel/protocol/contracts/membership.ts';
 import type { GroupInfo } from './types.ts';
 
-/** This page's own group first. `around` is what is known of the others, undefined while that is nothing. */
+/** This page's own group comes first. `groupsView` is undefined until the groups service has published one. */
 export function groupInfos(view: GroupView, around: GroupsView | undefined): GroupInfo[] {
   const own: GroupInfo = {
     group: view.group,

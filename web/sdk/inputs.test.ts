@@ -1,4 +1,4 @@
-// What the submitter has, uploaded, and read again item by item.
+// Uploads each kind of input, and reads it back item by item.
 import { describe, expect, it } from 'vitest';
 import { objectId } from '../kernel/lib/ids.ts';
 import { packTable } from '../../worker/table-pages.ts';
@@ -59,8 +59,8 @@ class Uploads {
   }
 }
 
-describe('inputs', () => {
-  it('of values go in pages, and each is found again', async () => {
+describe('uploadInputs', () => {
+  it('packs values into pages from which each can be read back', async () => {
     const uploads = new Uploads();
     const values = [1, 'two', { three: [3] }, null, undefined, new Date(6), 7n];
     const uploaded = await uploads.upload({ items: values });
@@ -68,7 +68,7 @@ describe('inputs', () => {
     expect(await uploads.read(uploaded)).toEqual(values);
   });
 
-  it('of a table are its rows, with the order that its columns had', async () => {
+  it('turns a table into rows, preserving its column order', async () => {
     const uploads = new Uploads();
     const uploaded = await uploads.upload({ table: new Blob(['\uFEFFid;beta\n01;0,5\n02;\n']) });
     expect(uploaded).toMatchObject({ columns: ['id', 'beta'] });
@@ -86,14 +86,14 @@ describe('inputs', () => {
   it.each<[string, Inputs, string]>([
     ['a table that may mean two things', { table: 'a;b\nx;1,234' }, 'Say so with decimal: "."'],
     ['a wrong option', { table: 'a\n1', separator: ':' as ',' }, 'The separator of a table must be'],
-    ['no table', { table: 5 as never }, 'A table is a File'],
-    ['no file', { files: ['a.txt'] as never }, 'Files are Files or Blobs; number 0 is none.'],
-    ['a file too large for an item', { files: [new File([new Uint8Array(2 ** 24)], 'a.fa')] }, 'a.fa has 16 MiB'],
-  ])('refuse %s', async (_, inputs, sentence) => {
+    ['no table', { table: 5 as never }, 'A table must be a File'],
+    ['no file', { files: ['a.txt'] as never }, 'files[0] is not a File or Blob.'],
+    ['a file too large for an item', { files: [new File([new Uint8Array(2 ** 24)], 'a.fa')] }, 'a.fa is 16 MiB'],
+  ])('rejects %s', async (_, inputs, sentence) => {
     await expect(new Uploads().upload(inputs)).rejects.toThrow(sentence);
   });
 
-  it('of lines count where each begins, also across segments', async () => {
+  it('counts the lines that begin in each segment', async () => {
     const uploads = new Uploads();
     uploads.segments = ['one\ntw', 'o\r\n\nfo', 'u', 'r\n'].map((text) => new TextEncoder().encode(text));
     const uploaded = await uploads.upload({ lines: uploads.ref });
@@ -101,7 +101,7 @@ describe('inputs', () => {
     expect(await uploads.read(uploaded)).toEqual(['one', 'two', '', 'four']);
   });
 
-  it('of a line that no item could hold are refused, with the line and the limit', async () => {
+  it('rejects an oversized line, naming the line and the limit', async () => {
     const uploads = new Uploads();
     const long = new Uint8Array(segmentBytes).fill(0x61);
     uploads.segments = [new TextEncoder().encode('one\ntwo\n'), ...Array.from({ length: 16 }, () => long)];
@@ -116,7 +116,7 @@ describe('inputs', () => {
   it.each([
     ['CR alone, as spreadsheets save it for the Mac', Buffer.from('ant\rbee\r\rZoë\r')],
     ['UTF-16, as Notepad once saved it', Buffer.from('\uFEFFant\r\nbee\r\n\r\nZoë\r\n', 'utf16le')],
-  ])('of lines in %s are put again as every donor splits them', async (_, saved) => {
+  ])('converts lines in %s to the form that donors split', async (_, saved) => {
     const uploads = new Uploads();
     uploads.segments = [saved.subarray(0, 7), saved.subarray(7)];
     const uploaded = await uploads.upload({ lines: uploads.ref });
@@ -124,29 +124,29 @@ describe('inputs', () => {
     expect(await uploads.read(uploaded)).toEqual(['ant', 'bee', '', 'Zoë']);
   });
 
-  it('that were put before count as held by nobody until somebody was asked', async () => {
+  it('reports no copies for an input that was stored earlier', async () => {
     const uploads = new Uploads();
     uploads.segments = [new Uint8Array(10)];
     const ref = { ...uploads.ref, copies: 3 };
     expect(await uploads.upload({ chunks: ref, bytes: 4 })).toMatchObject({ copies: 0, input: { kind: 'chunks', items: 3 } });
   });
 
-  it('that are wrong end in a sentence, and nothing half stored is left behind', async () => {
+  it('rejects invalid inputs with a message, and leaves no partial upload', async () => {
     const uploads = new Uploads();
     await expect(uploads.upload({ items: ['a', 'b', 'c', 'd', 'e', 'f', 'bad'] })).rejects.toThrow('Item 6 cannot be sent.');
     expect(uploads.ended).toEqual(['given up']);
     // Before anything is stored.
     await expect(uploads.upload({ items: ['a', 'bad'] })).rejects.toThrow('Item 1 cannot be sent.');
-    await expect(uploads.upload({ items: ['a'] }, AbortSignal.abort())).rejects.toThrow('It was called off.');
+    await expect(uploads.upload({ items: ['a'] }, AbortSignal.abort())).rejects.toThrow('The operation was aborted.');
     expect(uploads.ended).toEqual(['given up']);
     uploads.segments = [Uint8Array.of(65, 0)];
-    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 1 holds a NUL byte');
+    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 1 contains a NUL byte');
     uploads.segments = [];
     await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('The file is empty');
     await expect(uploads.upload({ range: [0, 20_000_000] })).rejects.toThrow('at most 10,000,000 items');
     uploads.segments = [Uint8Array.of(0x61, 0x0a, 0x62, 0x0a), Uint8Array.of(0xff, 0x0a)];
-    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 3 is not text in UTF-8');
+    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 3 is not valid UTF-8');
     uploads.segments = [Uint8Array.of(0x61, 0x0a, 0x62, 0xc3)];
-    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 2 is not text in UTF-8');
+    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 2 is not valid UTF-8');
   });
 });

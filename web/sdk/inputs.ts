@@ -1,4 +1,4 @@
-// Turns what the submitter has into the manifest's `input`. Values are packed into pages; texts and files are used as they are.
+// Uploads a job's inputs and returns the manifest's `input`. Values are packed into pages; stored objects are used as they are.
 import { itemsType } from '../kernel/protocol/object.ts';
 import type { Bus } from '../kernel/service.ts';
 import type { ObjectId } from '../kernel/lib/ids.ts';
@@ -16,11 +16,11 @@ import type { Inputs } from './types.ts';
 
 export interface UploadedInput {
   readonly input: JobInput;
-  /** Of a table whose rows cannot tell in which order they are. */
+  /** A table's column order, which its row objects may not preserve. */
   readonly columns?: readonly string[];
-  /** Of a table: what was left out or left as text. */
+  /** For a table: what was omitted or read as text. */
   readonly notes?: readonly string[];
-  /** How many other stores have just acknowledged the input: 0 for what was stored before, null if there is nothing to store. */
+  /** How many other stores have just acknowledged the input: 0 if it was stored earlier, null if there is nothing to store. */
   readonly copies: number | null;
 }
 
@@ -38,7 +38,7 @@ export interface InputCodec {
     bytesMax: number,
     itemBytesMax: number,
   ): Promise<({ readonly ok: true } & Page) | { readonly ok: false; readonly index: number; readonly message: string }>;
-  /** A sentence for what is no table, or may mean two things. */
+  /** Resolves with an error message if the source is not a table or is ambiguous. */
   packTable(
     source: Uint8Array | string,
     options: TableOptions,
@@ -64,7 +64,7 @@ interface Upload {
   readonly mayBeEmpty?: boolean;
 }
 
-/** @throws LullError 'bad-input' with a sentence about what is wrong with the inputs */
+/** @throws LullError 'bad-input' for invalid inputs */
 export async function uploadInputs(upload: Upload, inputs: Inputs): Promise<UploadedInput> {
   const given: unknown = inputs;
   if (typeof given !== 'object' || given === null) throw badInput(notInputs);
@@ -73,7 +73,7 @@ export async function uploadInputs(upload: Upload, inputs: Inputs): Promise<Uplo
     const [first, end] = inputs.range;
     if (upload.mayBeEmpty === true && first === end) return noInput;
     if (!Number.isSafeInteger(first) || !Number.isSafeInteger(end) || end <= first)
-      throw badInput(`A range is two whole numbers, the second larger: [${first}, ${end}] is none.`);
+      throw badInput(`A range must be two integers, the second larger than the first, not [${first}, ${end}].`);
     return { input: { kind: 'range', items: checkedCount(end - first), offset: first }, copies: null };
   }
   if ('items' in inputs) {
@@ -89,7 +89,7 @@ export async function uploadInputs(upload: Upload, inputs: Inputs): Promise<Uplo
   if (!('chunks' in inputs)) throw badInput(notInputs);
   const { chunks, bytes } = inputs;
   if (!Number.isSafeInteger(bytes) || bytes < 1 || bytes > segmentBytesMax)
-    throw badInput(`A chunk has between 1 and ${segmentBytesMax} bytes.`);
+    throw badInput(`The chunk size must be from 1 to ${segmentBytesMax} bytes.`);
   const object = idIn(chunks);
   const { size } = await manifestOf(upload.bus, object);
   return {
@@ -99,7 +99,7 @@ export async function uploadInputs(upload: Upload, inputs: Inputs): Promise<Uplo
 }
 
 const noInput: UploadedInput = { input: { kind: 'range', items: 0, offset: 0 }, copies: null };
-const notInputs = 'Inputs are a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table } or { files }.';
+const notInputs = 'Inputs must be a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table } or { files }.';
 
 function checkedCount(items: number): number {
   if (items === 0) throw badInput('The input is empty: there is nothing to run.');
@@ -120,7 +120,7 @@ async function uploadTable(upload: Upload, inputs: Extract<Inputs, { table: unkn
   const { columns, notes, pages } = packed;
   const rows = pages.reduce((sum, { items }) => sum + items, 0);
   const uploaded = await uploadPages(upload, pages, rows);
-  // More than fits the manifest come back in the order in which an object has them.
+  // If the columns do not fit in the manifest, readers fall back to the order of the objects' keys.
   const fits = columns.length <= tableColumnsMax && columns.join('').length <= tableColumnCharsMax;
   return { ...uploaded, notes, ...(fits && { columns }) };
 }
@@ -133,7 +133,7 @@ async function uploadPages(upload: Upload, pages: AsyncIterable<Page> | Iterable
   async function* segments(): AsyncGenerator<Uint8Array> {
     for await (const packed of pages) {
       if (perSegment.push(packed.items) > objectSegmentsMax)
-        throw new LullError('too-large', 'The input is too large: put it as an object and map over its lines or chunks.');
+        throw new LullError('too-large', 'The input is too large. Store it with put() and map over its lines or chunks.');
       yield packed.page;
     }
   }
@@ -154,7 +154,7 @@ async function* pagesOf(upload: Upload, items: readonly unknown[]): AsyncGenerat
     const packed = await packedPage(upload.codec, items.slice(at, at + batch), at);
     yield packed;
     at += packed.items;
-    // If all values fitted, more are sent next time. If not, more than the page can hold would be sent for nothing.
+    // Grow the batch while all values fit in a page. Otherwise shrink it, because the excess is copied to the Worker in vain.
     batch = packed.items === batch ? Math.min(batch * 4, itemsPerCallMax) : Math.max(itemsPerCallMin, packed.items);
   }
 }
@@ -165,7 +165,7 @@ async function packedPage(codec: InputCodec, values: readonly unknown[], first: 
     if (packed.ok) return packed;
     throw badInput(`Item ${first + packed.index} ${packed.message}.`);
   } catch (error) {
-    // Values that are no data, or are nested too deeply, do not even reach the codec's Worker.
+    // Values that cannot be cloned, or are nested too deeply, fail before they reach the codec's Worker.
     if (error instanceof DOMException || error instanceof RangeError) throw badInput(unsendableItem(values, first, error));
     throw error;
   }
@@ -181,23 +181,20 @@ async function uploadLines(upload: Upload, given: ObjectId): Promise<UploadedInp
     const text = await plainText(await getObject(upload.bus, given, { ...(signal && { signal }) }));
     ({ object, copies } = await putSegments(upload.bus, segmentsOf(text), { name: 'input', type: 'text/plain', expires, signal }));
     perSegment = await linesPerSegment(upload, object);
-    if (perSegment === null) throw new LullError('internal', 'The lines of the file could not be written in UTF-8.');
+    if (perSegment === null) throw new LullError('internal', 'The lines of the file could not be converted to UTF-8.');
   }
   const items = checkedCount(perSegment.reduce((sum, lines) => sum + lines, 0));
   return { input: { kind: 'lines', object, items, perSegment }, copies };
 }
 
-/**
- * How many lines begin in each segment; null if donors would not see the lines that were meant. A line end at the very end does not start
- * another line.
- */
+/** Counts the lines that begin in each segment. Returns null if the text must be converted for donors to split it correctly. A final line end does not start another line. */
 async function linesPerSegment(upload: Upload, object: ObjectId): Promise<number[] | null> {
   const { size, segments } = await manifestOf(upload.bus, object);
   if (size === 0) throw badInput('The file is empty: there is nothing to run.');
   const perSegment: number[] = [];
   let before = textStart;
   let begun = 0;
-  /** How long the part of the last line is that goes on in the next segment. */
+  /** The length so far of the line that continues into the next segment. */
   let openBytes = 0;
   for (let i = 0; i < segments.length; i++) {
     throwIfAborted(upload.signal);
@@ -206,7 +203,7 @@ async function linesPerSegment(upload: Upload, object: ObjectId): Promise<number
     if (openBytes + (lineEnd < 0 ? bytes.length : lineEnd) > segmentBytesMax)
       throw new LullError(
         'too-large',
-        `Line ${begun.toLocaleString('en')} of the file is longer than ${segmentBytesMax / 2 ** 20} MiB, which is the most that one item may have. Split it, or map over the file's chunks.`,
+        `Line ${begun.toLocaleString('en')} of the file is longer than ${segmentBytesMax / 2 ** 20} MiB, the limit for one item. Split it, or map over the file's chunks.`,
       );
     openBytes = lineEnd < 0 ? openBytes + bytes.length : bytes.length - bytes.lastIndexOf(lineFeed) - 1;
     const counted = await upload.codec.countLines(bytes, before);
@@ -218,7 +215,7 @@ async function linesPerSegment(upload: Upload, object: ObjectId): Promise<number
   return before.unfinished.length > 0 ? null : perSegment;
 }
 
-/** @throws LullError 'bad-input' if it is no text, or does not say in which encoding it is */
+/** Converts a text to UTF-8 with LF line ends. @throws LullError 'bad-input' if the file is not text or its encoding is unknown */
 async function plainText(file: Blob): Promise<Blob> {
   const reader = new LineReader();
   const parts: Blob[] = [];
@@ -227,7 +224,7 @@ async function plainText(file: Blob): Promise<Blob> {
     for await (const bytes of segmentsOf(file)) add(reader.push(bytes));
     add(reader.end());
   } catch (error) {
-    if (error instanceof NotTextError) throw badInput(`${error.message} If it is no text, map over its chunks instead.`);
+    if (error instanceof NotTextError) throw badInput(`${error.message} If the file is not text, map over its chunks instead.`);
     throw error;
   }
   return new Blob(parts);

@@ -1,4 +1,4 @@
-// The input value of one item, to be shown beside its failure. It is found as the executor finds it, but for a single item.
+// Reads the input value of a single item, for job.inputs() and for failure reports. Locates it the same way as the executor.
 import { unpack, type Packed } from '../kernel/lib/packed.ts';
 import { decodeItem } from '../kernel/lib/table-row.ts';
 import { segmentBytes } from '../kernel/limits.ts';
@@ -11,12 +11,12 @@ import { manifestOf, segmentOf } from './objects.ts';
 
 const shownBytesMax = 64 * 1024;
 
-/** Pages of packed values that were fetched already: neighbours lie in the same one. */
+/** Caches fetched pages, because adjacent items usually share one. */
 export type Pages = Map<string, Promise<Packed | undefined>>;
 
 export type Decode = (bytes: Uint8Array) => unknown;
 
-/** The value, or a sentence if it can no longer be fetched. */
+/** Returns `unknownInput` if the value can no longer be fetched. */
 export async function itemInput(
   bus: Bus,
   job: JobId,

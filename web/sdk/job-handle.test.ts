@@ -9,19 +9,19 @@ import { JobHandle } from './job-handle.ts';
 import { MadeUpResults } from './testing/made-up-results.ts';
 import type { JobState, Result } from './types.ts';
 
-/** A handle whose ledger changes only when a test says so. */
+/** A handle on a fake ledger that the test controls. */
 class World extends MadeUpResults {
   readonly handle: JobHandle;
   readonly settings: unknown[] = [];
   readonly unloadable: string[] = [];
   unloadableSaid = 0;
-  /** The ledger takes no event. */
+  /** Whether the ledger refuses events. */
   refuses = false;
-  /** What trying the code here ends with. */
+  /** The outcome of loading the code in this tab. */
   trial = '';
   members: { peer: string; store: string | null; status: string }[] = [];
   copies = 1;
-  /** How often the queue was asked what is claimed. */
+  /** How often the queue was polled for claims. */
   looks = 0;
   #waiting: (() => void)[] = [];
 
@@ -98,7 +98,7 @@ class World extends MadeUpResults {
   }
 }
 
-/** A turn of the event loop: all that can settle has. */
+/** Waits one turn of the event loop, so that pending promises settle. */
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 const valuesOf = (results: readonly Result[]) => results.map((result) => ('value' in result ? result.value : 'failed'));
 
@@ -107,8 +107,8 @@ async function collected(results: AsyncIterable<Result>, into: Result[]): Promis
   return into;
 }
 
-describe('a job in the hand', () => {
-  it('tells how many items run to whoever reads its progress now and then, and asks seldom where nobody does', async () => {
+describe('JobHandle', () => {
+  it('polls running items while progress is being read, and rarely otherwise', async () => {
     const world = new World(5);
     await world.handle.refreshClaimed();
     await world.handle.refreshClaimed();
@@ -119,7 +119,7 @@ describe('a job in the hand', () => {
     expect(world.looks).toBe(2);
   });
 
-  it('gives all results in order, also those decided while the last ones were read and the job ended', async () => {
+  it('yields all results in order, including those decided during the last read', async () => {
     const world = new World(2);
     world.decide([0, 1], 1, world.blob(0, ['a']));
     let once = true;
@@ -135,7 +135,7 @@ describe('a job in the hand', () => {
     expect(valuesOf(await all)).toEqual(['a', 'b']);
   });
 
-  it('gives each item once as they complete, however spans are cut and joined meanwhile', async () => {
+  it('yields each item once in completion order, however spans are split and merged', async () => {
     const world = new World(4);
     const blob = world.blob(0, ['a', 'b', 'c', 'd']);
     world.decide([0, 2], 1, blob);
@@ -143,7 +143,7 @@ describe('a job in the hand', () => {
     const all = collected(world.handle.asCompleted(), seen);
     await settled();
     expect(valuesOf(seen)).toEqual(['a', 'b']);
-    // The same event, now of three items; and the same event again, accepted by another reading in other pieces.
+    // The same event now covers three items, and then appears again in different spans, accepted by another reader.
     world.spans = [];
     world.decide([0, 3], 1, blob);
     world.state('running');
@@ -155,7 +155,7 @@ describe('a job in the hand', () => {
     expect((await all).map(({ index }) => index)).toEqual([0, 1, 2, 3]);
   });
 
-  it('ends a cancelled job with what there is, past gaps and past what nobody holds', async () => {
+  it('yields the available results of a cancelled job, skipping gaps and unreachable ones', async () => {
     const world = new World(5_000);
     const gone = world.blob(1, ['b']);
     world.away.add(gone);
@@ -170,7 +170,7 @@ describe('a job in the hand', () => {
     expect(valuesOf(await rest)).toEqual(['c', 'z']);
   });
 
-  it('waits, in a done job, for what nobody who is here holds', async () => {
+  it('waits for unreachable results of a finished job', async () => {
     const world = new World(1);
     const gone = world.blob(0, ['a']);
     world.away.add(gone);
@@ -183,7 +183,7 @@ describe('a job in the hand', () => {
     expect(valuesOf(await all)).toEqual(['a']);
   });
 
-  it('tries all failed items again, in as many events as it takes', async () => {
+  it('retries all failed items, in as many events as needed', async () => {
     const world = new World(2_000);
     const blob = world.blob(0, []);
     for (let index = 0; index < 2_000; index += 2) world.decide([index, index + 1], index + 1, blob, 'failed');
@@ -193,7 +193,7 @@ describe('a job in the hand', () => {
     expect(rounds.flatMap(({ round }) => round.ranges).length).toBe(1_000);
   });
 
-  it('may be closed while another keeps it, and no longer when that one has left', async () => {
+  it('is closable only while another member stores the job', async () => {
     const world = new World(1);
     await world.handle.checkClosable();
     expect(world.handle.closable).toBe(false);
@@ -207,7 +207,7 @@ describe('a job in the hand', () => {
     expect(world.handle.closable).toBe(false);
   });
 
-  it('says that its code cannot be loaded only where somebody said so and it cannot be loaded here', async () => {
+  it('reports unloadable code only if a donor reported it and it fails to load here too', async () => {
     for (const [said, trial, message] of [
       [0, 'The code cannot be loaded. SyntaxError: no', undefined],
       [2, 'It took longer than 0.1 s.', undefined],
@@ -224,7 +224,7 @@ describe('a job in the hand', () => {
     }
   });
 
-  it('takes the word of whoever tried its code often enough, where this page runs none', async () => {
+  it('accepts repeated reports of unloadable code if this page cannot run code', async () => {
     for (const [said, message] of [
       [2, undefined],
       [3, 'Theirs: no'],
@@ -238,7 +238,7 @@ describe('a job in the hand', () => {
     }
   });
 
-  it('says again that its code cannot be loaded where nobody took it, whether it runs code or not', async () => {
+  it('repeats a refused report of unloadable code, with or without a sandbox', async () => {
     for (const runsCode of [true, false]) {
       const world = new World(1, {}, runsCode);
       Object.assign(world.manifest, { code: world.object(new Uint8Array(1)) });
@@ -253,7 +253,7 @@ describe('a job in the hand', () => {
     }
   });
 
-  it('a loop over what failed before anything came throws the reason; results() has nothing', async () => {
+  it('throws the reason when iterating a job that failed without results, while results() is empty', async () => {
     const world = new World(3);
     world.state('failed');
     const read = async (results: AsyncIterable<Result>) => {
@@ -264,7 +264,7 @@ describe('a job in the hand', () => {
     expect(await world.handle.results()).toEqual([]);
   });
 
-  it('shows the arguments, and none where a stranger wrote nonsense', () => {
+  it('decodes the arguments, and returns undefined for invalid ones', () => {
     expect(new World(1, { args: encodeValue({ a: 1 }) }).handle.args).toEqual({ a: 1 });
     expect(new World(1, { args: Uint8Array.of(0xc1) }).handle.args).toBeUndefined();
   });

@@ -1,4 +1,4 @@
-// One job as the person who holds it sees it: state and progress from the ledger, results as they come, and the settings they change.
+// The local implementation of `Job`: state and progress from the ledger, result streams, and the submitter's controls.
 import { jobOptions } from '../api/job-spec.ts';
 import type { IdentityId, JobId, ObjectId } from '../kernel/lib/ids.ts';
 import { hasEnded, wasStopped } from '../kernel/lib/job-ends.ts';
@@ -53,12 +53,12 @@ const unwatchedCountMs = 3_000;
 export interface JobHost {
   bus(): Bus;
   now(): number;
-  /** Resolves after the next change of the ledger's jobs, when `sooner` does, or after `ms`. */
+  /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
   nextChange(ms: number, sooner?: Promise<void>): Promise<void>;
   identityOf(peer: string): IdentityId | '';
-  /** Stores whatever has to be stored, until `expires`. @throws LullError */
+  /** Uploads the input if it needs storing, to be retained until `expires`. @throws LullError */
   upload(inputs: Inputs, expires: number): Promise<UploadedInput>;
-  /** False if this page has no sandbox to try anything in. */
+  /** False if this page has no sandbox. */
   readonly runsCode: boolean;
 }
 
@@ -78,11 +78,11 @@ export class JobHandle implements Job {
     () => this.host.now(),
   );
   #awaitsHolders = false;
-  /** The members have changed since it was last checked who holds the job. */
+  /** Whether the members have changed since the last replication check. */
   #stale = true;
   #claimed = 0;
   #countAt = 0;
-  /** Whether somebody has read the progress since the queue was last asked. */
+  /** Whether `progress` has been read since the queue was last polled. */
   #looked = false;
   #tooLate = false;
   readonly #appends = new Appends(
@@ -102,9 +102,9 @@ export class JobHandle implements Job {
   readonly #listeners = new Listeners();
   readonly #readers = new Map<JobId, ResultReader>();
   readonly #readings = new Readings({
-    look: async () => {
+    snapshot: async () => {
       const { items, committed, failed } = await this.#known();
-      return { items, decided: committed + failed, open: this.open, over: wasStopped(this) };
+      return { items, decided: committed + failed, open: this.open, isStopped: wasStopped(this) };
     },
     reader: () => this.#reader(),
     nextChange: (sooner) => this.host.nextChange(refetchAfterMs, sooner),
@@ -121,7 +121,7 @@ export class JobHandle implements Job {
     public name: string,
     private readonly madeAt: number,
   ) {
-    // Nobody has to handle this rejection.
+    // Callers need not handle this rejection.
     this.ready.catch(() => undefined);
   }
 
@@ -132,7 +132,7 @@ export class JobHandle implements Job {
   }
 
   get reason(): string {
-    if (this.#tooLate) return 'Input appended here was too late: another tab closed the job meanwhile.';
+    if (this.#tooLate) return 'Input appended in this tab was too late: another tab closed the job first.';
     return this.#refusal || this.#summary?.reason || (this.#awaitsHolders ? unreadableReason : this.#said);
   }
 
@@ -154,14 +154,14 @@ export class JobHandle implements Job {
     return { items, committed, running: hasEnded(this) ? 0 : Math.min(this.#claimed, left), failed, ratePerSecond, etaSeconds };
   }
 
-  /** The job's manifest is signed and known, so the job has an id from now on. */
+  /** Call once the manifest is signed, which gives the job its id. */
   named(id: JobId): void {
     this.id = id;
     this.#submittedHere = true;
     this.#changed();
   }
 
-  /** What goes on before it is announced, or follows from it. */
+  /** Sets a status message from the preparation of the job, shown as its `reason`. */
   say(sentence: string): void {
     this.#said = sentence;
     this.#changed();
@@ -171,7 +171,7 @@ export class JobHandle implements Job {
     this.notes = [...new Set([...this.notes, ...notes])];
   }
 
-  /** Code, input and records are held by everybody who can hold them. */
+  /** Call once code, input and records are replicated as far as the network allows. */
   handedOver(): void {
     this.#handedOver = true;
     this.#ready.resolve();
@@ -194,7 +194,7 @@ export class JobHandle implements Job {
     this.#changed();
   }
 
-  /** These items have an outcome now. */
+  /** Call when these items have been decided. */
   decided(ranges: readonly Range[]): void {
     this.#readings.decided(ranges);
   }
@@ -302,7 +302,7 @@ export class JobHandle implements Job {
     try {
       return this.#summary === undefined ? undefined : decodeValue(this.#summary.manifest.args);
     } catch {
-      // A stranger's manifest may contain anything here.
+      // The manifest is untrusted, so its args may be invalid.
       return undefined;
     }
   }
@@ -322,7 +322,7 @@ export class JobHandle implements Job {
   }
   async resume(): Promise<void> {
     await this.#set({ paused: false });
-    // A job that is paused for a reason was suspended by the operator, and stays so.
+    // A paused job that has a reason was suspended by the operator, and stays paused.
     await this.#until(({ state, reason }) => state !== 'paused' || reason !== '');
     if (this.state === 'paused') throw new LullError('refused', this.reason);
   }
@@ -340,7 +340,7 @@ export class JobHandle implements Job {
   async setLayers(given: readonly LayerSpec[]): Promise<void> {
     checkValue('layers', jobOptions.layers, given);
     if (this.#summary?.layers === undefined)
-      throw badInput('The job was submitted without layers: submit it with layers: [], then they can be changed.');
+      throw badInput('The job was submitted without layers, so they cannot be changed. Submit it with layers: [].');
     const layers = await resolveLayersFor(this.host.bus(), this.#summary.manifest, given);
     await this.#set({ layers });
     await this.#until((summary) => JSON.stringify(summary.layers) === JSON.stringify(layers));
@@ -376,16 +376,16 @@ export class JobHandle implements Job {
     }
     const ranges = [...again.spans()].map(([first, end]): [number, number] => [first, end]);
     if (ranges.length === 0 && indices?.some((index) => index >= items))
-      throw new LullError('not-found', `There is no such item: the job has ${items}, counted from 0.`);
+      throw new LullError('not-found', `No such item: the job has ${items} items, numbered from 0.`);
     if (ranges.length === 0)
-      throw new LullError('not-found', wanted === undefined ? 'No item has failed.' : 'None of those items has an outcome yet.');
+      throw new LullError('not-found', wanted === undefined ? 'No item has failed.' : 'None of the listed items has finished yet.');
     // The ledger chooses the real number of the round.
     const round = 1;
     for (let at = 0; at < ranges.length; at += failedRangesMax)
       await this.#set({ round: { round, ranges: ranges.slice(at, at + failedRangesMax) } });
   }
 
-  /** Counts the items in claimed parts and open leases, less often while nobody is looking. The host calls this now and then. */
+  /** Counts the items in claimed parts and open leases, less often while the progress is not being read. Called periodically. */
   async refreshClaimed(): Promise<void> {
     if (this.id === '' || !(this.#looked || this.#listeners.size > 0 || this.host.now() >= this.#countAt) || hasEnded(this)) return;
     this.#countAt = this.host.now() + unwatchedCountMs;
@@ -403,13 +403,13 @@ export class JobHandle implements Job {
     if (this.#summary !== undefined) await this.#loadCheck.confirm(this.host.bus(), this.#summary, this.host.runsCode);
   }
 
-  /** Those who held the job may have left, so it is checked again whether this tab may be closed. */
+  /** The job's holders may have left, so `closable` is checked again. */
   membersChanged(): void {
     this.#stale = true;
     void this.checkClosable();
   }
 
-  /** The tab may be closed if another live member knows the job and holds its code and input, but no longer once nobody does. */
+  /** The tab may be closed as long as another live member has the job's ledger, code and input. */
   async checkClosable(handingOver = false): Promise<void> {
     const summary = this.#summary;
     if (
@@ -431,7 +431,7 @@ export class JobHandle implements Job {
   }
 
   #id(): JobId {
-    if (this.id === '') throw new LullError('not-found', 'The job has not been handed over yet.');
+    if (this.id === '') throw new LullError('not-found', 'The job has not been submitted yet.');
     return this.id;
   }
 
@@ -441,11 +441,11 @@ export class JobHandle implements Job {
     return this.#summary;
   }
 
-  /** For changes that only the submitter may make. */
+  /** @throws LullError 'refused' unless this identity is the submitter */
   async #own(): Promise<JobSummary> {
     const known = await this.#known();
     if (known.manifest.submitter !== this.host.bus().self.identity)
-      throw new LullError('refused', 'Only whoever submitted the job may change it.');
+      throw new LullError('refused', 'Only the submitter of the job may change it.');
     return known;
   }
 
@@ -474,16 +474,13 @@ export class JobHandle implements Job {
 
   async #set(change: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>): Promise<void> {
     await this.#own();
-    // The ledger gives it the next version, and a round its number.
+    // The ledger assigns the real version, and the number of a new round.
     const body: EventBody = { kind: 'setting', version: 1, ...change };
     const reply = await this.host.bus().ask(ledgerContract, 'events', 'create', { job: this.#id(), body }, { timeoutMs: settingTimeoutMs });
     valueOf(reply, 'The change could not be recorded');
   }
 
-  /**
-   * Waits until a change shows, so that whoever awaited it sees it. The ledger has it already, and publishes it a moment later. Another tab
-   * may have changed it again by then.
-   */
+  /** Waits until the ledger publishes a change that it has recorded, so that the caller sees it. The wait is bounded, because another tab may have overwritten the change. */
   async #until(isSo: (summary: JobSummary) => boolean): Promise<void> {
     for (let tries = 0; tries < 3 && !hasEnded(this) && !isSo(this.#summary!); tries++) await this.host.nextChange(2 * jobsPublishEveryMs);
   }

@@ -6,7 +6,7 @@ import { followJobsAbroad } from './jobs-abroad.ts';
 const items = 200;
 const quick = (index: number) => ({ ms: 20, value: index * 2 });
 
-/** A full group that has run a job whose submitter is gone, and another group, where a browser of the same identity was placed. */
+/** A full group that ran a job whose submitter has left, and another group with a browser of the same identity. */
 async function placedElsewhere(seed: string) {
   const group = new TestGroup({ seed, script: quick, directory: { groupPeersMax: 4 } });
   const submitter = await group.start('submitter');
@@ -26,9 +26,9 @@ async function placedElsewhere(seed: string) {
   return { group, job, far, elsewhere, knows, follow };
 }
 
-it('an identity that comes back into another group finds its job there, with all its results', async () => {
+it('an identity that returns to another group finds its job and all its results', async () => {
   const { group, job, far, elsewhere, knows, follow } = await placedElsewhere('elsewhere');
-  // The job is over: nobody there would hear of it by itself.
+  // The job has ended, so it would not reach the other group on its own.
   await group.clock.advance(10_000);
   expect(await knows(elsewhere)).toBe(false);
 
@@ -41,7 +41,7 @@ it('an identity that comes back into another group finds its job there, with all
   expect([elsewhere, far].flatMap(({ bugs }) => bugs)).toEqual([]);
 });
 
-it('jobs of others are left where they are', async () => {
+it('does not fetch jobs of other identities', async () => {
   const { group, far, knows, follow } = await placedElsewhere('of others');
   follow(far);
   await group.clock.advance(30_000);

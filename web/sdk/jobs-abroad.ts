@@ -1,14 +1,13 @@
-// Finds jobs of this identity that only other groups know. Somebody who comes back after days, or from another machine, may be placed in
-// another group than their jobs. The ledger then asks the tracker for them, and keeps them in step with their homes.
+// Finds this identity's jobs in remote groups. A user who returns days later, or from another machine, may be placed in a different group. The ledger looks the jobs up through the tracker and keeps them in sync with their home groups.
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../kernel/service.ts';
 
-/** How long to wait before looking again: a job may have been submitted from yet another browser. */
+/** The search repeats, because another browser may have submitted a job since. */
 const againMs = 120_000;
 
-/** Looks whenever a neighbouring group is new or comes into reach, and now and then. */
+/** Searches periodically, and whenever a neighbouring group appears or becomes reachable. */
 export function followJobsAbroad(bus: Bus, clock: Clock): Cancel {
   let asked = new Set<string>();
   let nextAt = 0;

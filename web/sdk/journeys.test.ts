@@ -3,7 +3,7 @@ import { identityId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { journeysOf } from './journeys.ts';
 
-test('an item tells how long it was with whom, in its latest round', () => {
+test('lists the time that each donor spent on an item in its latest round', () => {
   const [otter, crow] = [identityId('a'.repeat(64)), identityId('b'.repeat(64))];
   const minutes = (by: typeof otter, step: number, item: number, round = 0) => ({ by, step: step * 60_000, item, round });
   expect(journeysOf([minutes(crow, 52, 3), minutes(otter, 12, 3), minutes(otter, 1, 0, 1), minutes(crow, 90, 0)])).toEqual([

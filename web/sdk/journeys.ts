@@ -1,4 +1,4 @@
-// Who has computed an unfinished item so far, and for how long: its checkpoints say so. Pure.
+// Derives from checkpoints which donors have computed each unfinished item, and for how long. Pure.
 import { nameOf } from '../kernel/lib/names.ts';
 import { stretchesOf, type Checkpoint } from '../kernel/protocol/checkpoint.ts';
 import type { Journey } from './types.ts';

@@ -44,7 +44,7 @@ test.each<[LayerSpec, string]>([
   [set('typo'), 'Layer 1 has an invalid "kind".'],
   [set('extra'), 'Layer 2 has an unknown field "olny".'],
   [set('pathless'), 'Layer 1 needs "path".'],
-  [set('many'), 'these are 33'],
+  [set('many'), 'this one has 33'],
   [set('audit', 'absent.json'), "not among the job's shared files"],
   [set('audit', 'notes.txt'), 'must be a JSON object'],
   [{ kind: 'set', name: 'audit' }, 'needs "from"'],
@@ -54,7 +54,7 @@ test.each<[LayerSpec, string]>([
   await expect((await submitter()).resolve(layer)).rejects.toMatchObject({ code: 'bad-input', message: expect.stringContaining(message) });
 });
 
-test('the ledger takes no module that the manifest did not list, since older donors would run on without it', async () => {
+test('the ledger refuses a module that the manifest does not list, since older donors would run without it', async () => {
   const { group, peer, stored } = await submitter();
   const shared = [{ role: 'data' as const, path: 'late.js', object: stored.object, bytes: stored.size }];
   const job = await group.submit(peer, 1, undefined, false, { v: 3, shared, layers: [] });
@@ -63,7 +63,7 @@ test('the ledger takes no module that the manifest did not list, since older don
   expect(reply).toMatchObject({ fault: { message: expect.stringContaining('when it was submitted') } });
 });
 
-test('a job with a module says so while its only donors are too old for it', async () => {
+test('a job with a module reports that its only donors are too old for it', async () => {
   const { group, peer, stored } = await submitter();
   const donor = await group.start('donor', { services: version3Services });
   await group.donate(donor);

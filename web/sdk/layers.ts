@@ -16,7 +16,7 @@ export type ResolvedSpec = Omit<JobSpec, 'layers'> & { readonly layers?: readonl
 type Files = ReadonlyMap<string, SharedData>;
 
 const databaseBytesMax = 4 * 1024 * 1024;
-/** Also ends sets that multiply without holding a layer. */
+/** Also bounds the expansion of nested sets that contain no layers. */
 const setsMax = 256;
 
 /** @throws LullError 'bad-input' */
@@ -29,7 +29,7 @@ export async function withResolvedLayers(bus: Bus, { layers: given, ...spec }: J
   return { ...spec, layers, shared: Object.fromEntries(shared) };
 }
 
-/** For a job that runs already: it can use only the files that it has. @throws LullError 'bad-input' */
+/** For a running job, whose layers can use only its existing files. @throws LullError 'bad-input' */
 export async function resolveLayersFor(bus: Bus, manifest: JobManifest, given: readonly LayerSpec[]): Promise<Layer[]> {
   const data = sharedFilesOf(manifest).filter(({ role }) => role === 'data');
   const files: Files = new Map(data.map(({ path, object }) => [path, { object } as ObjectRef]));
@@ -69,7 +69,8 @@ async function resolve(bus: Bus, given: readonly LayerSpec[], files: Files) {
     }
   };
   await expand(given, undefined, []);
-  if (layers.length > layersMax) throw badInput(`A job has at most ${layersMax} layers; with their sets these are ${layers.length}.`);
+  if (layers.length > layersMax)
+    throw badInput(`A job may have at most ${layersMax} layers; with its sets expanded, this one has ${layers.length}.`);
   return { layers, inline };
 }
 

@@ -1,9 +1,7 @@
-// The functions to call when something has changed.
+// A set of change listeners.
 import { badInput } from './errors.ts';
 
-/**
- * If one of them throws, that is the page's own mistake. The error goes where the page's errors go, and the others are called all the same.
- */
+/** An error thrown by one listener is reported as an uncaught error of the page, and the other listeners still run. */
 export class Listeners {
   readonly #all = new Set<() => void>();
 
@@ -13,7 +11,7 @@ export class Listeners {
 
   /** @throws LullError 'bad-input' */
   add(listener: () => void): void {
-    if (typeof listener !== 'function') throw badInput('subscribe takes a function.');
+    if (typeof listener !== 'function') throw badInput('subscribe() takes a function.');
     this.#all.add(listener);
   }
 

@@ -1,6 +1,4 @@
-// If somebody could not load the code of our own job and nothing has been computed yet, this tab tries to load it too, and reports it if
-// it cannot. One stranger's word does not end a job, and with a single donor nobody else would say anything. A page that cannot run code
-// believes that donor, once it has tried as often as any item is tried.
+// Confirms a donor's report that an own job's code cannot be loaded, by loading it in this tab. One donor's report does not fail a job, and a lone donor would never get a second. A page that cannot run code accepts the report after `itemAttemptsMax` attempts.
 import { itemAttemptsMax } from '../kernel/limits.ts';
 import { executorContract } from '../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
@@ -11,11 +9,11 @@ import { ownProgram } from './shared-files.ts';
 
 /** How long the trial may run the code. Only loading is of interest, and that has a time limit of its own in the sandbox. */
 const confirmMs = 100;
-/** How the message of a trial begins if the code could not be loaded (executor/trial.ts). */
+/** The prefix of a trial's message if the code could not be loaded (executor/trial.ts). */
 const cannotLoad = 'The code cannot be loaded. ';
 
 export class LoadCheck {
-  /** Tried only once, because code that cannot be loaded here cannot be loaded the second time. */
+  /** Stays true after a conclusive check, because a second attempt would have the same outcome. */
   #confirming = false;
 
   async confirm(bus: Bus, summary: JobSummary, runsCode: boolean): Promise<void> {
@@ -24,7 +22,7 @@ export class LoadCheck {
     if (!detail.ok || detail.value.body.unloadable === 0 || this.#confirming) return;
     if (!runsCode && detail.value.body.unloadable < itemAttemptsMax) return;
     this.#confirming = true;
-    // If it could not be tried or reported now, for example because the tab is busy with other trials, it is asked again later.
+    // If the check or the report fails, for example because other trials are running, a later call retries.
     this.#confirming = await (runsCode ? loadOrReport(bus, summary) : report(bus, summary, detail.value.body.unloadableWhy)).catch(
       () => false,
     );

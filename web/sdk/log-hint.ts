@@ -1,3 +1,4 @@
+// Prints a console hint when a job's items have written logs.
 import type { Result } from './types.ts';
 
 const hinted = new WeakSet<object>();

@@ -1,4 +1,4 @@
-// A small job whose donors leave with its results: whole kernels on a virtual clock.
+// A small job whose donors leave with its results: full kernels on a virtual clock.
 import { expect, test, vi } from 'vitest';
 import { TestNetwork, tripled, tripleIn } from './testing/test-network.ts';
 
@@ -19,7 +19,7 @@ async function abandonedJob(open: boolean) {
   return { net, job };
 }
 
-test.each([true, false])('they are computed again for the program that submitted it (open: %s)', async (open) => {
+test.each([true, false])('lost results are recomputed for the program that submitted the job (open: %s)', async (open) => {
   const { net, job } = await abandonedJob(open);
   const { started } = await net.join('newcomer', true);
   const values: number[] = [];
@@ -31,7 +31,7 @@ test.each([true, false])('they are computed again for the program that submitted
   expect(started.length).toBeGreaterThan(0);
 });
 
-test('while nobody donates they are kept for the return of their holders', async () => {
+test('results are not discarded while there are no donors, since their holders may return', async () => {
   const { net, job } = await abandonedJob(false);
   const [values, runs] = [job.values(), net.runs];
   await net.clock.advance(300_000);

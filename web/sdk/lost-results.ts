@@ -28,7 +28,7 @@ export class LostResults {
   async recompute(job: JobSummary, unreadable: readonly DecidedSpan[], submittedHere: boolean): Promise<void> {
     const bus = this.bus();
     if ((job.sharding === undefined && !submittedHere) || job.manifest.submitter !== bus.self.identity) return;
-    // A short outage is forgotten. A long one is not, since the reader will meet more results of the same holders.
+    // Forget short outages. Remember long ones, because the reader will meet more results from the same holders.
     if (unreadable.length === 0)
       for (const [holders, { since, at }] of this.#failing)
         if (at - since < lostAfterMs && this.now() - at >= recoveredAfterMs) this.#failing.delete(holders);

@@ -1,4 +1,4 @@
-// The public API over whole kernels.
+// The public API on full kernels.
 import { describe, expect, it } from 'vitest';
 import { success } from '../kernel/lib/outcome.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
@@ -23,7 +23,7 @@ async function groupOf(seed: string, donors: number, delayMs = 1) {
 const spec = { name: 'doubles', code: 'export default (n) => 2 * n', inputs: { range: [0, 60] as [number, number] } };
 
 describe('the public API', () => {
-  it('runs a map in others and gives its values in order; the tab may be closed', async () => {
+  it('runs a map on other peers, returns values in order, and becomes closable', async () => {
     const { group, lull } = await groupOf('map', 2);
     const job = lull.map(((n: number) => 2 * n) as never, [0, 1, 2, 3, 4], { name: 'doubles' });
     expect(job.state).toBe('uploading');
@@ -34,7 +34,7 @@ describe('the public API', () => {
     expect((await group.clock.finish(job.overview())).contributors.reduce((sum, { items }) => sum + items, 0)).toBeGreaterThanOrEqual(5);
   });
 
-  it('answers a page that has just joined once it has met its group, and a page that is alone at once', async () => {
+  it('responds once a new page has met its group, and immediately if the page is alone', async () => {
     const { group, lull } = await groupOf('early', 3, 250);
     const stored = await group.clock.finish(lull.put('a text for others'));
     const { id } = await group.clock.finish(lull.submit(spec));
@@ -51,7 +51,7 @@ describe('the public API', () => {
     expect(empty.clock.now() - before).toBeLessThan(1_000);
   });
 
-  it('gives one handle for a job, also to a page that lists jobs while it is handed over', async () => {
+  it('returns one handle per job, even when jobs are listed during submission', async () => {
     const { group, lull } = await groupOf('one handle', 2, 250);
     const seen = new Set<unknown>();
     const job = lull.map(((n: number) => n) as never, { range: [0, 40] });
@@ -85,7 +85,7 @@ describe('the public API', () => {
     await expect(group.clock.finish(lull.submit({ ...spec, purpose: unsafe }))).rejects.toMatchObject({ code: 'bad-input' });
   });
 
-  it('says no more that the tab may be closed when everybody who kept the job has left', async () => {
+  it('is no longer closable once all holders of the job have left', async () => {
     const { group, donors, lull } = await groupOf('left', 1);
     const job = await group.clock.finish(lull.submit({ ...spec, inputs: { range: [0, 100_000] } }));
     expect(job.closable).toBe(true);
@@ -93,7 +93,7 @@ describe('the public API', () => {
     await group.clock.until(() => !job.closable, 30_000, 'the notice to go');
   });
 
-  it('calls off a job whose signal went off while it was handed over', async () => {
+  it('cancels a job whose signal aborts during submission', async () => {
     const { group, submitter, lull } = await groupOf('abort', 2);
     const abort = new AbortController();
     const job = lull.map(((n: number) => n) as never, { range: [0, 40] }, { signal: abort.signal });
@@ -104,7 +104,7 @@ describe('the public API', () => {
     expect((await group.summary(submitter, job.id as never))?.state).toBe('cancelled');
   });
 
-  it('calls off a job that could be announced but not queued', async () => {
+  it('cancels a job that was announced but could not be queued', async () => {
     const { group, submitter } = await groupOf('not queued', 2);
     const { bus } = submitter.kernel;
     const broken: Bus = {
@@ -119,7 +119,7 @@ describe('the public API', () => {
     expect((await group.summary(submitter, job.id as never))?.state).toBe('cancelled');
   });
 
-  it('finds a job although the first who answers gives another', async () => {
+  it('finds a job even if the first peer responds with a different one', async () => {
     const { group, lull } = await groupOf('find', 2);
     const job = await group.clock.finish(lull.submit(spec));
     const stranger = await group.start('stranger');
@@ -150,7 +150,7 @@ describe('the public API', () => {
     expect(got).toHaveProperty('id', job.id);
   });
 
-  it('finds a job as it is now, although the first who is asked for news has just gone', async () => {
+  it('finds the current state of a job even if the first peer queried has just left', async () => {
     const { group, submitter } = await groupOf('just gone', 2, 100);
     const id = await group.submit(submitter, 1_000);
     const begun = await group.clock.finish(lullOf(group, submitter).find(id));
@@ -169,7 +169,7 @@ describe('the public API', () => {
     expect(found.state).toBe('paused');
   });
 
-  it('shows a change of settings to whoever awaited it', async () => {
+  it('reflects a changed setting as soon as the call resolves', async () => {
     const { group, lull } = await groupOf('settings', 1);
     const job = await group.clock.finish(lull.submit({ ...spec, inputs: { range: [0, 100_000] } }));
     await group.clock.finish(job.pause());
@@ -182,20 +182,20 @@ describe('the public API', () => {
     expect(job.state).toBe('cancelled');
   });
 
-  it('submit takes a plain list, as map does', async () => {
+  it('accepts a plain list in submit, as in map', async () => {
     const { group, lull } = await groupOf('list', 1);
     const job = await group.clock.finish(lull.submit({ code: 'export default (n) => n;', inputs: [7, 8] }));
     expect(job.progress.items).toBe(2);
   });
 
-  it('says in a sentence what is wrong with inputs', async () => {
+  it('rejects invalid inputs with a message', async () => {
     const { group, lull } = await groupOf('inputs', 1);
     for (const [inputs, sentence] of [
-      [undefined, 'Inputs are a list'],
-      [new Set([1]), 'Inputs are a list'],
-      [{ items: 'abc' }, 'Inputs are a list'],
-      [{ range: 5 }, 'Inputs are a list'],
-      [{ range: [3, 3] }, 'A range is two whole numbers'],
+      [undefined, 'Inputs must be a list'],
+      [new Set([1]), 'Inputs must be a list'],
+      [{ items: 'abc' }, 'Inputs must be a list'],
+      [{ range: 5 }, 'Inputs must be a list'],
+      [{ range: [3, 3] }, 'A range must be two integers'],
       [[], 'The input is empty'],
     ] as const) {
       const job = lull.map(((n: number) => n) as never, inputs as never);
@@ -243,12 +243,12 @@ describe('a function sent as a module', () => {
     ['a method called get', object.get],
   ];
 
-  it.each(functions)('%s runs as it did', async (_, fn) => {
+  it.each(functions)('%s behaves the same after serialisation', async (_, fn) => {
     const module: unknown = await import(/* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(moduleOf(fn))}`);
     expect(await (module as { default: (n: number) => unknown }).default(41)).toBe(42);
   });
 
-  it('refuses what has no source', () => {
+  it('rejects a built-in function', () => {
     expect(() => moduleOf(Math.sqrt)).toThrow('A built-in function cannot be sent');
     expect(() => moduleOf(((n: number) => n).bind(null))).toThrow('A built-in function cannot be sent');
   });

@@ -1,4 +1,4 @@
-// Manifest version 3 over whole kernels: what the sandbox is told, and what a submitter is told about older tabs.
+// Manifest version 3 on full kernels: what the sandbox receives, and what a submitter learns about older tabs.
 import { expect, test } from 'vitest';
 import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
 import { reduceSemanticsOf, semanticsOf } from '../kernel/protocol/job-semantics.ts';
@@ -58,7 +58,7 @@ test.each([1.5, 2 ** 53, Number.NaN, '', 'x'.repeat(201), null, true])('refuses 
   expect(() => checkSpec({ ...spec, seed: seed as never })).toThrow('"seed" must be');
 });
 
-test('a job says so while every donor rejects its manifest, until a current one joins', async () => {
+test('a job reports outdated donors while all reject its manifest, until a current one joins', async () => {
   const { group, submitter, donor } = await groupOf(50_000);
   const lull = lullOf(group, submitter, withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer));
   const [plain, seeded] = await group.clock.finish(Promise.all([lull.submit(spec), lull.submit({ ...spec, seed: 1 })]));

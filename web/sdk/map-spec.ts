@@ -1,4 +1,4 @@
-// Turns the arguments of `map`, `run` and `submit` into a job.
+// Converts the arguments of `map`, `run` and `submit` to a `JobSpec`.
 import { jobNameCharsMax } from '../kernel/limits.ts';
 import { moduleOf } from './module-of.ts';
 import { checkOptions } from './argument-checks.ts';
@@ -17,11 +17,11 @@ const defaultName = 'map';
 
 /** @throws LullError 'bad-input' */
 export function submitSpec(spec: Parameters<Lull['submit']>[0]): JobSpec {
-  if (typeof spec !== 'object' || spec === null) throw badInput('A job is described by one object: { name, code, inputs }.');
+  if (typeof spec !== 'object' || spec === null) throw badInput('A job must be an object: { name, code, inputs }.');
   return { name: defaultName, ...spec, inputs: inputsOf(spec.inputs) };
 }
 
-/** @throws LullError 'bad-input' for a function that cannot be sent, or for wrong options */
+/** @throws LullError 'bad-input' for invalid options or a function that cannot be sent */
 function mapSpec(fn: Given[0], inputs: Given[1], options: Given[2]): JobSpec {
   checkOptions(options);
   return {
@@ -32,7 +32,7 @@ function mapSpec(fn: Given[0], inputs: Given[1], options: Given[2]): JobSpec {
   };
 }
 
-/** @throws LullError 'bad-input' for wrong options. What is wrong with the command is said when the job is handed over. */
+/** @throws LullError 'bad-input' for invalid options. The command itself is validated during submission. */
 function runSpec(command: string, options: RunOptions): JobSpec {
   checkOptions(options ?? null);
   return {

@@ -9,7 +9,7 @@ vi.setConfig({ testTimeout: 180_000 });
 
 const agentOf = async ({ kernel }: Tab) => unwrap(await kernel.bus.ask(ledgerContract, 'leaders', 'lookup', { version: 3 })).body.peer;
 
-test('a checked job goes on with the current tabs of a group whose agent is older', async () => {
+test('a checked job continues on the current tabs of a group whose agent is older', async () => {
   const isOld = (tab: number) => tab % 4 >= 2;
   const start = (tab: number) => (isOld(tab) ? { services: version3Services } : {});
   const net = await TestNetwork.open('mixed', { groups: 2, size: 4, viewers: 4, script: tripleIn(500), start });

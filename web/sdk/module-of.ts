@@ -1,14 +1,14 @@
-// A function of the page as the text of an ES module. When it is sent, it sees its arguments and nothing around it.
+// Serialises a function as the source of an ES module. Variables that it closes over are not included.
 import { badInput } from './errors.ts';
 
 /** A module whose default export is `fn`. */
 export const moduleOf = (fn: (...args: never[]) => unknown): string => `export default ${expressionOf(fn)};`;
 
-/** The same for a function whose items are lists of arguments. */
+/** Like `moduleSourceOf`, for a job whose items are argument lists. */
 export const moduleOfCalls = (fn: (...args: never[]) => unknown): string =>
   `const call = ${expressionOf(fn)};\nexport default (given, task) => call(...given, task);`;
 
-/** A method is written `name(...) {}`, which no arrow function begins with. It has to be sent inside an object. */
+/** Method shorthand, `name(...) {}`, is not an expression, so it is wrapped in an object literal. */
 export function expressionOf(fn: (...args: never[]) => unknown): string {
   const text = Function.prototype.toString.call(fn);
   if (text.includes('[native code]')) throw badInput('A built-in function cannot be sent: wrap it, as in (x) => Math.sqrt(x).');

@@ -1,4 +1,4 @@
-// What has been decided since results were last read, so that reading goes on at once and fetches only that.
+// Buffers the items decided since a result stream last read, so that the stream wakes immediately and fetches only those.
 import { RangeSet, type Span } from '../kernel/lib/ranges.ts';
 import type { Range } from '../kernel/protocol/schemas.ts';
 
@@ -6,7 +6,7 @@ export class News {
   #items = new RangeSet();
   #look: () => void = () => undefined;
 
-  /** Hears whatever is told to `all`, until it is stopped. */
+  /** Registers itself in `all` until it is stopped. */
   constructor(private readonly all: Set<News>) {
     all.add(this);
   }
@@ -26,12 +26,12 @@ export class News {
     return items;
   }
 
-  /** Resolves when there is anything to take. */
+  /** Resolves when the buffer is not empty. */
   any(): Promise<void> {
     return this.#when(() => this.#items.size > 0);
   }
 
-  /** Resolves when item `at` is among the news. */
+  /** Resolves when item `at` is in the buffer. */
   of(at: number): Promise<void> {
     return this.#when(() => this.#items.has(at));
   }

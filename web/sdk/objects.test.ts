@@ -1,4 +1,4 @@
-// put and get over a kernel that answers when the test lets it.
+// put and get on a fake kernel whose replies the test releases.
 import { describe, expect, it } from 'vitest';
 import { objectId } from '../kernel/lib/ids.ts';
 import { FaultError } from '../kernel/lib/outcome.ts';
@@ -11,7 +11,7 @@ const id = objectId('ab'.repeat(32));
 const whole = Uint8Array.from({ length: 11 * segmentBytes + 5 }, (_, i) => (i * 31 + (i >> 16)) & 255);
 const segments = Array.from({ length: 12 }, (_, i) => whole.subarray(i * segmentBytes, (i + 1) * segmentBytes));
 
-/** Answers by hand, in any order. */
+/** Replies on demand, in any order. */
 class Gate {
   open = 0;
   most = 0;
@@ -21,7 +21,7 @@ class Gate {
     this.most = Math.max(this.most, this.open);
     return new Promise<void>((resolve) => this.waiting.push(resolve)).finally(() => this.open--);
   }
-  /** Lets the latest go first, until `done`. */
+  /** Releases the newest request first, until `done`. */
   async run(done: Promise<unknown>): Promise<void> {
     let over = false;
     void done.then(
@@ -56,8 +56,8 @@ function world(overrides: Parameters<typeof testBus>[0] = {}) {
   return { gate, log, bus };
 }
 
-describe('putting', () => {
-  it('has a few segments under way and no more, and tells how far it is', async () => {
+describe('put', () => {
+  it('bounds the segments in flight, and reports progress', async () => {
     const { gate, bus } = world();
     const told: number[] = [];
     const put = putObject(bus, whole, 0, { name: 'a', onProgress: (done, all) => told.push(done / all) });
@@ -69,7 +69,7 @@ describe('putting', () => {
     expect(told.toSorted((a, b) => a - b)).toEqual(told);
   });
 
-  it('sends what is small in one message, coded as files are', async () => {
+  it('sends a small object in one message, coded like a file', async () => {
     const asked: unknown[] = [];
     const { bus } = world({
       'blocks objects insert': (request: unknown) => {
@@ -84,7 +84,7 @@ describe('putting', () => {
     expect(told).toEqual([5]);
   });
 
-  it('ends at once when it is called off, small as it is', async () => {
+  it('rejects immediately when the upload of a small object is aborted', async () => {
     const { bus } = world({ 'blocks objects insert': () => new Promise(() => undefined) });
     const called = new AbortController();
     const put = putObject(bus, 'small', 0, { signal: called.signal });
@@ -93,7 +93,7 @@ describe('putting', () => {
     await expect(put).rejects.toMatchObject({ name: 'LullError', code: 'aborted' });
   });
 
-  it('ends at once when it is called off, and says so to the kernel', async () => {
+  it('rejects immediately when aborted, and notifies the kernel', async () => {
     const { log, bus, gate } = world();
     const called = new AbortController();
     const put = putObject(bus, whole, 0, { signal: called.signal });
@@ -103,7 +103,7 @@ describe('putting', () => {
     expect(log).toEqual(['given up']);
   });
 
-  it('ends with a sentence when a piece cannot be stored', async () => {
+  it('rejects with a message when a segment cannot be stored', async () => {
     const { bus } = world({
       'blocks puts insert': () => {
         throw new FaultError('storage', 'The 5 MiB that Lull may store here are full.');
@@ -111,13 +111,13 @@ describe('putting', () => {
     });
     await expect(putObject(bus, whole, 0)).rejects.toMatchObject({
       code: 'storage',
-      message: 'A piece could not be stored: The 5 MiB that Lull may store here are full.',
+      message: 'A segment could not be stored: The 5 MiB that Lull may store here are full.',
     });
   });
 });
 
-describe('getting', () => {
-  it('has a few segments under way, in whatever order they come, and gives the whole in its own', async () => {
+describe('get', () => {
+  it('bounds the segments in flight, and reassembles them in order', async () => {
     const { gate, bus } = world();
     const told: number[] = [];
     const got = getObject(bus, id, { onProgress: (done) => told.push(done) });
@@ -130,7 +130,7 @@ describe('getting', () => {
   });
 
   it.each([0, 1, segmentsPerBlob - 1, segmentsPerBlob, segmentsPerBlob + 1, 2 * segmentsPerBlob, 2 * segmentsPerBlob + 3])(
-    'puts %i segments together that come in pieces',
+    'reassembles %i segments that arrive in chunks',
     async (count) => {
       const some = Array.from({ length: count }, (_, i) => Uint8Array.of(i, i + 1, i + 2));
       const gate = new Gate();
@@ -147,7 +147,7 @@ describe('getting', () => {
     },
   );
 
-  it('ends at once when it is called off or a piece is nowhere', async () => {
+  it('rejects immediately when aborted or when a segment is missing', async () => {
     const called = new AbortController();
     const got = getObject(world().bus, id, { signal: called.signal });
     called.abort();

@@ -1,4 +1,4 @@
-// put and get. Objects are streamed in segments, so that a large file is never in the page's memory as a whole on its way in.
+// Uploads and downloads objects (lull.put and lull.get). Both stream in segments, so an upload never holds a whole file in memory.
 import type { Bus } from '../kernel/service.ts';
 import { objectId, type ObjectId } from '../kernel/lib/ids.ts';
 import { lengthOf } from '../kernel/lib/pieces.ts';
@@ -6,15 +6,12 @@ import { slowLineMsMax, jobLifeMsDefault, objectSegmentsMax, segmentBytes, small
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../kernel/protocol/object.ts';
 import { bytesIn } from '../kernel/lib/bytes-in.ts';
-import { badInput, LullError, throwIfAborted, valueOf } from './errors.ts';
+import { abortedError, badInput, LullError, throwIfAborted, valueOf } from './errors.ts';
 import { checkOptions } from './argument-checks.ts';
 import type { GetOptions, ObjectRef, PutOptions } from './types.ts';
 
 export const objectBytesMax = objectSegmentsMax * segmentBytes;
-/**
- * How many segments are asked for at the same time: enough to keep a link busy while the latest one is checked. The page's memory never
- * holds more of a file than these.
- */
+/** How many segments are in flight: enough to keep a link busy while the latest one is verified. This also bounds the memory used. */
 export const putWindow = 4;
 export const getWindow = 8;
 /**
@@ -24,12 +21,12 @@ export const getWindow = 8;
 export const segmentsPerBlob = 16;
 
 export interface StoredObject extends ObjectRef {
-  /** How many other stores have acknowledged all of it. */
+  /** How many other stores have acknowledged the complete object. */
   readonly copies: number;
 }
 
 /**
- * Stores segments as they come, a few at the same time. `segments` may be an async generator, so that nothing is read before it is needed.
+ * Stores segments as they are produced, a few concurrently. `segments` may be an async generator, so that nothing is read before it is needed.
  * @throws LullError; the signal's reason
  */
 export async function putSegments(
@@ -55,18 +52,18 @@ export async function putSegments(
     const window = new Window(1, signal);
     await window.add(placing.then((answer) => void (placed = answer)));
     await window.end();
-    const { id, copies } = valueOf(placed!, 'Storing did not end well').body;
+    const { id, copies } = valueOf(placed!, 'The upload could not be completed').body;
     settings.onSegment?.(size);
     return { object: id, size, name, type, copies };
   }
-  const created = valueOf(await bus.ask(blocksContract, 'puts', 'create', { name, type, expires }), 'Storing began badly');
+  const created = valueOf(await bus.ask(blocksContract, 'puts', 'create', { name, type, expires }), 'The upload could not be started');
   const { put } = created.body;
   try {
     const insert = async (segment: Uint8Array): Promise<void> => {
       const size = segment.length;
       valueOf(
         await bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [segment], timeoutMs: slowLineMsMax }),
-        'A piece could not be stored',
+        'A segment could not be stored',
       );
       settings.onSegment?.(size);
     };
@@ -79,7 +76,7 @@ export async function putSegments(
     await window.end();
     const stored = valueOf(
       await bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs: slowLineMsMax }),
-      'Storing did not end well',
+      'The upload could not be completed',
     );
     return { object: stored.body.id, size: stored.body.size, name, type, copies: stored.body.copies };
   } catch (error) {
@@ -109,7 +106,7 @@ export async function* segmentsOf(blob: Blob): AsyncGenerator<Uint8Array> {
 /** @throws LullError 'bad-input' if it is neither bytes nor text */
 export function blobOf(data: Uint8Array | Blob | string): Blob {
   if (data instanceof Blob) return data;
-  if (typeof data !== 'string' && bytesIn(data) === undefined) throw badInput('Bytes, a Blob or a text can be put.');
+  if (typeof data !== 'string' && bytesIn(data) === undefined) throw badInput('The data must be bytes, a Blob or a string.');
   return new Blob([data as BlobPart]);
 }
 
@@ -122,7 +119,7 @@ export async function putObject(
   checkOptions(options);
   const blob = blobOf(data);
   if (blob.size > objectBytesMax)
-    throw new LullError('too-large', `An object may have at most ${objectBytesMax / 2 ** 30} GiB; this one has ${blob.size} bytes.`);
+    throw new LullError('too-large', `An object must be at most ${objectBytesMax / 2 ** 30} GiB; this one is ${blob.size} bytes.`);
   let done = 0;
   return putSegments(bus, segmentsOf(blob), {
     name: (options.name ?? (blob instanceof File ? blob.name : '')).slice(0, 200),
@@ -141,14 +138,14 @@ export async function manifestOf(bus: Bus, id: ObjectId): Promise<ObjectManifest
 export async function segmentOf(bus: Bus, id: ObjectId, segment: number): Promise<Uint8Array> {
   const answer = await askSegment(bus, id, segment, false);
   const bytes = answer.buffers[answer.body.data];
-  if (bytes === undefined) throw new LullError('internal', 'The answer came without its bytes.');
+  if (bytes === undefined) throw new LullError('internal', 'The reply for a segment contained no data.');
   return bytes;
 }
 
 async function askSegment(bus: Bus, object: ObjectId, segment: number, lent: boolean) {
   return valueOf(
     await bus.ask(blocksContract, 'segments', 'get', { object, segment, lent }, { timeoutMs: slowLineMsMax }),
-    'A piece of the object could not be fetched',
+    'A segment of the object could not be fetched',
   );
 }
 
@@ -189,7 +186,7 @@ export async function getObject(bus: Bus, ref: ObjectRef | string, options: GetO
   return new Blob([...parts, ...take(parts.length)], { type: manifest.type });
 }
 
-/** Limits how much work runs at the same time. The first failure ends it, and so does the signal. */
+/** Bounds the number of transfers in flight. The first failure, or the signal, ends it. */
 class Window {
   readonly #running = new Set<Promise<void>>();
   readonly #over = new AbortController();
@@ -200,17 +197,17 @@ class Window {
     signal: AbortSignal | undefined,
   ) {
     this.#called = new Promise((_, reject) => {
-      const end = () => reject(new LullError('aborted', 'It was called off.'));
+      const end = () => reject(abortedError());
       if (signal?.aborted === true) end();
       signal?.addEventListener('abort', end, { once: true, signal: this.#over.signal });
     });
     this.#called.catch(() => undefined);
   }
 
-  /** Resolves when there is room for more. @throws what one of them threw, or LullError 'aborted' */
+  /** Resolves when another transfer may start. @throws the error of a failed transfer, or LullError 'aborted' */
   async add(work: Promise<void>): Promise<void> {
     this.#running.add(work);
-    // Failed work stays in the set, so that the next look finds it.
+    // Failed work stays in the set, so that the next wait rejects with its error.
     void work.then(
       () => this.#running.delete(work),
       () => undefined,
@@ -218,7 +215,7 @@ class Window {
     while (this.#running.size >= this.sizeMax) await Promise.race([...this.#running, this.#called]);
   }
 
-  /** Resolves when everything is done. @throws like `add` */
+  /** Resolves when all transfers are done. @throws like `add` */
   async end(): Promise<void> {
     await Promise.race([Promise.all(this.#running), this.#called]);
     this.#over.abort();
@@ -229,13 +226,13 @@ export async function bytesOfObject(bus: Bus, id: ObjectId): Promise<Uint8Array<
   return new Uint8Array(await (await getObject(bus, id)).arrayBuffer());
 }
 
-/** @throws LullError 'bad-input' if it refers to no object */
+/** @throws LullError 'bad-input' unless `ref` is an object id or an ObjectRef */
 export function idIn(ref: unknown): ObjectId {
   const text = typeof ref === 'object' && ref !== null && 'object' in ref ? ref.object : ref;
   try {
     if (typeof text === 'string') return objectId(text);
   } catch {
-    // The error below says it.
+    // Reported below.
   }
-  throw badInput(`An object is named by its id, 64 hex digits, or by what put() gave: "${String(text).slice(0, 40)}" is neither.`);
+  throw badInput(`Invalid object reference "${String(text).slice(0, 40)}": expected an id of 64 hex digits, or the result of put().`);
 }

@@ -1,10 +1,10 @@
-// Open jobs over whole kernels, as two tabs of their submitter see them.
+// Open jobs on full kernels, as two tabs of their submitter see them.
 import { describe, expect, it } from 'vitest';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import type { Job, Result } from './types.ts';
 import { lullOf } from './testing/lull-of.ts';
 
-/** Two donors and a submitter; each item answers with its index and what it was given, as far as the sandbox can tell. */
+/** Two donors and a submitter. Each item returns its index and its input, as far as the sandbox can tell. */
 async function groupOf(seed: string) {
   const group = new TestGroup({ seed, network: { delayMs: 2 }, script: (index) => ({ ms: 20, value: index }) });
   const submitter = await group.start('submitter');
@@ -21,7 +21,7 @@ const upTo = (n: number) => Array.from({ length: n }, (_, i) => i);
 const inputsOf = async (job: Job, items: number) => job.inputs(0, items);
 
 describe('an open job', () => {
-  it('takes more input while it runs, waits for more when it has none left, and is done once it is closed', async () => {
+  it('accepts input while running, waits when it runs out, and finishes once closed', async () => {
     const { group, lull } = await groupOf('append');
     const { clock } = group;
     const job = await clock.finish(lull.submit(spec));
@@ -43,13 +43,13 @@ describe('an open job', () => {
     expect(await clock.finish(job.done)).toBe('done');
     expect(read.map(({ index }) => index)).toEqual(upTo(35));
     expect(await clock.finish(job.values())).toEqual(upTo(35));
-    // Each item keeps what it was given.
+    // Each item retains its input.
     expect(await clock.finish(inputsOf(job, 35))).toEqual([...upTo(20), 'a', 'b', 'c', ...upTo(10).map((i) => 100 + i), 7, 8]);
     await expect(clock.finish(job.append(['late']))).rejects.toMatchObject({ code: 'job-ended', message: 'The job is closed.' });
     await clock.finish(job.close());
   });
 
-  it('may begin without input, and keeps the order in which appends were asked for', async () => {
+  it('may start empty, and preserves the order of appends', async () => {
     const { group, lull } = await groupOf('empty');
     const { clock } = group;
     const job = await clock.finish(lull.submit({ ...spec, inputs: { items: [] } }));
@@ -61,7 +61,7 @@ describe('an open job', () => {
     expect(await clock.finish(inputsOf(job, 4))).toEqual(['a', 'b', 5, 'c']);
   });
 
-  it('may be appended to and closed by its submitter only, and not once it was cancelled', async () => {
+  it('accepts appends and a close only from its submitter, and not after a cancel', async () => {
     const { group, donors, lull } = await groupOf('whose');
     const { clock } = group;
     const job = await clock.finish(lull.submit(spec));
@@ -76,31 +76,28 @@ describe('an open job', () => {
     await expect(clock.finish(job.append(['x']))).rejects.toMatchObject({ code: 'job-ended' });
   });
 
-  it.each(['wren', 'finch', 'robin', 'swift'])(
-    'gives both their place when two tabs append at the same moment, each item once (%s)',
-    async (seed) => {
-      const { group, submitter, lull } = await groupOf(seed);
-      const { clock } = group;
-      const second = await group.start('submitter');
-      await group.joined([submitter, second], 2);
-      const other = lullOf(group, second);
-      const job = await clock.finish(lull.submit(spec));
-      const same = await clock.finish(other.find(job.id));
-      await clock.finish(Promise.all([job.append(['a', 'b', 'c']), same.append(['x', 'y'])]));
-      await clock.finish(Promise.all([job.append(['d']), same.append(['z'])]));
-      await clock.until(() => job.progress.items === 27 && same.progress.items === 27, 30_000, 'all input in both tabs');
-      await clock.finish(same.close());
-      expect(await clock.finish(job.values(), 120_000)).toEqual(upTo(27));
-      const given = await clock.finish(inputsOf(job, 27));
-      expect(await clock.finish(inputsOf(same, 27))).toEqual(given);
-      expect(given.slice(0, 20)).toEqual(upTo(20));
-      const text = given.slice(20).join('');
-      expect(text.split('').toSorted().join('')).toBe('abcdxyz');
-      for (const together of ['abc', 'xy']) expect(text).toContain(together);
-    },
-  );
+  it.each(['wren', 'finch', 'robin', 'swift'])('keeps concurrent appends from two tabs, each item once (%s)', async (seed) => {
+    const { group, submitter, lull } = await groupOf(seed);
+    const { clock } = group;
+    const second = await group.start('submitter');
+    await group.joined([submitter, second], 2);
+    const other = lullOf(group, second);
+    const job = await clock.finish(lull.submit(spec));
+    const same = await clock.finish(other.find(job.id));
+    await clock.finish(Promise.all([job.append(['a', 'b', 'c']), same.append(['x', 'y'])]));
+    await clock.finish(Promise.all([job.append(['d']), same.append(['z'])]));
+    await clock.until(() => job.progress.items === 27 && same.progress.items === 27, 30_000, 'all input in both tabs');
+    await clock.finish(same.close());
+    expect(await clock.finish(job.values(), 120_000)).toEqual(upTo(27));
+    const given = await clock.finish(inputsOf(job, 27));
+    expect(await clock.finish(inputsOf(same, 27))).toEqual(given);
+    expect(given.slice(0, 20)).toEqual(upTo(20));
+    const text = given.slice(20).join('');
+    expect(text.split('').toSorted().join('')).toBe('abcdxyz');
+    for (const together of ['abc', 'xy']) expect(text).toContain(together);
+  });
 
-  it('is finished by others when its submitter leaves right after it closed, and is whole when it comes back', async () => {
+  it('finishes after its submitter closes it and leaves, and is complete on their return', async () => {
     const { group, submitter, donors, lull } = await groupOf('left');
     const { clock } = group;
     const job = await clock.finish(lull.submit({ ...spec, inputs: { range: [0, 60] } }));
@@ -117,7 +114,7 @@ describe('an open job', () => {
     expect(await clock.finish(again.inputs(148, 2))).toEqual([1_088, 1_089]);
   });
 
-  it('runs items that have a result anew when asked, and shows the new one', async () => {
+  it('recomputes finished items on retry, and returns the new results', async () => {
     let answer = 'first';
     const group = new TestGroup({ seed: 'anew', script: (index) => ({ ms: 5, value: `${answer} ${index}` }) });
     const submitter = await group.start('submitter');

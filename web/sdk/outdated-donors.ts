@@ -1,4 +1,4 @@
-// Detects donors whose tab is too old for a job's manifest. They ignore such jobs and cannot say why, so this tab says it for them.
+// Detects donors whose tabs are too old for a job's manifest. They ignore such jobs silently, so this tab supplies the job's reason.
 import type { PeerId } from '../kernel/lib/ids.ts';
 import { outdatedDonorsReason } from '../kernel/lib/outdated-reason.ts';
 import { isOutdatedTab, predatesVersion4 } from '../kernel/outdated-tab.ts';
@@ -38,7 +38,7 @@ export class OutdatedDonors {
     return isBlocked ? { ...job, reason: outdatedDonorsReason } : job;
   }
 
-  /** Whether a member that answers is outdated. */
+  /** Whether any responding member is outdated. */
   async anyAmong(members: readonly Member[]): Promise<boolean> {
     await this.#probe(members);
     return [...this.#isOutdated.values()].includes(true);

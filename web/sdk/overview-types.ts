@@ -5,7 +5,7 @@ import type { IdentityId } from '../kernel/lib/ids.ts';
 export interface Span {
   readonly range: readonly [first: number, end: number];
   readonly state: 'committed' | 'failed' | 'claimed' | 'waiting';
-  /** The identity that computed them, or whose member has claimed them; '' if that is not known. */
+  /** The identity that computed or claimed the items; '' if unknown. */
   readonly by: string;
 }
 
@@ -26,17 +26,17 @@ export interface Overview {
   readonly contributors: readonly Contributor[];
   /** Finished items whose donors have not been fetched from other groups yet. The next call fetches more. */
   readonly unattributed?: number;
-  /** Where results are checked: who gave other answers than everybody else, and how many items are computed again because only they had said so. */
+  /** In checked jobs: the donors caught returning wrong results, and how many items are recomputed because only they had computed them. */
   readonly caught?: readonly { readonly identity: IdentityId; readonly name: string; readonly items: number }[];
-  /** Parts whose answers differ only in the last digits, as browsers do: `compare` allows for that. */
+  /** How many parts have results that differ only in the last digits, as happens between browsers. `compare` can allow for that. */
   readonly nearlyEqual?: number;
   /** Only in jobs with `redundancy`. */
   readonly checks?: {
-    /** Processor time spent, over that of computing everything once; 0 while it is not known. */
+    /** Processor time spent, relative to computing everything once; 0 while unknown. */
     readonly price: number;
-    /** Parts whose answers differ, and wait for another donor. */
+    /** How many parts have conflicting results and wait for another donor. */
     readonly disputed: number;
-    /** How many intervals were repeated, and the first that ended in another state. */
+    /** How many intervals were repeated. `faults` lists the first that ended in a different state. */
     readonly intervals: number;
     readonly faults: readonly { item: number; interval: number; intervals: number; by: IdentityId; foundBy: IdentityId }[];
     /** What `compare.module` has thrown, or ''. */

@@ -1,4 +1,4 @@
-// Who ran what and what is claimed now, as ranges of items: decided ones from the ledger, claimed ones from the queue.
+// Implements job.overview(): decided ranges from the ledger, and claimed ranges from the queue.
 import type { IdentityId } from '../kernel/lib/ids.ts';
 import { hasEnded } from '../kernel/lib/job-ends.ts';
 import { nameOf } from '../kernel/lib/names.ts';
@@ -13,7 +13,7 @@ import type { ResultReader } from './results.ts';
 import type { Overview, Span } from './types.ts';
 
 export const overviewSpansMax = 10_000;
-/** How long one call reads bundles. Whoever watches a running job asks again soon. */
+/** How long one call may read bundles. A caller that watches a running job polls again soon. */
 const bundleWaitMs = { running: 200, ended: 3_000 };
 
 /** Items that a group has leased and not yet delivered. A paused job's leases stay open for a while, but nobody starts their items. */
@@ -34,13 +34,13 @@ export async function overviewOf(
   const { id: job, items } = summary;
   const waitMs = hasEnded(summary) ? bundleWaitMs.ended : bundleWaitMs.running;
   const reply = await bus.ask(usageContract, 'contributions', 'get', { job, waitMs }, { timeoutMs: 60_000 });
-  const { contributors, authors, caught, checks, unread } = valueOf(reply, 'The ledger did not answer').body;
+  const { contributors, authors, caught, checks, unread } = valueOf(reply, 'The ledger did not respond').body;
   const decided = layOver(
     authors.map(({ range, outcome, by }) => ({ range, state: stateOf(outcome), by })),
     // A delivery is signed by the coordinator, who did not compute it.
     (await reader.spans(0, items)).map(({ range, outcome, by, shard }) => ({ range, state: stateOf(outcome), by: shard ? '' : by })),
   );
-  const records = valueOf(await bus.ask(queueContract, 'records', 'query', { job }), 'The queue did not answer').body.records;
+  const records = valueOf(await bus.ask(queueContract, 'records', 'query', { job }), 'The queue did not respond').body.records;
   const claimed: Span[] = records
     .filter((record) => record.state === 'claimed')
     .toSorted((a, b) => a.range[0] - b.range[0])
@@ -62,7 +62,7 @@ const found = ({ nearly, ...checks }: Findings): Pick<Overview, 'checks' | 'near
   ...(nearly > 0 && { nearlyEqual: nearly }),
 });
 
-/** `upper`, and whatever of `lower` is not covered by it. Both are in ascending order, and so is the result. */
+/** Returns `upper` plus the parts of `lower` that it does not cover. Both are in ascending order, and so is the result. */
 export function layOver(upper: readonly Span[], lower: readonly Span[]): Span[] {
   const spans: Span[] = [];
   let reached = 0;
@@ -89,7 +89,7 @@ export function layOver(upper: readonly Span[], lower: readonly Span[]): Span[] 
   return spans;
 }
 
-/** Joins neighbours with the same state and author. If there are still too many, neighbours with the same state are joined. */
+/** Merges adjacent spans with the same state and author. If too many remain, merges those with the same state. */
 export function joinNeighbours(spans: readonly Span[]): Span[] {
   const joined = joinWhere(spans, (a, b) => a.by === b.by && a.state === b.state);
   return joined.length <= overviewSpansMax ? joined : joinWhere(joined, (a, b) => a.state === b.state).slice(0, overviewSpansMax);

@@ -16,8 +16,8 @@ function pageKernel() {
   return { clock, problems, page: new PageKernel(clock, seededRandom('page'), {} as never, (sentence) => problems.push(sentence)) };
 }
 
-describe('the kernel of the page', () => {
-  it('is ready after a while even where nobody answers, and is told anew to those who use it when it is started anew', async () => {
+describe('PageKernel', () => {
+  it('becomes ready after a timeout without a server, and notifies listeners of each restart', async () => {
     const { clock, page } = pageKernel();
     const told: unknown[] = [];
     const stopped: number[] = [];
@@ -31,7 +31,7 @@ describe('the kernel of the page', () => {
     expect(stopped).toEqual([1, 2]);
   });
 
-  it('is exchanged under those who ask: they wait for the next, which is asked what the one before left unanswered', async () => {
+  it('holds requests during a restart, and resends unanswered ones to the next kernel', async () => {
     const { page } = pageKernel();
     const asked: string[] = [];
     const answering = (name: string, answer: () => unknown) => {
@@ -57,14 +57,14 @@ describe('the kernel of the page', () => {
     expect(asked).toEqual(['first', 'second', 'second']);
   });
 
-  it('that cannot be had leaves nobody waiting: whoever asks is told why', async () => {
+  it('fails waiting requests with the cause if no kernel can start', async () => {
     const { page } = pageKernel();
     await page.run(async () => success(kernel(() => undefined)));
     await page.run(async () => failure('storage', 'The disk is gone.'));
     expect(await page.bus().ask(blocksContract, 'objects', 'drop', { ids: [] })).toMatchObject({ fault: { message: 'The disk is gone.' } });
   });
 
-  it('is started again where a service took longer than it may, on a machine with far too much to do, and not for ever', async () => {
+  it('retries a start that times out, a limited number of times', async () => {
     const { problems, page } = pageKernel();
     let starts = 0;
     const slow = (times: number) => async () =>
@@ -77,7 +77,7 @@ describe('the kernel of the page', () => {
     expect([starts, problems]).toEqual([4, ['The service "blocks" did not start within 20 s.']]);
   });
 
-  it('that throws at its start is told in a sentence, and does not keep the next from starting', async () => {
+  it('reports an exception during start, and can start again afterwards', async () => {
     const { problems, page } = pageKernel();
     expect(await page.run(() => Promise.reject(new Error('no IndexedDB')))).toBe(false);
     expect(problems).toEqual(['Lull could not start: no IndexedDB']);

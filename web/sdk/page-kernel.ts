@@ -1,5 +1,4 @@
-// The kernel of this page. It is restarted, with the profile's store, when this tab becomes the one that speaks for it. A kernel starts
-// quickly, and with restarts there is only one way in which a store comes and goes.
+// Starts and restarts this page's kernel. When this tab becomes the leader tab, the kernel restarts with the profile's store. Starting is fast, and restarts mean that no service has to swap its storage while running.
 import type { Kernel } from '../kernel/kernel.ts';
 import { failure, success, type Fault, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Random } from '../kernel/platform.ts';
@@ -10,7 +9,7 @@ import { LullError } from './errors.ts';
 import type { InputCodec } from './inputs.ts';
 import { followJobsAbroad } from './jobs-abroad.ts';
 import { lastingBus } from './lasting-bus.ts';
-import type { KernelHost } from './lull.ts';
+import type { KernelHost } from './host/kernel-host.ts';
 
 /** How long to wait for a group before the page counts as alone. It still joins one later. */
 const joinMsMax = 4_000;
@@ -19,14 +18,14 @@ export class PageKernel implements KernelHost {
   readonly #started = deferred<void>();
   readonly #listeners = new Set<(bus: Bus) => void>();
   #kernel: Kernel | undefined;
-  /** The kernel that runs, or the next one: while a kernel is being replaced, callers wait instead of being told that there is none. */
+  /** The running kernel, or the next one: during a restart, callers wait instead of failing. */
   #running = deferred<Outcome<Bus>>();
   readonly #bus = lastingBus({
     last: () => this.#kernel!.bus,
     running: () => this.#running.promise,
     onKernel: (listener) => this.onKernel(listener),
   });
-  /** Starts and stops happen one after the other, whoever asks for them. */
+  /** Serialises starts and stops. */
   #queue: Promise<unknown> = Promise.resolve();
   readonly started = this.#started.promise;
 
@@ -34,7 +33,7 @@ export class PageKernel implements KernelHost {
     readonly clock: Clock,
     readonly random: Random,
     readonly codec: InputCodec,
-    /** Called with a sentence for a person when a kernel could not start. */
+    /** Called with a user-facing message when a kernel fails to start. */
     private readonly onProblem: (sentence: string) => void,
   ) {
     this.started.catch(() => undefined);
@@ -51,13 +50,13 @@ export class PageKernel implements KernelHost {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Stops the present kernel, if there is one, and starts the next. @returns whether that one is running and everybody has been told */
+  /** Stops the current kernel, if any, and starts the next. @returns true once it is running and all listeners have been notified */
   run(start: () => Promise<Outcome<Kernel>>): Promise<boolean> {
     const started = this.#queue.then(async () => {
       this.#running = deferred<Outcome<Bus>>();
       await this.#kernel?.stop();
       let outcome = await attempt(start);
-      // On a very busy machine a service may need longer than it is given to start, and less the next time.
+      // On a very busy machine a service may miss its start deadline, and meet it on a retry.
       for (let tries = 1; tries < 4 && !outcome.ok && outcome.fault.code === 'too-late'; tries++) outcome = await attempt(start);
       if (!outcome.ok) {
         this.#running.resolve(outcome);
@@ -79,19 +78,19 @@ export class PageKernel implements KernelHost {
     return started;
   }
 
-  /** No kernel can be started: the page says why, and `lull.ready` rejects. */
+  /** Reports that no kernel can be started, and rejects `lull.ready`. */
   failed({ code, message }: Fault): void {
     this.onProblem(message);
     this.#started.reject(new LullError(code, message));
   }
 
-  /** Says goodbye to the group. */
+  /** Stops the kernel, which leaves the group gracefully. */
   async stop(): Promise<void> {
     await this.#queue;
     await this.#kernel?.stop();
   }
 }
 
-/** An adapter that throws must be reported, and must not keep the next start from happening. */
+/** Turns an adapter's exception into a fault, so that it is reported and does not block the next start. */
 const attempt = (start: () => Promise<Outcome<Kernel>>): Promise<Outcome<Kernel>> =>
   start().catch((error: unknown) => failure('internal', `Lull could not start: ${error instanceof Error ? error.message : String(error)}`));

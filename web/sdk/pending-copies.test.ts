@@ -25,7 +25,7 @@ async function expectToSurvive(net: TestNetwork, object: string, reader: Tab) {
 test.each([
   ['another group', { groups: 2, size: 2, viewers: 2 }],
   ['its own group', { groups: 1, size: 3, viewers: 1 }],
-])('a file is copied once a full store of %s has room', async (seed, shape) => {
+])('a file is copied once a full store of %s has capacity', async (seed, shape) => {
   const net = await TestNetwork.open(seed, shape);
   await net.setLimits(net.tabs.slice(shape.viewers), { storageMiB: 0 });
   const { object } = await putAlone(net);
@@ -43,7 +43,7 @@ test.each([
   await expectToSurvive(net, object, net.tabs[2]!);
 });
 
-test('a file is copied to a group that is no neighbour', async () => {
+test('a file is copied to a group that is not a neighbour', async () => {
   const net = await TestNetwork.open('far donor', { groups: 8, size: 1, viewers: 8 });
   const { object } = await putAlone(net);
   const { neighbours } = unwrap(await net.settle(net.tabs[0]!.kernel.bus.ask(groupsContract, 'neighbours', 'query', {}))).body;

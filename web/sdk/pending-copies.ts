@@ -1,4 +1,4 @@
-// Uploads that only this tab holds, offered to other groups until one takes them. Within the group, repair does the same.
+// Retries copying uploads that only this tab holds to other groups, until one accepts them. Within the group, repair does the same.
 import type { ObjectId } from '../kernel/lib/ids.ts';
 import type { Clock } from '../kernel/platform.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
@@ -28,7 +28,7 @@ export class PendingCopies {
     this.#schedule(pauseMsMin);
   }
 
-  /** Its code, input and shared files. */
+  /** Adds the job's code, input and shared files. */
   async addJob(job: JobSummary | undefined): Promise<void> {
     for (const object of (job && (await objectsOf(this.bus(), job))) ?? []) this.add(object);
   }
@@ -51,7 +51,7 @@ export class PendingCopies {
     if (groups.length === 0) return;
     for (const id of this.#objects) {
       const held = await this.bus().ask(blocksContract, 'objects', 'lookup', { id });
-      // What is not found any more has expired.
+      // An object that is no longer found has expired.
       const isSettled = held.ok
         ? held.value.body.copies > 0 || (await copyToAnyOf(this.bus(), groups, [id]))
         : held.fault.code === 'not-found';

@@ -1,4 +1,4 @@
-// What each runtime does to a job before it is stored.
+// Runtime-specific steps that run on a job before it is stored.
 import { defaultRuntime, type Runtime } from '../api/runtimes.ts';
 import { givenFiles, type GivenFile } from './given-files.ts';
 import { checkPrograms } from './program-check.ts';
@@ -8,9 +8,9 @@ import type { JobSpec } from './types.ts';
 
 /** Both steps throw LullError 'bad-input' for a job that no donor could run. */
 interface Preparation {
-  /** The files to store instead of those given. Runs once, first. */
+  /** Returns the files to store in place of the submitted ones. Runs first, and only once. */
   readonly files?: (spec: JobSpec, around: Surroundings) => Promise<readonly GivenFile[]>;
-  /** Adds what the site has for the job. Runs again if the kernel is replaced meanwhile. */
+  /** Adds what the site supplies, such as Python packages. Runs again if the kernel restarts meanwhile. */
   readonly complete?: (spec: JobSpec, sources: PackageSources) => Promise<JobSpec>;
 }
 

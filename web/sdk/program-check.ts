@@ -1,10 +1,9 @@
-// Checks a command line and its programs before anything is uploaded. The New job page and the terminal ask the same of
-// `kernel/lib/command-check.ts`, which needs nothing of the SDK.
+// Validates a command line and its programs before anything is uploaded. The New job page and the CLI share the checks, which are in `kernel/lib/command-check.ts` and do not depend on the SDK.
 import { commandProblem } from '../kernel/lib/command-check.ts';
 import { badInput } from './errors.ts';
 import type { JobSpec } from './types.ts';
 
-/** What is stored already is checked where it runs. @throws LullError 'bad-input' */
+/** Programs that are already stored are checked by the donor instead. @throws LullError 'bad-input' */
 export async function checkPrograms({ code, programs = {} }: Pick<JobSpec, 'code' | 'programs'>): Promise<void> {
   if (typeof code !== 'string') return;
   const read = await Promise.all(

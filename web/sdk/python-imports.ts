@@ -1,4 +1,4 @@
-// Which modules a Python script imports, read from its text: nothing runs before its packages are known.
+// Finds a Python script's imports by scanning its source, because its packages must be known before it can run.
 
 export interface Import {
   /** The first part of its name: 'scipy' for scipy.stats. */
@@ -24,10 +24,7 @@ interface Statement {
   readonly isTopLevel: boolean;
 }
 
-/**
- * Follows the imports of `code` through the submitter's own modules. `files` are those that it reached, `imports` what is neither theirs
- * nor part of Python.
- */
+/** Follows the imports of `code` through the submitter's own modules. Returns the own modules reached (`files`) and the third-party modules (`imports`). */
 export async function importsOf(code: string, own: OwnFiles): Promise<{ imports: Import[]; files: string[] }> {
   const imports = new Map<string, Import>();
   /** By path: whether it is certain to be loaded. */
@@ -51,7 +48,7 @@ export async function importsOf(code: string, own: OwnFiles): Promise<{ imports:
     }
   }
 
-  /** False if it is not one of the submitter's. */
+  /** Visits an own module. Returns false if the submitter has no such module. */
   async function load(module: string, isCertain: boolean): Promise<boolean> {
     const path = (await own.has(`${module}/__init__.py`)) ? `${module}/__init__.py` : `${module}.py`;
     if (!(await own.has(path))) return false;
@@ -93,7 +90,7 @@ function* statementsIn(code: string): Generator<Statement> {
     .replaceAll(/\\\r?\n/g, ' ')
     .replaceAll(/\bimport\s*\(([^()]*)\)/g, (_, names: string) => `import ${names.replaceAll(/\s/g, ' ')}`)
     .split(/\r?\n/);
-  /** The current line, after those that open the blocks around it. */
+  /** The lines that open the enclosing blocks, then the current line. */
   const blocks: string[] = [];
   for (const line of lines.filter((one) => one.trim() !== '')) {
     while (blocks.length > 0 && indent(blocks.at(-1)!) >= indent(line)) blocks.pop();
@@ -113,7 +110,7 @@ const indent = (line: string) => line.length - line.trimStart().length;
 /** 'a.b as c, d' names a.b and d. */
 const namesIn = (list: string) => list.split(',').flatMap((entry) => entry.match(/[\w.]+/) ?? []);
 
-/** What every Python in a browser has. */
+/** The modules that Pyodide always provides. */
 const standardModules: ReadonlySet<string> = new Set(
   (
     '__future__ abc annotationlib antigravity argparse array ast asyncio atexit base64 bdb binascii bisect builtins bz2 cProfile calendar ' +

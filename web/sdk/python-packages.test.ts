@@ -76,14 +76,14 @@ test("imports are followed through the submitter's own modules, and only those t
 });
 
 describe('packages of a script', () => {
-  test('come from the site with all that they need', async () => {
+  test('are fetched from the site with their dependencies', async () => {
     const wanted = [numpy, ...['python-dateutil', 'pytz', 'six', 'pandas'].map((name) => lock.packages[name]!.file_name)];
     const found = await pythonPackages('import pandas as pd', [], {}, folderWith(...wanted));
     expect(found.problems).toEqual([]);
     expect(names(found.packages).toSorted()).toEqual(wanted.toSorted());
   });
 
-  test('that the site does not have are named, with the file to bring', async () => {
+  test('are reported with the file to add if the site lacks them', async () => {
     const address = `https://cdn.jsdelivr.net/pyodide/v${version}/full/${numpy}`;
     const { problems } = await pythonPackages('import numpy', [], {}, folderWith());
     expect(problems).toEqual([
@@ -92,7 +92,7 @@ describe('packages of a script', () => {
     expect(readFileSync(new URL('../../docs/operating.md', import.meta.url), 'utf8')).toContain(address);
   });
 
-  test('are waited for while the site downloads them; if that fails, the message says why and what to do', async () => {
+  test('are awaited while the site downloads them, and a failure names the cause and the remedy', async () => {
     let asked = 0;
     const slow = siteThat(() => (++asked < 3 ? Response.json({ downloading: true }, { status: 503 }) : new Response('wheel')));
     expect(names((await pythonPackages('import numpy', [], {}, slow)).packages)).toEqual([numpy]);
@@ -105,7 +105,7 @@ describe('packages of a script', () => {
     expect((await pythonPackages('import numpy', [], {}, proxy)).problems).toHaveLength(1);
   });
 
-  test('that are stored are read: a wheel need not be called as its module, and modules import packages', async () => {
+  test('are inspected if stored, since a wheel may be named unlike its module and import other packages', async () => {
     const wheel = madeWheel('my_tools-1.0-py3-none-any.whl', { 'tools.py': '' }, 'Requires-Dist: Six\nRequires-Dist: unused');
     const stored = [wheel, new File(['import numpy'], 'model.py')];
     const [ofWheel, ofModel] = stored.map(({ name }) => ({ object: name, name }) as ObjectRef);
@@ -115,24 +115,24 @@ describe('packages of a script', () => {
     expect([found.problems, names(found.packages)]).toEqual([[], [wheel.name, numpy, six]]);
   });
 
-  test('may be given, and stand beside modules of the submitter and of Python', async () => {
+  test('may be supplied as wheels, alongside own and standard modules', async () => {
     const given = [madeWheel('helper-1.0-py3-none-any.whl', { 'helpers/__init__.py': '' }), madeWheel(numpy, { 'numpy/__init__.py': '' })];
     const found = await pythonPackages('import helpers, numpy, mine, json, lib.x', given, { 'mine.py': '', 'lib/x.py': '' }, folderWith());
     expect(found).toEqual({ packages: given, problems: [] });
   });
 
   test.each([
-    ['numpy-2.4.6-cp314-cp314-manylinux_2_28_x86_64.whl', 'was made for another system (manylinux_2_28_x86_64)'],
-    ['numpy-2.0-cp312-cp312-pyodide_2024_0_wasm32.whl', 'was made for another version of Pyodide'],
-    ['old-1.0-py2-none-any.whl', 'was made for another version of Python (py2)'],
-    ['numpy-2.4.6.tar.gz', 'is no wheel'],
+    ['numpy-2.4.6-cp314-cp314-manylinux_2_28_x86_64.whl', 'was built for another system (manylinux_2_28_x86_64)'],
+    ['numpy-2.0-cp312-cp312-pyodide_2024_0_wasm32.whl', 'was built for another version of Pyodide'],
+    ['old-1.0-py2-none-any.whl', 'was built for another version of Python (py2)'],
+    ['numpy-2.4.6.tar.gz', 'is not a wheel'],
   ])('%s is refused', async (name, words) => {
     const { problems, packages } = await pythonPackages('', [new File([], name)], {}, folderWith());
     expect(problems).toEqual([expect.stringContaining(words)]);
     expect(packages).toEqual([]);
   });
 
-  test('that are damaged, or need another one, are named', async () => {
+  test('are reported if damaged or missing a dependency', async () => {
     const wheel = madeWheel(
       'a-1.0-py3-none-any.whl',
       { 'a.py': '' },
@@ -141,7 +141,7 @@ describe('packages of a script', () => {
     const broken = new File([await wheel.slice(0, 60).arrayBuffer()], 'broken-1.0-py3-none-any.whl');
     const { problems } = await pythonPackages('import what', [wheel, broken], {}, folderWith());
     expect(problems).toEqual([
-      'broken-1.0-py3-none-any.whl is damaged, or no wheel inside. Download it again.',
+      'broken-1.0-py3-none-any.whl is damaged or is not a wheel. Download it again.',
       expect.stringContaining('The code imports what, which is not part of Python.'),
       expect.stringContaining('a-1.0-py3-none-any.whl needs the package b.'),
     ]);
@@ -153,7 +153,7 @@ test.each([
   ['jinja2', 'jinja2'],
   ['pydantic', 'pydantic_core'],
   ['zoneinfo', 'tzdata'],
-])('import %s brings the wheel of %s, however the lock file spells it', async (module, wheel) => {
+])('import %s fetches the wheel of %s, however the lock file spells it', async (module, wheel) => {
   const site = folderWith(...Object.values(lock.packages).map((one) => one.file_name));
   const { packages } = await pythonPackages(`import ${module}`, [], {}, site);
   expect(names(packages).map((name) => name.toLowerCase().split('-')[0])).toContain(wheel);
@@ -164,7 +164,7 @@ test('a package that only values need is not blamed on the code', async () => {
   expect(problems).toEqual([expect.stringMatching(/^The items or variables hold numpy values/)]);
 });
 
-test('a site has a package only with all its dependencies', async () => {
+test('a site offers a package only if it has all its dependencies', async () => {
   const site = await SitePackages.open(folderWith(lock.packages['jinja2']!.file_name, lock.packages['six']!.file_name).request);
   expect(await Promise.all(['Six', 'jinja2', 'unknown'].map((name) => site.has(name)))).toEqual([true, false, false]);
 });

@@ -1,5 +1,4 @@
-// The packages that a Python script needs: what the submitter gave, and what the site has. Whatever is missing is said before anything runs,
-// with the file to bring.
+// Resolves the packages that a Python script needs, from the submitter's wheels and the site's. Missing ones are reported before anything runs, with the file to add.
 import { officialPackagesUrl, type LockedPackage } from '../kernel/lib/python/lock-file.ts';
 import { badInput } from './errors.ts';
 import { isRef } from './given-files.ts';
@@ -9,9 +8,9 @@ import type { JobSpec, ObjectRef, SharedData } from './types.ts';
 import { checkWheelName, packageName, readWheel, WheelError, type Wheel } from './wheels.ts';
 
 export interface PythonPackages {
-  /** For `JobSpec.packages`: what was given and is right, and what the site adds. */
+  /** For `JobSpec.packages`: the submitter's valid wheels, and those that the site adds. */
   readonly packages: readonly (File | ObjectRef)[];
-  /** A sentence for each thing that keeps the script from running, with what to do about it. */
+  /** One message, with its remedy, for each problem that keeps the script from running. */
   readonly problems: readonly string[];
 }
 
@@ -21,7 +20,7 @@ export interface PackageSources {
   readonly read: (ref: ObjectRef) => Promise<Uint8Array>;
 }
 
-/** `shared` are the job's files: modules of the submitter's own may be among them. Never rejects for what is wrong with a package. */
+/** `shared` may contain the submitter's own modules. Invalid or missing packages are returned as `problems`, never thrown. */
 export async function pythonPackages(
   code: string,
   given: readonly (File | ObjectRef)[],
@@ -47,7 +46,7 @@ export async function pythonPackages(
   }
 
   const has = new Set(wheels.map(({ name }) => name));
-  /** Which packages are to come from the site, and for what. */
+  /** The packages to fetch from the site, each with the reason. */
   const wanted = new Map<LockedPackage, { readonly why: string; readonly optional: boolean }>();
   const want = (spelling: string, why: string, optional: boolean): boolean => {
     const name = packageName(spelling);
@@ -88,9 +87,9 @@ export async function pythonPackages(
   return { packages, problems };
 }
 
-/** @throws LullError 'bad-input' with all that keeps the script from running */
+/** @throws LullError 'bad-input' that lists every problem */
 export async function withPythonPackages(spec: JobSpec, sources: PackageSources): Promise<JobSpec> {
-  // A reduce step may need packages of its own. Code that is stored already is not read again.
+  // A reduce step may need packages of its own. Code that is already stored is not scanned.
   const code = [spec.code, spec.reduce].filter((text) => typeof text === 'string').join('\n');
   const { packages, problems } = await pythonPackages(code, spec.packages ?? [], spec.shared ?? {}, sources);
   if (problems.length > 0) throw badInput(problems.join('\n'));
@@ -115,7 +114,7 @@ function ownFilesIn(shared: Readonly<Record<string, SharedData>>, read: PackageS
   };
 }
 
-/** A stored wheel from the lock file is known by its name. Others are read, and run even without all that they ask for. */
+/** A stored wheel that the lock file lists is identified by its name. Any other is read, and its requirements count as optional. */
 async function storedWheel(ref: ObjectRef, site: SitePackages, read: PackageSources['read']) {
   const { name: fileName } = ref;
   const name = checkWheelName(fileName, site.lock.info);

@@ -1,4 +1,4 @@
-// Reads a job's results while it runs: in order, or as they come.
+// Streams a job's results while it runs, in input order or in completion order.
 import { RangeSet, type Span } from '../kernel/lib/ranges.ts';
 import type { Range } from '../kernel/protocol/schemas.ts';
 import { News } from './news.ts';
@@ -8,24 +8,24 @@ import type { Result } from './types.ts';
 const resultsPerRead = 2_000;
 
 export interface ReadJob {
-  /** The state as it was last published. `over`: the job was stopped, and missing results will not come. */
-  look(): Promise<{ readonly items: number; readonly decided: number; readonly open: boolean; readonly over: boolean }>;
+  /** The last published state. `isStopped`: the job failed or was cancelled, so missing results will not arrive. */
+  snapshot(): Promise<{ readonly items: number; readonly decided: number; readonly open: boolean; readonly isStopped: boolean }>;
   reader(): ResultReader;
-  /** Resolves after the next change of the job, when `sooner` does, or after a while. */
+  /** Resolves on the next change to the job, when `sooner` resolves, or after a timeout. */
   nextChange(sooner: Promise<void>): Promise<void>;
-  /** Resolves once the end of the job is published, or after a while. */
+  /** Resolves once the end of the job is published, or after a timeout. */
   ended(): Promise<void>;
 }
 
 export class Readings {
-  /** One for each reading that is going on. */
+  /** One buffer for each active stream. */
   readonly #news = new Set<News>();
-  /** The least number of items that there are: the ledger tells of decisions before it tells how many items there are. */
+  /** A lower bound on the item count, because the ledger publishes decisions before it publishes the new count. */
   #itemsMin = 0;
 
   constructor(private readonly job: ReadJob) {}
 
-  /** These items have an outcome now. */
+  /** Call when these items have been decided. */
   decided(ranges: readonly Range[]): void {
     for (const [, end] of ranges) this.#itemsMin = Math.max(this.#itemsMin, end);
     for (const news of this.#news) news.tell(ranges);
@@ -36,8 +36,8 @@ export class Readings {
     const news = new News(this.#news);
     try {
       for (let at = 0; ;) {
-        // Asked first, so that nothing is missed that is decided or appended while results are read.
-        const { items, open, over } = await this.#look();
+        // Read the state first, so that items decided or appended during the read are not missed.
+        const { items, open, isStopped } = await this.#look();
         news.take();
         if (at >= items) {
           if (!open) return await job.ended();
@@ -51,8 +51,8 @@ export class Readings {
           yield result;
         }
         if (at === end) continue;
-        if (over) {
-          // What is missing will not come any more, so it goes on with the next result that is there.
+        if (isStopped) {
+          // Missing results will never arrive, so skip to the next available one.
           const next = results.find((result) => result.index > at)?.index ?? (await job.reader().spans(end, items))[0]?.range[0];
           if (next === undefined) return;
           at = next;
@@ -67,7 +67,7 @@ export class Readings {
 
   async *asTheyEnd(decode?: (bytes: Uint8Array) => unknown): AsyncGenerator<Result, void> {
     const { job } = this;
-    // By item, because spans are cut and joined again when they are accepted or later results come in.
+    // Tracked by item, because spans are split and merged as they are accepted or as later results arrive.
     const given = new RangeSet();
     const news = new News(this.#news);
     const fresh = async function* (ranges: Iterable<Span>): AsyncGenerator<Result, void> {
@@ -86,17 +86,16 @@ export class Readings {
     };
     try {
       for (let begun = false; ; begun = true) {
-        const { items, decided, open, over } = await this.#look();
+        const { items, decided, open, isStopped } = await this.#look();
         if (given.size >= items && !open) return await job.ended();
         const before = given.size;
         yield* fresh(news.take());
-        // Some were decided before this reading began or while another kernel was running, or could not be fetched when they were
-        // announced.
-        if (!begun || over || given.size < decided) {
+        // Catch up on items that were decided before this stream began or under another kernel, or that could not be fetched when announced.
+        if (!begun || isStopped || given.size < decided) {
           const spans = await job.reader().spans(0, items);
           yield* fresh(spans.filter(({ checked, accepted }) => accepted || !checked?.provisional).map(({ range }) => range));
         }
-        if (over && given.size === before) return;
+        if (isStopped && given.size === before) return;
         if (given.size < items || open) await job.nextChange(news.any());
       }
     } finally {
@@ -105,7 +104,7 @@ export class Readings {
   }
 
   async #look() {
-    const told = await this.job.look();
+    const told = await this.job.snapshot();
     return { ...told, items: Math.max(told.items, this.#itemsMin) };
   }
 }

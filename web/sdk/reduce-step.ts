@@ -26,7 +26,7 @@ export async function runReduceStep(bus: Bus, program: OwnProgram, args: Uint8Ar
   return decodeValue(answer.buffers[data]!);
 }
 
-/** Encoded values in packed runs of some MiB each, as a trial takes them. */
+/** Encodes the values and packs them into buffers of some MiB each, the form that a trial takes. */
 function packedRuns(values: readonly unknown[]): Uint8Array[] {
   const runs: Uint8Array[] = [];
   let run: Uint8Array[] = [];

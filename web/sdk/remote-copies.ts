@@ -1,4 +1,4 @@
-// Has another group keep copies of objects, for a tab whose own group has too few donors.
+// Copies objects to another group, for a tab whose own group has too few donors.
 import { GroupCaller } from '../kernel/group-caller.ts';
 import type { GroupId, ObjectId } from '../kernel/lib/ids.ts';
 import { rankByRendezvous } from '../kernel/lib/rendezvous.ts';
@@ -16,7 +16,7 @@ export async function copyToAnyOf(bus: Bus, groups: readonly GroupId[], objects:
   return false;
 }
 
-/** Neighbours that have a donor, or that a new tab has not heard from yet. */
+/** Neighbours that have a donor, or that have not reported to this tab yet. */
 export async function storingNeighbours(bus: Bus): Promise<GroupId[]> {
   const view = await bus.ask(groupsContract, 'neighbours', 'query', {});
   return (view.ok ? view.value.body.neighbours : [])
@@ -24,7 +24,7 @@ export async function storingNeighbours(bus: Bus): Promise<GroupId[]> {
     .map(({ group }) => group);
 }
 
-/** Such neighbours, then a few of the other groups with donors: different ones in each `round`. */
+/** The storing neighbours, then a few of the other groups with donors: different ones in each `round`. */
 export async function storingGroups(bus: Bus, round: number): Promise<GroupId[]> {
   const near = await storingNeighbours(bus);
   const tracker = await bus.ask(trackerContract, 'census', 'get', {});

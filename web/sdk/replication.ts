@@ -1,4 +1,4 @@
-// Whether a job would survive this tab: somebody else has its ledger, its code and its input.
+// Checks whether a job would survive this tab: another store must have its ledger, code and input.
 import type { ObjectId } from '../kernel/lib/ids.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
@@ -8,13 +8,13 @@ import type { Bus } from '../kernel/service.ts';
 import { copyJobToStores } from '../kernel/store-copies.ts';
 import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
 
-/** Whether the job would rest on one other browser at most, although other groups could hold it. */
+/** Whether at most one other browser in this group would hold the job, although other groups could. */
 export async function needsStandby(bus: Bus, manifest: JobManifest): Promise<boolean> {
   const keepers = (await otherStores(bus)).filter(({ offer }) => offer?.storage.keeps !== false);
   return isShardable(manifest) && keepers.length < 2 && (await storingNeighbours(bus)).length > 0;
 }
 
-/** `isPatient`: a standby that is needed may still come, so this group alone is not enough. */
+/** `waitsForStandby`: a needed standby may still appear, so copies in this group alone do not count. */
 export async function isReplicated(bus: Bus, job: JobSummary, isPatient = false): Promise<boolean> {
   const objects = await objectsOf(bus, job);
   if (objects === undefined) return false;

@@ -1,4 +1,4 @@
-// The operator's access list and code policy, through the public API, over whole kernels on a virtual clock.
+// The operator's access list and code policy, through the public API, on full kernels with a virtual clock.
 import { expect, test } from 'vitest';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import type { AccessList } from '../kernel/protocol/access-list.ts';
@@ -20,7 +20,7 @@ async function site(runs: 'jobs' | 'apps') {
   const [ann, bob, user] = [await join('ann'), await join('bob'), await join('user')];
   await network.joined(network.tabs, 2);
   let version = 0;
-  /** Ann fetches the lists, and the others hear of them from her. */
+  /** Ann fetches the lists, and the others receive them from her. */
   const spread = async () => {
     unwrap(await network.settle(ann.kernel.bus.ask(abuseContract, 'lists', 'update', {})));
     await network.clock.advance(4_000);
@@ -65,7 +65,7 @@ test('a running job is suspended, also on donors that reload, and finishes when 
   expect(await done(job.values())).toEqual(tripled(400));
 });
 
-test('a suspended app has no sandbox, and goes on with all its writes', async () => {
+test('a suspended app has no sandbox, and resumes with all its writes', async () => {
   const { network, user, restrict, done, sandboxesAlive } = await site('apps');
   const app = await done(user.lull.host('first'));
   await done(app.call('a'));
@@ -77,7 +77,7 @@ test('a suspended app has no sandbox, and goes on with all its writes', async ()
   expect(await done(app.call('all'))).toEqual(['a']);
 });
 
-test('approved code needs no credential, unless the job brings more code along', async () => {
+test('approved code needs no credential, unless the job includes other code', async () => {
   const { network, user, restrict, setPolicy } = await site('jobs');
   const submit = (options = {}) => network.map(400, options, user);
   await restrict('submit');

@@ -10,7 +10,7 @@ import { MadeUpResults } from './testing/made-up-results.ts';
 const readerOf = (world: MadeUpResults) => new ResultReader(() => world.bus, someJob, world.manifest);
 
 describe('reading results', () => {
-  it('gives values in order and accepts what it shows, once', async () => {
+  it('returns values in order, and accepts each once', async () => {
     const world = new MadeUpResults(4);
     world.decide([2, 4], 2, world.blob(2, ['c', 'd']));
     world.decide([0, 2], 1, world.blob(0, ['a', 'b']));
@@ -25,7 +25,7 @@ describe('reading results', () => {
     ]);
   });
 
-  it('accepts all it shows, however many parts it comes from', async () => {
+  it('accepts all returned results, however many parts they span', async () => {
     const world = new MadeUpResults(700);
     for (let index = 0; index < 700; index++) world.decide([index, index + 1], index + 1, world.blob(index, [index]));
     await readerOf(world).read(0, 700);
@@ -33,12 +33,12 @@ describe('reading results', () => {
     expect(world.spans.every(({ accepted }) => accepted)).toBe(true);
   });
 
-  it('shows a hostile result as the error of its items, and takes the rest', async () => {
+  it('turns a malicious result into item errors, and accepts the rest', async () => {
     const world = new MadeUpResults(6);
     world.decide([0, 1], 1, world.object(Uint8Array.of(1, 2, 3)));
     // Items 1 and 2 are named, only 1 is there.
     world.decide([1, 3], 2, world.blob(1, ['b']));
-    // The value of 4 is not one.
+    // The value of item 4 is invalid.
     world.decide([3, 6], 3, world.object(world.bytesOf(3, [encodeValue('d'), Uint8Array.of(0xc1), encodeValue('f')])));
     const { results, missing } = await readerOf(world).read(0, 6);
     expect(results.map((result) => ('error' in result ? result.error.name : result.value))).toEqual([
@@ -49,7 +49,7 @@ describe('reading results', () => {
       'UnreadableResult',
       'f',
     ]);
-    expect(results[4]).toMatchObject({ error: { message: 'Whoever ran this item stored something that is no result.', input: 4 } });
+    expect(results[4]).toMatchObject({ error: { message: 'The donor that ran this item stored an invalid result.', input: 4 } });
     expect(missing).toBeNull();
     expect(world.accepted.map(({ range }) => range)).toEqual([
       [1, 2],
@@ -67,7 +67,7 @@ describe('reading results', () => {
     expect(fetched).toBe(0);
   });
 
-  it('asks this browser to keep what its submitter takes, and nothing of what somebody else looks at', async () => {
+  it("pins results only in the submitter's browser", async () => {
     const world = new MadeUpResults(1);
     world.decide([0, 1], 1, world.blob(0, ['a']));
     const asked: unknown[] = [];
@@ -81,7 +81,7 @@ describe('reading results', () => {
     expect(asked).toMatchObject([{ pin: true }, { pin: false }]);
   });
 
-  it('leaves out what nobody who is here holds, and says so', async () => {
+  it('omits unreachable results, and reports why', async () => {
     const world = new MadeUpResults(2);
     const gone = world.blob(0, ['a']);
     world.decide([0, 1], 1, gone);
@@ -95,7 +95,7 @@ describe('reading results', () => {
     expect((await reader.read(0, 2)).results.map(({ index }) => index)).toEqual([0, 1]);
   });
 
-  it('shows two readings at once the same result, although a better one comes between', async () => {
+  it('returns the same result to concurrent reads, even if a better one arrives in between', async () => {
     const world = new MadeUpResults(1);
     world.decide([0, 1], 9, world.blob(0, ['first']));
     const reader = readerOf(world);
@@ -135,7 +135,7 @@ describe('reading a batch', () => {
     expect([results.length, end]).toEqual([24, 24]);
   });
 
-  it('shows the new result of an item that was computed again before a batch reached it', async () => {
+  it('returns the new result of an item that was recomputed before a batch reached it', async () => {
     const world = decided(5, 'x'.repeat(2_000_000));
     const reader = readerOf(world);
     await reader.readBatch(0, 5);
@@ -143,7 +143,7 @@ describe('reading a batch', () => {
     expect((await reader.readBatch(1, 2)).results).toMatchObject([{ value: 'again' }]);
   });
 
-  it('looks at the whole range when a result is missing', async () => {
+  it('reads the entire range when a result is missing', async () => {
     const world = decided(100, 1);
     world.away.add(world.spans[0]!.result);
     expect(await readerOf(world).readBatch(0, 100)).toMatchObject({ end: 100, results: { length: 99 } });
@@ -154,7 +154,7 @@ describe('reading checked results', () => {
   const packed = (value: number) => unpack(pack([encodeValue(value)]))!;
   const stored = (world: MadeUpResults, value: number) => ({ result: world.blob(0, [value]), resultHash: hashOfPacked(packed(value)) });
 
-  it('shows a provisional one only to those who peek', async () => {
+  it('returns a provisional result only from peek', async () => {
     const world = new MadeUpResults(1);
     const checked = { how: 'alone', provisional: true, range: [0, 1], others: [] };
     world.decide([0, 1], 1, world.blob(0, []));
@@ -167,7 +167,7 @@ describe('reading checked results', () => {
     expect((await reader.read(0, 1, 'final')).results).toMatchObject([{ value: 5, checked: 'trusted' }]);
   });
 
-  it('passes over values that are not within the tolerance that their author has claimed', async () => {
+  it('skips values outside the tolerance that their author claimed', async () => {
     const world = new MadeUpResults(1);
     const others = [{ by: someIdentity(2), ...stored(world, 0.1 + 0.2) }];
     const checked = { how: 'agreed', near: hashOfPacked(rounded(packed(0.3), 1e-9)), range: [0, 1], others };

@@ -1,5 +1,4 @@
-// Reads a job's results: the ledger knows which event decided each item, blocks has the result blob that the event names, and the value is
-// in that. What the submitter has been shown is fixed by an `accepted` event, and never changes again (rule 6).
+// Reads a job's results: the ledger names the event that decided each item, and the event names the blob with its value. A result that the submitter has seen is fixed by an `accepted` event and never changes (rule 6).
 import { concatBytes } from '../kernel/lib/bytes.ts';
 import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
 import type { JobId, ObjectId } from '../kernel/lib/ids.ts';
@@ -26,25 +25,22 @@ const spansPerBatch = 24;
 const bytesPerBatch = 1024 * 1024;
 /** How many result objects are fetched at the same time when results are read in order. Each takes a round trip or two. */
 const blobsAhead = 8;
-/** What a part hands in at once is far smaller. Somebody who names a larger object only wants to fill this page's memory. */
+/** Real result blobs are far smaller. The limit stops a malicious donor from exhausting this page's memory. */
 const resultBlobBytesMax = bufferBytesMax;
 
 export interface Batch {
   readonly results: Result[];
   readonly missing: string | null;
-  /** The index up to which results were looked for. */
+  /** The index up to which results were searched. */
   readonly end: number;
 }
 
 export class ResultReader {
-  /** Undefined if the object is no result blob, which never changes. */
+  /** Undefined if the object is not a result blob. That is cached too, because objects are immutable. */
   readonly #blobs = new Map<ObjectId, Promise<ResultBlob | undefined>>();
-  /** Events that this reader has asked to accept. Once is enough. */
+  /** Acceptances that this reader has already requested. */
   readonly #accepting = new Set<string>();
-  /**
-   * Results that are being shown and are not accepted yet. Two readings at the same time must not show, and accept, different outcomes of
-   * one item.
-   */
+  /** Results that are being returned but are not accepted yet. Concurrent reads must not return, and accept, different outcomes for one item. */
   readonly #showing = new RangeMap<DecidedSpan>();
   #activeReads = 0;
 
@@ -53,7 +49,7 @@ export class ResultReader {
     private readonly job: JobId,
     private readonly manifest: JobManifest,
     private readonly hasEnded: () => boolean = () => true,
-    /** Hears after each reading of final results which of them could not be fetched. */
+    /** Called after each read of final results, with the spans that could not be fetched. */
     private readonly onRead?: (unreadable: readonly DecidedSpan[]) => Promise<void>,
   ) {}
 
@@ -76,7 +72,7 @@ export class ResultReader {
   async #page(from: number, end: number, max: number, view?: 'root'): Promise<{ spans: DecidedSpan[]; end: number }> {
     const request = { job: this.job, from, end, max, view };
     const reply = await this.bus().ask(ledgerContract, 'decisions', 'query', request, { timeoutMs: slowLineMsMax });
-    const { spans } = valueOf(reply, 'The ledger did not answer').body;
+    const { spans } = valueOf(reply, 'The ledger did not respond').body;
     const clipped = spans.map((span): DecidedSpan => ({ ...span, range: [Math.max(span.range[0], from), Math.min(span.range[1], end)] }));
     return {
       spans: clipped.filter(({ range }) => range[0] < range[1]),
@@ -112,12 +108,12 @@ export class ResultReader {
       if (which === 'final') await this.onRead?.(unreadable);
       return { results, missing, end };
     } finally {
-      // Spans that this reading did not reach may be shown by another.
+      // Spans that this read did not reach may be in use by another read.
       if (--this.#activeReads === 0) this.#showing.delete(0, Infinity);
     }
   }
 
-  /** `end` is present if it stopped at `bytesMax`. */
+  /** `end` is present if the read stopped at `bytesMax`. */
   async #fetchAll(shown: readonly DecidedSpan[], decode: Decode, bytesMax: number) {
     const results: Result[] = [];
     const taken: DecidedSpan[] = [];
@@ -149,24 +145,24 @@ export class ResultReader {
     return { results, taken, unreadable, missing };
   }
 
-  /** `spans`, but with whatever another reading is showing now in its place. */
+  /** Returns `spans`, substituting any that a concurrent read is already returning. */
   #shown(spans: readonly DecidedSpan[], from: number, end: number): DecidedSpan[] {
     for (const span of spans) this.#showing.update(...span.range, (known) => (span.accepted ? span : (known ?? span)));
     return [...this.#showing.entries(from, end)].map(({ first, end: last, value }) => ({ ...value, range: [first, last] }));
   }
 
-  /** Undefined if the blob does not have the item, or has something else than a value for it. */
+  /** Undefined if the blob has no valid value for the item. */
   async #result(blob: ResultBlob, index: number, span: DecidedSpan, decode: typeof decodeValue): Promise<Result | undefined> {
     const at = index - blob.first;
     if (at < 0 || at >= blob.values.ends.length) return undefined;
     const origin = { by: peopleOf(span), ...checkOf(span) };
-    // The time was sent with about half as many digits as a number has here. The rest would be noise.
+    // The time was sent as a 32-bit float, so further digits would be noise.
     const tookMs = Math.round(1_000 * amountOf(blob.tookMs[at]!)) / 1_000;
     const error = blob.errors.find((entry) => entry.index === index);
     const lines = blob.logs.filter((entry) => entry.index === index).map(({ text }) => text);
     const logs = lines.length === 0 ? {} : { logs: lines };
     if (span.outcome === 'failed' || error !== undefined) {
-      const unsteady = { name: 'UnsteadyResult', message: 'It gives another answer each time.', stack: '' };
+      const unsteady = { name: 'UnsteadyResult', message: 'The item returns a different result on each run.', stack: '' };
       const { name, message, stack } = span.checked?.unsteady
         ? unsteady
         : (error ?? { name: 'Error', message: 'The item failed.', stack: '' });
@@ -186,10 +182,7 @@ export class ResultReader {
     }
   }
 
-  /**
-   * Where answers are checked, people have agreed on a hash, and each says where the values are. So an object that does not have them is passed
-   * over.
-   */
+  /** In a checked job, several donors agreed on a hash and each names an object. Returns the first object whose values match it. */
   async #blobFor(span: DecidedSpan): Promise<ResultBlob | undefined> {
     const { result, resultHash, checked, shard } = span;
     if (shard?.problem !== undefined) throw new LullError('not-found', `The bundle with these results is ${shard.problem}.`);
@@ -212,7 +205,7 @@ export class ResultReader {
   }
 
   async #unreadable(index: number, span: DecidedSpan): Promise<Result> {
-    const message = 'Whoever ran this item stored something that is no result.';
+    const message = 'The donor that ran this item stored an invalid result.';
     return {
       index,
       error: { name: 'UnreadableResult', message, stack: '', input: await itemInput(this.bus(), this.job, this.manifest, index) },
@@ -235,7 +228,7 @@ export class ResultReader {
     const bus = this.bus();
     const { size, segments } = await manifestOf(bus, id);
     if (size > resultBlobBytesMax) return undefined;
-    // What the submitter reads also stays in their browser while there is room, because all donors may leave afterwards.
+    // Pin results in the submitter's browser, quota permitting, because all donors may leave afterwards.
     const pin = bus.self.identity === this.manifest.submitter;
     const parts: Uint8Array[] = [];
     for (const segment of segments.keys()) {
@@ -248,7 +241,7 @@ export class ResultReader {
     return decodeResultBlob(concatBytes(parts));
   }
 
-  /** Whoever said this alone may still be caught while the job runs. */
+  /** Whether the result may still be replaced: a donor who computed it alone may be caught while the job runs. */
   #mayChange({ checked, shard }: DecidedSpan): boolean {
     if (shard !== undefined || checked === undefined) return false;
     // In older jobs, accepting the event would accept its value.
@@ -257,7 +250,7 @@ export class ResultReader {
     return checked.provisional || (checked.how !== 'agreed' && !this.hasEnded());
   }
 
-  /** Only the submitter accepts results. If that is refused, nothing is lost: the fold stays as it is, and the next reading asks again. */
+  /** Only the submitter accepts results. A refusal is harmless: the fold is unchanged, and the next read retries. */
   async #accept(spans: readonly DecidedSpan[]): Promise<void> {
     const bus = this.bus();
     // In an audited job, accepting a result says that it has passed.
@@ -291,7 +284,7 @@ function checkOf({ checked, accepted }: DecidedSpan): Pick<Result, 'checked'> {
   return { checked: checked.how === 'alone' ? 'trusted' : checked.how };
 }
 
-/** Who says so: several where answers are checked. */
+/** The donors who produced the result: several in a checked job. */
 const peopleOf = ({ by, checked }: DecidedSpan) => [by, ...(checked?.others.map((other) => other.by) ?? [])];
 const amountOf = (ms: number) => (Number.isFinite(ms) && ms > 0 ? ms : 0);
 const acceptanceKey = (span: DecidedSpan) => `${span.event}/${span.range[0]}-${span.range[1]}`;

@@ -6,7 +6,7 @@ import type { JobState } from './types.ts';
 
 const all = (state: JobState, count: number) => Array.from({ length: count }, () => state);
 
-it('of ten thousand jobs at once as many are handed over as may be, and the others refused before anything is done for them', async () => {
+it('admits concurrent submissions up to the quota, and refuses the rest before any work', async () => {
   const room = new RoomForJobs(() => all('running', 10));
   const handedOver = deferred<void>();
   let begun = 0;
@@ -22,7 +22,7 @@ it('of ten thousand jobs at once as many are handed over as may be, and the othe
   await room.take(work);
 });
 
-it('jobs that have ended count until they expire', async () => {
+it('counts ended jobs until they expire', async () => {
   const room = new RoomForJobs(() => all('done', jobsPerIdentityMax));
   await expect(room.take(async () => undefined)).rejects.toMatchObject({
     code: 'overloaded',

@@ -1,4 +1,4 @@
-// Limits how many jobs one identity may have. Whoever asks for more is told at once, before anything is stored.
+// Enforces the limits on jobs per identity, so that an excess job is refused before anything is stored.
 import { hasEnded } from '../kernel/lib/job-ends.ts';
 import { jobsInFlightPerIdentityMax, jobsPerIdentityMax } from '../kernel/limits.ts';
 import { tooManyKept, tooManyUnderWay } from '../kernel/protocol/next-job.ts';
@@ -6,13 +6,13 @@ import { LullError } from './errors.ts';
 import type { JobState } from './types.ts';
 
 export class RoomForJobs {
-  /** Jobs on their way to the ledger. */
+  /** Submissions that the ledger does not list yet. */
   #coming = 0;
 
-  /** `own`: the states of the person's known jobs. */
+  /** `own` returns the states of this identity's known jobs. */
   constructor(private readonly own: () => readonly JobState[]) {}
 
-  /** Hands a job over. @throws what `work` throws; LullError 'overloaded' if there is no room */
+  /** Runs a submission within the quota. @throws what `work` throws; LullError 'overloaded' if the quota is exhausted */
   async take<T>(work: () => Promise<T>): Promise<T> {
     const own = this.own();
     const underWay = own.filter((state) => !hasEnded({ state })).length;

@@ -22,7 +22,7 @@ async function runningJob(net: TestNetwork, items: number, committed = 50): Prom
   return job;
 }
 
-test.each(['nobody', 'strangers'])('the home group is lost at once with its submitter, and is replaced by %s', async (who) => {
+test.each(['nobody', 'strangers'])('the home group is lost suddenly with its submitter, and is replaced by %s', async (who) => {
   const net = await TestNetwork.open('home lost', { groups: 5 });
   const job = await runningJob(net, 300);
   await net.kill(net.tabs.slice(0, 3));
@@ -48,14 +48,14 @@ test('a file outlives a tab that has just opened a group of its own', async () =
   expect(await (await net.settle(net.tabs[0]!.lull.get(file))).text()).toBe('kept elsewhere');
 });
 
-test('a group that holds shards is lost at once', async () => {
+test('a job survives the sudden loss of a group that holds shards', async () => {
   const net = await TestNetwork.open('group lost');
   const job = await runningJob(net, 200);
   await net.kill([net.tabs[0]!, ...net.tabs.slice(6, 9)]);
   expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(200));
 });
 
-test('both sides of a partition go on, and reconcile to one state', async () => {
+test('both sides of a partition continue, and reconcile to one state', async () => {
   const net = await TestNetwork.open('partition');
   const job = await runningJob(net, 300);
   const [home, standby, second] = await homesOf(net.tabs[0]!, job);

@@ -15,7 +15,7 @@ vi.setConfig({ testTimeout: 180_000 });
 const itemsIn = (rows: readonly { items: number }[]) => rows.reduce((sum, { items }) => sum + items, 0);
 const summaryAt = async ({ kernel }: Tab) => unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0];
 
-test('givers in every group agree with the taker, and each item counts once, also after a retry', async () => {
+test('donors in every group agree with the submitter, and each item counts once, even after a retry', async () => {
   const net = await TestNetwork.open('usage', { groups: 5, size: 2 });
   const [taker, ...givers] = net.tabs as [Tab, ...Tab[]];
   for (const { kernel } of givers) unwrap(await kernel.bus.ask(schedulerContract, 'team', 'replace', { mark: 'a'.repeat(32) }));
@@ -45,21 +45,24 @@ test('givers in every group agree with the taker, and each item counts once, als
   expect(itemsIn((await net.settle(job.overview())).contributors)).toBe(120);
 });
 
-test.each([2, 'audited'] as const)('after a cancel, givers in every group agree with the taker, with redundancy %s', async (redundancy) => {
-  const net = await TestNetwork.open('cancel', { groups: 3, script: tripleIn(2_000) });
-  const [taker, ...givers] = net.tabs as [Tab, ...Tab[]];
-  const job = await net.map(1_000, { redundancy });
-  await net.eventually(() => job.progress.committed >= 80);
-  await net.settle(job.cancel());
-  await net.clock.advance(30_000);
-  const taken = await net.settle(usageOf(taker.kernel.bus, null, { of: job.id }));
-  expect([taken.complete, taken.rows.length]).toEqual([true, givers.length]);
-  for (const { kernel } of givers) {
-    const giver = kernel.self.identity;
-    const given = await net.settle(usageOf(kernel.bus, null, { by: 'giver', giver }));
-    expect(given).toMatchObject({ complete: true, rows: [taken.rows.find(({ id }) => id === giver)] });
-  }
-});
+test.each([2, 'audited'] as const)(
+  'after a cancel, donors in every group agree with the submitter, with redundancy %s',
+  async (redundancy) => {
+    const net = await TestNetwork.open('cancel', { groups: 3, script: tripleIn(2_000) });
+    const [taker, ...givers] = net.tabs as [Tab, ...Tab[]];
+    const job = await net.map(1_000, { redundancy });
+    await net.eventually(() => job.progress.committed >= 80);
+    await net.settle(job.cancel());
+    await net.clock.advance(30_000);
+    const taken = await net.settle(usageOf(taker.kernel.bus, null, { of: job.id }));
+    expect([taken.complete, taken.rows.length]).toEqual([true, givers.length]);
+    for (const { kernel } of givers) {
+      const giver = kernel.self.identity;
+      const given = await net.settle(usageOf(kernel.bus, null, { by: 'giver', giver }));
+      expect(given).toMatchObject({ complete: true, rows: [taken.rows.find(({ id }) => id === giver)] });
+    }
+  },
+);
 
 test('a liar in another group is named, and earns nothing', async () => {
   const script = (index: number, tab: string) => ({ ms: 2_000, value: tab === 'tab 5' ? -1 : 3 * index });

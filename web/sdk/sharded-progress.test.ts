@@ -12,7 +12,7 @@ const shapes = [
   ['another group', { groups: 2, size: 2, viewers: 2 }],
 ] as const;
 
-test.each(shapes)('the first look at a long item in %s finds it running, and its job queued', async (seed, shape) => {
+test.each(shapes)('the first poll of a long item in %s shows it running, and its job queued', async (seed, shape) => {
   const net = await TestNetwork.open(seed, { ...shape, script: tripleIn(100_000) });
   const job = await net.map(1, { limits: { itemMs: 200_000 } });
   await net.clock.advance(20_000);

@@ -26,7 +26,7 @@ test('a small job stays in its group', async () => {
   expect(net.tabs.filter(({ started }) => started.length > 0).map(({ name }) => name)).toEqual(['tab 1', 'tab 2']);
 });
 
-test('as many long items as donors run side by side', async () => {
+test('long items run in parallel on all donors', async () => {
   const net = await TestNetwork.open('long', { script: tripleIn(100_000) });
   const job = await net.map(11, { limits: { itemMs: 200_000 } });
   expect(await net.settle(job.values(), 125_000)).toEqual(tripled(11));
@@ -112,7 +112,7 @@ test('two submitters share the network equally, and a small job overtakes them',
   for (const { progress } of [first, second]) expect(progress.committed / net.runs).toBeGreaterThan(0.42);
 });
 
-test("a job gets its turn behind another submitter's long items", async () => {
+test("a job is not starved by another submitter's long items", async () => {
   const net = await TestNetwork.open('long turns', { groups: 2, size: 2, viewers: 2, script: tripleIn(200_000) });
   const limits = { itemMs: 600_000 };
   await net.map(500, { limits });

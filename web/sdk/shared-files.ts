@@ -1,4 +1,4 @@
-// Stores what all items of a job read: the submitter's own files, the programs of a command line, packages for Python.
+// Stores a job's shared files (data, programs and Python packages), and describes them for runs in this tab's sandbox.
 import { descriptorOf } from '../api/runtimes.ts';
 import type { Clock } from '../kernel/platform.ts';
 import type { OwnProgram } from '../kernel/protocol/contracts/executor.ts';
@@ -10,7 +10,7 @@ import { idIn, manifestOf, putObject } from './objects.ts';
 
 export interface StoredFiles {
   readonly files: readonly SharedFile[];
-  /** The fewest copies of one of them that others have just acknowledged; undefined where nothing was stored. */
+  /** The lowest number of copies that other stores have just acknowledged for any file; undefined if nothing was stored. */
   readonly copies: number | undefined;
 }
 
@@ -40,7 +40,7 @@ export async function storedFiles(
   return { files: stored.map(({ file }) => file), copies: copies.length === 0 ? undefined : Math.min(...copies) };
 }
 
-/** A job's code as this tab's own sandbox runs it outside of the queue. */
+/** Describes a job's code for a run in this tab's own sandbox, outside the queue. */
 export const ownProgram = (manifest: JobManifest, code: string): OwnProgram => ({
   code,
   runtime: manifest.runtime,

@@ -1,4 +1,4 @@
-// Checks a job before anything is stored.
+// Validates a job's options before anything is stored.
 import { jobSpecProblem } from '../api/job-spec.ts';
 import { valueProblem, type Domain } from '../api/option.ts';
 import { checkOptions } from './argument-checks.ts';
@@ -6,10 +6,10 @@ import { badInput, LullError } from './errors.ts';
 import { givenFiles } from './given-files.ts';
 import type { JobSpec } from './types.ts';
 
-/** Takes whatever a script gives, so the types may be wrong. @throws LullError 'bad-input'; 'not-built' for what is still to come */
+/** The argument may come from untyped code. @throws LullError 'bad-input'; 'not-built' for the unsupported option `comparator` */
 export function checkSpec(spec: JobSpec): void {
   if ((spec as { comparator?: unknown } | undefined)?.comparator !== undefined)
-    throw new LullError('not-built', 'There is no comparator option: write compare: { module }, or compare: { close: 1e-9 }.');
+    throw new LullError('not-built', 'There is no "comparator" option. Use compare: { module }, or compare: { close: 1e-9 }.');
   const problem = jobSpecProblem(spec);
   if (problem !== undefined) throw badInput(problem);
   checkOptions(spec);

@@ -9,7 +9,7 @@ import { TestNetwork, tripled, tripleIn } from './testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
-test('with full stores a job waits, says why, stops computing, and finishes once there is room', async () => {
+test('with full stores a job waits, says why, stops computing, and finishes once there is capacity', async () => {
   let runs = 0;
   const script = (index: number) => {
     runs++;
@@ -34,7 +34,7 @@ test('with full stores a job waits, says why, stops computing, and finishes once
   await limit(100);
   await group.clock.finish(job.done, 120_000);
   expect([job.state, job.reason]).toEqual(['done', '']);
-  // The steward takes the parts that waited for lost, so those may be repeated once.
+  // The steward considers the waiting parts lost, so they may be repeated once.
   expect(runs).toBeLessThan(items * 1.25);
 });
 
@@ -75,7 +75,7 @@ test('a job without donors says so until one joins', async () => {
   expect(job.reason).toBe('');
 });
 
-test('long items in another group are no stall', async () => {
+test('long items in another group do not count as a stall', async () => {
   const net = await TestNetwork.open('long elsewhere', { groups: 2, size: 2, viewers: 2, script: tripleIn(90_000) });
   const job = await net.map(2, { limits: { itemMs: 200_000 } });
   const reasons = new Set<string>();

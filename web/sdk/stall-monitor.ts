@@ -1,4 +1,4 @@
-// Gives a stalled job its reason. Only the donors know why they do not run it, so the groups that it depends on are asked.
+// Finds out why a job is stalled. Only the donors know why they do not run it, so the groups that it depends on are probed.
 import { GroupCaller } from '../kernel/group-caller.ts';
 import { auditReason, auditRunningReason } from '../kernel/lib/audit-reason.ts';
 import type { GroupId, JobId } from '../kernel/lib/ids.ts';
@@ -14,7 +14,7 @@ const probeEveryMs = 5_000;
 /** Long enough for other groups to be invited and to start. */
 const stallMs = 10_000;
 const probeTimeoutMs = 12_000;
-/** Of the groups that hold a lease, and likewise of those that held one last. */
+/** How many current leaseholders are probed, and likewise how many recent ones. */
 const sampledGroupsMax = 3;
 const recentEventsMax = 100;
 const silent: ExclusionCode = 'silent';
@@ -47,7 +47,7 @@ export class StallMonitor {
     return job.reason === '' || stall.reason === noStorageReason ? { ...job, reason: stall.reason } : job;
   }
 
-  /** Probes one stalled job at a time, in turn. */
+  /** Probes one stalled job at a time, round robin. */
   async refresh(jobs: readonly JobSummary[], now: number): Promise<void> {
     const waiting = jobs.filter(hasWork).map((job) => {
       const [stall, decided] = [this.#stalls.get(job.id), decidedOf(job)];
@@ -96,7 +96,7 @@ async function probe(bus: Bus, job: JobSummary): Promise<string> {
   return stallReason({ ...facts, census: tracker.ok ? tracker.value.body.census : null });
 }
 
-/** Groups that have shards of the job, and those that had some last and may have given them back. */
+/** Groups that hold shards of the job, and recent holders that may have returned theirs. */
 async function leaseholders(bus: Bus, { id: job, sharding, events }: JobSummary): Promise<Record<'current' | 'recent', GroupId[]>> {
   if (sharding === undefined) return { current: [], recent: [] };
   const open = await bus.ask(ledgerContract, 'leases', 'query', { job });

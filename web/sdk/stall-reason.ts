@@ -14,18 +14,18 @@ import {
 export interface StallFacts {
   /** How many donors must agree on a result. */
   readonly quorum: number;
-  /** Why each member of the groups that were asked runs nothing of the job; '' for one that does. */
+  /** Why each member of the probed groups runs nothing of the job; '' for one that does. */
   readonly exclusions: readonly string[];
-  /** The job's home, if it did not answer. */
+  /** The job's home group, if it did not respond. */
   readonly silentHome: GroupId | undefined;
-  /** A group that has a shard and did not answer. */
+  /** A group that holds a shard and did not respond. */
   readonly silentLeaseholder: GroupId | undefined;
   /** Null while the server is unreachable. */
   readonly census: Census | null;
 }
 
 const noStorage: ExclusionCode = 'no-storage';
-/** Visitors are no cause of a stall, and the others have nothing against the job. */
+/** Exclusions that do not explain a stall: the member is no donor, or has nothing against the job. */
 const unremarkable: readonly string[] = ['not-asked', 'not-donating', 'other-tab', 'about-to', 'none-free', 'nothing-wanted'];
 
 /** '' if a donor is running the job, since a long item is no stall. */

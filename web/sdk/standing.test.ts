@@ -1,11 +1,11 @@
-// What a person who waits for a job is told, over whole kernels.
+// The status that a user sees for a waiting job, on full kernels.
 import { expect, it } from 'vitest';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { resourcesContract, type Limits } from '../kernel/protocol/contracts/resources.ts';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { lullOf } from './testing/lull-of.ts';
 
-it('a waiting job says which constraint excludes how many members, whoever of the group is asked', async () => {
+it('a waiting job reports how many members each constraint excludes, from any member of the group', async () => {
   const group = new TestGroup({ seed: 'constraints', script: (index) => ({ ms: 20, value: index }) });
   const submitter = await group.start('submitter');
   const peers = [submitter];
@@ -39,7 +39,7 @@ it('a waiting job says which constraint excludes how many members, whoever of th
   expect(waiting).toBeGreaterThan(0);
   expect(members.filter(({ self, answered, claimed }) => answered && claimed === 0 && !self)).toHaveLength(4);
 
-  // What holds all work back is at hand without asking: choices and memory, which are about this job, are not.
+  // Metrics cover only constraints on all work, not those specific to this job, such as choices and memory.
   expect(lull.metrics()).toMatchObject({
     constraints: [
       { members: 1, words: 'not donating' },
@@ -52,7 +52,7 @@ it('a waiting job says which constraint excludes how many members, whoever of th
   await group.clock.until(() => other.job(String(job.id)) !== undefined, 5_000, 'the job');
   expect((await group.clock.finish(other.job(String(job.id))!.standing())).sentence).toBe(sentence);
 
-  // One that may runs it: nobody is said to be kept from what it does.
+  // An eligible donor runs the job, and is not reported as excluded.
   const helper = await donor('helper', {});
   await group.clock.until(() => job.progress.committed > 0, 20_000, 'work');
   const working = (await group.clock.finish(job.standing())).members.find(({ peer }) => peer === helper.kernel.self.peer)!;

@@ -1,4 +1,4 @@
-// How a job is doing in this page's group, in words: every member is asked what it is doing for the job.
+// Implements job.standing(): queries every member of this page's group for what it is doing for the job.
 import type { JobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/names.ts';
 import { jobItemsMax } from '../kernel/limits.ts';
@@ -22,7 +22,7 @@ export async function standingOf(bus: Bus, job: JobId): Promise<Standing> {
     waiting,
     claimed,
     lentItems,
-  } = valueOf(await bus.ask(schedulerContract, 'standings', 'query', { job }), 'The members could not be asked').body;
+  } = valueOf(await bus.ask(schedulerContract, 'standings', 'query', { job }), 'The members could not be queried').body;
   const members = await Promise.all(replies.map((member) => markedIfOutdated(bus, member)));
   const saved = await bus.ask(queueContract, 'checkpoints', 'query', { job, range: [0, jobItemsMax] });
   const journeys = await withPresent(bus, job, journeysOf(saved.ok ? saved.value.body.checkpoints : []), members);
@@ -45,7 +45,7 @@ async function markedIfOutdated(bus: Bus, member: Told): Promise<Told> {
   return { ...member, standing: { ...standing, excludedBy: 'outdated' satisfies ExclusionCode } };
 }
 
-/** Adds what the donors that compute these items say of them. */
+/** Adds live progress from the donors that are computing these items. */
 async function withPresent(bus: Bus, job: JobId, journeys: readonly Journey[], members: readonly Told[]): Promise<Journey[]> {
   const present = new Map<number, Journey['now']>();
   const working = journeys.length === 0 ? [] : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);

@@ -1,38 +1,37 @@
-// Whether a compiled job's programs are sent in the form that can be stopped at any instant (kernel/lib/stoppable.ts), and how they get it. Then an item goes on where its
-// donor left it; else it begins anew.
+// Decides whether a job's compiled programs need the stoppable form (kernel/lib/stoppable.ts), and rewrites them. An interrupted item then resumes on another donor instead of restarting.
 import { isStoppable, isThreaded, threadsNeedStops } from '../kernel/lib/wasm-program.ts';
 import { itemMsDefault } from '../kernel/limits.ts';
 import { badInput } from './errors.ts';
 import { isRef, type GivenFile } from './given-files.ts';
 import type { JobSpec, ObjectRef, SharedData } from './types.ts';
 
-/** Makes a program stoppable. `told`: which share of the work is done. `problem` goes on after the program's name. */
+/** Makes a program stoppable. `onProgress` receives a fraction from 0 to 1. `problem` continues a sentence that starts with the program's name. */
 export type Rewrite = (
   program: Uint8Array,
-  told: (share: number) => void,
+  onProgress: (share: number) => void,
   signal: AbortSignal,
 ) => Promise<{ readonly ok: true; readonly program: Uint8Array } | { readonly ok: false; readonly problem: string }>;
 
 export interface Surroundings {
   readonly rewrite: Rewrite | undefined;
   readonly read: (stored: ObjectRef) => Promise<Uint8Array>;
-  /** For a person: what goes on, or what follows from it. */
-  readonly say: (sentence: string) => void;
+  /** Receives user-facing progress messages and warnings. */
+  readonly onStatus: (sentence: string) => void;
   readonly signal: AbortSignal;
 }
 
 /**
- * The files of a job, with its programs in the form that suits it. Of programs that work together all can be stopped, or none.
+ * Returns the job's files, with the programs rewritten if necessary. Either all programs become stoppable, or none.
  * @throws LullError 'bad-input' for threads that cannot run
  */
 export async function withStoppablePrograms(
   files: readonly GivenFile[],
   { checkpoints, limits, redundancy }: Pick<JobSpec, 'checkpoints' | 'limits' | 'redundancy'>,
-  { rewrite, read, say, signal }: Surroundings,
+  { rewrite, read, onStatus, signal }: Surroundings,
 ): Promise<readonly GivenFile[]> {
   const isWanted = checkpoints ?? (redundancy === 'intervals' || (limits?.itemMs ?? 0) > itemMsDefault);
   const programs = new Map<GivenFile, Uint8Array>();
-  // What is stored already is read only if it has to be.
+  // Stored programs are downloaded only if necessary.
   for (const file of files)
     if (file.role === 'program' && (isWanted || !isRef(file.data)))
       programs.set(file, isRef(file.data) ? await read(file.data) : await bytesOf(file.data));
@@ -45,23 +44,24 @@ export async function withStoppablePrograms(
   for (const file of files) {
     if (file.role !== 'program') continue;
     const { path } = file;
-    const told = (share: number) =>
-      say(`${path} is made ready to be stopped and to go on elsewhere: ${Math.floor(share * 100)} %. The next job with it begins at once.`);
+    const onProgress = (share: number) =>
+      onStatus(`Preparing ${path} for checkpoints: ${Math.floor(share * 100)} %. Later jobs with this program start immediately.`);
     const program = programs.get(file) ?? (await read(file.data as ObjectRef));
     if (isStoppable(program)) {
       stoppable.set(file, { ...file, role: 'stoppable' });
       continue;
     }
-    told(0);
-    const made = await rewrite(program, told, signal);
+    onProgress(0);
+    const made = await rewrite(program, onProgress, signal);
     if (made.ok) stoppable.set(file, { role: 'stoppable', path, data: made.program });
-    else if (threaded !== undefined) throw badInput(`${path} ${made.problem} ${threaded.path} has threads, and can run in no other way.`);
+    else if (threaded !== undefined)
+      throw badInput(`${path} ${made.problem} ${threaded.path} uses threads, so it cannot run without checkpoint support.`);
     else {
-      say(`${path} ${made.problem} So it cannot be stopped: where a donor needs the machine, an item begins anew elsewhere.`);
+      onStatus(`${path} ${made.problem} It runs without checkpoints, so an interrupted item restarts on another donor.`);
       return files;
     }
   }
-  say('');
+  onStatus('');
   return files.map((file) => stoppable.get(file) ?? file);
 }
 

@@ -68,7 +68,7 @@ test.each([
   await expectResults(net, await join(net, 'reader'), job.id, items);
 });
 
-test('a store node has every result that it has heard of, even if the only donor leaves at that moment', async () => {
+test('a store node has every result announced to it, even if the only donor leaves at that moment', async () => {
   const net = await open('lone donor', 1);
   const store = await startStore(net);
   const donor = await join(net, 'donor', true);
@@ -96,7 +96,7 @@ test('a store node takes over a job whose home is gone, and leases it to a donor
   await expectResults(net, await join(net, 'reader'), job.id, 5);
 });
 
-test('a full store node is not counted as a copy, and catches up once it has room', async () => {
+test('a full store node does not count as a copy, and catches up once it has capacity', async () => {
   const net = await open('full', 1);
   const store = await startStore(net);
   await net.setLimits([store], { storageMiB: 0 });
@@ -133,7 +133,7 @@ test.each(['room', 'a second donor'])(
   },
 );
 
-test('a store node that starts later gets the jobs that are waiting, and is no donor', async () => {
+test('a store node that starts later receives the waiting jobs, and does not count as a donor', async () => {
   const net = await open('later', 1);
   const job = await net.map(5, {}, await join(net, 'submitter'));
   const { kernel } = await startStore(net);

@@ -1,4 +1,4 @@
-// A table as a program gives it: checked, and fetched if it is an object.
+// Validates a `{ table }` input and reads its contents, fetching them if the table is a stored object.
 import * as v from 'valibot';
 import { isFile } from '../kernel/lib/files.ts';
 import { tableOptionsEntries } from '../text/table-options-schema.ts';
@@ -8,11 +8,11 @@ import { isRef } from './given-files.ts';
 import { idIn } from './objects.ts';
 import type { Inputs, ObjectRef } from './types.ts';
 
-/** As the manifest takes them. */
+/** Re-exported for web/embed, which may not import web/text. */
 export { tableOptionsEntries };
 const optionsSchema = v.strictObject(tableOptionsEntries);
 
-/** @throws LullError 'bad-input' for wrong options, and for what is neither text nor file */
+/** @throws LullError 'bad-input' for invalid options, or a table that is neither text nor a file */
 export async function givenTable(
   { table, ...options }: Extract<Inputs, { table: unknown }>,
   get: (object: ObjectRef['object']) => Promise<Blob>,
@@ -20,7 +20,7 @@ export async function givenTable(
   const checked = v.safeParse(optionsSchema, options);
   if (!checked.success) throw badInput(checked.issues[0].message);
   if (typeof table !== 'string' && !isFile(table) && !isRef(table))
-    throw badInput('A table is a File, a Blob, its text, or what put() gave for it.');
+    throw badInput('A table must be a File, a Blob, a string, or the result of put().');
   const source = typeof table === 'string' ? table : new Uint8Array(await (isRef(table) ? await get(idIn(table)) : table).arrayBuffer());
   return { source, options: checked.output };
 }

@@ -1,4 +1,4 @@
-// Turns a job's options, and what was stored for it, into its manifest. Pure.
+// Builds a job's manifest from its options and its stored objects. Pure.
 import { defaultRuntime, descriptorOf } from '../api/runtimes.ts';
 import { mentionsCheckpoint } from '../kernel/lib/runtimes.ts';
 import { itemMsDefault, jobItemsMax } from '../kernel/limits.ts';
@@ -63,6 +63,6 @@ export function toManifest(spec: ResolvedSpec, submission: Submission): JobManif
   return Object.keys(version2).length === 0 ? { v: 1, ...version1, runtime, redundancy } : { v: 2, ...version1, ...version2, redundancy };
 }
 
-/** Whether its code saves the state of items: as the job says, else if it mentions that. Stored code says nothing of itself. */
+/** Whether items save checkpoints: as the option says, or else if the code mentions them. Stored code is not inspected. */
 const savesItems = ({ code, runtime, checkpoints }: JobSpec): boolean =>
   descriptorOf(runtime).checkpoints === 'explicit' && (checkpoints ?? (typeof code === 'string' && mentionsCheckpoint(code)));

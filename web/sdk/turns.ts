@@ -1,4 +1,4 @@
-// Limits how many calls run at the same time. Later ones wait, first come, first served.
+// A FIFO semaphore for API calls, with a bounded queue.
 import { LullError } from './errors.ts';
 
 const waitingMax = 100_000;
@@ -9,24 +9,24 @@ export class Turns {
 
   constructor(private readonly atOnceMax: number) {}
 
-  /** Resolves when it is the caller's turn, with a function that ends the turn. @throws LullError 'overloaded' if too many are waiting */
+  /** Acquires a permit, and resolves with the function that releases it. @throws LullError 'overloaded' if the queue is full */
   async enter(): Promise<() => void> {
     if (this.#inside >= this.atOnceMax) {
-      if (this.#waiting.length >= waitingMax) throw new LullError('overloaded', `More than ${waitingMax} calls wait already.`);
+      if (this.#waiting.length >= waitingMax) throw new LullError('overloaded', `Over ${waitingMax} calls are queued.`);
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     } else this.#inside++;
     let left = false;
     return () => {
       if (left) return;
       left = true;
-      // The next one takes over the place.
+      // Pass the permit directly to the next waiter.
       const next = this.#waiting.shift();
       if (next === undefined) this.#inside--;
       else next();
     };
   }
 
-  /** Runs `work` when it is its turn. @throws what `work` throws; LullError 'overloaded' if too many are waiting */
+  /** Runs `work` while holding a permit. @throws what `work` throws; LullError 'overloaded' if the queue is full */
   async run<T>(work: () => Promise<T>): Promise<T> {
     const leave = await this.enter();
     try {

@@ -1,4 +1,4 @@
-// The public API, `globalThis.lull`. What is not built yet is not listed.
+// The types of the public API, `globalThis.lull`.
 import type { Inputs, ObjectRef } from '../api/data.ts';
 import type { JobMethods } from '../api/job-methods.ts';
 import type { JobSpec } from '../api/job-spec.ts';
@@ -40,11 +40,7 @@ export interface ItemFailure {
 interface Outcome {
   readonly index: number;
   readonly by: readonly string[];
-  /**
-   * Only in jobs with `redundancy`. 'agreed': everybody in `by` got this result. 'trusted': one donor with a good record did. 'intervals':
-   * another donor repeated samples of it. 'audited': it was among results whose random sample passed on the submitter's machine.
-   * 'pending': checks that may replace it are still to come. 'disputed': all got different ones.
-   */
+  /** Only in jobs with `redundancy`. 'agreed': all donors in `by` got this result. 'trusted': one donor with a good record did. 'intervals': another donor repeated samples of it. 'audited': a random sample of the results passed on the submitter's machine. 'pending': checks that may replace it are outstanding. 'disputed': all donors got different results. */
   readonly checked?: 'agreed' | 'trusted' | 'intervals' | 'audited' | 'pending' | 'disputed';
   readonly tookMs: number;
   /** What `task.log` and `console` wrote while the item ran, one entry per line. Absent if nothing was written. */
@@ -52,7 +48,7 @@ interface Outcome {
 }
 export type Result<Value = unknown> =
   | (Outcome & { readonly value: Value })
-  /** An item that has failed for good. */
+  /** An item that has failed permanently. */
   | (Outcome & { readonly error: ItemFailure });
 
 /** What one member of the group is doing for a job. */
@@ -61,14 +57,14 @@ export interface MemberStanding {
   readonly identity: IdentityId;
   readonly name: string;
   readonly self: boolean;
-  /** False if it did not answer in time. Then nothing else is known about it. */
+  /** False if the member did not respond in time. Nothing else is then known about it. */
   readonly answered: boolean;
-  /** Whether the job may use this member, according to the job's steward; null if no steward has said anything. */
+  /** Whether the job's steward has allocated this member to the job; null if no steward has decided. */
   readonly allocated: boolean | null;
-  /** How many parts it has claimed, those that are running included. */
+  /** How many parts the member has claimed, including running ones. */
   readonly claimed: number;
   readonly runs: readonly { readonly range: readonly [first: number, end: number]; readonly items: number; readonly finished: number }[];
-  /** Why it does nothing for the job, in one sentence for a person; '' if it is doing something. */
+  /** A message that says why the member does not work on the job; '' if it does. */
   readonly why: string;
 }
 
@@ -78,21 +74,21 @@ export interface Constraint {
   readonly words: string;
 }
 
-/** How a job is doing in this page's group, as the members themselves and the ledger tell it. */
+/** A job's status in this page's group, as reported by the members and the ledger. */
 export interface Standing {
   readonly members: readonly MemberStanding[];
-  /** How many members each reason keeps from working on it, the largest number first. */
+  /** How many members each reason keeps from working on the job, the largest number first. */
   readonly constraints: readonly Constraint[];
-  /** The same as a sentence; '' if nobody is kept from working on it. */
+  /** The constraints as a message; '' if there are none. */
   readonly sentence: string;
-  /** How many parts in the group's queue nobody has claimed, and how many somebody has. */
+  /** How many parts in the group's queue are unclaimed, and how many are claimed. */
   readonly waiting: number;
   readonly claimed: number;
   /** How many unfinished items are leased to other groups. */
   readonly lentItems: number;
   /** The name of the group that coordinates the job, if it is not this page's. */
   readonly homeGroup?: string;
-  /** Of unfinished items that have saved their state, in order. Absent where this page's browser knows of none. */
+  /** The history of each unfinished item that has a checkpoint, in item order. Absent if this browser knows of none. */
   readonly journeys?: readonly Journey[];
 }
 
@@ -100,13 +96,13 @@ export interface Standing {
 export interface Journey {
   readonly item: number;
   readonly stretches: readonly { readonly identity: IdentityId; readonly name: string; readonly ms: number }[];
-  /** What the donor that computes it says. Absent while nobody does. */
+  /** Live status from the donor that is computing the item. Absent while no donor is. */
   readonly now?: {
     readonly name: string;
     /** 0 to 1; null if the code reports none. */
     readonly progress: number | null;
     readonly moving: boolean;
-    /** The work that would be lost if that machine went off now, and just before its next checkpoint. */
+    /** The work that would be lost if that donor crashed now, and if it crashed just before its next checkpoint. */
     readonly unsavedMs: number;
     readonly unsavedMsMax: number;
   };
@@ -116,16 +112,16 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
   readonly id: JobId | string;
   readonly name: string;
   readonly state: JobState;
-  /** Why the job failed, what it waits for, or how its programs are made ready: one sentence for a person, or ''. */
+  /** A message that says why the job failed, what it is waiting for, or how far its programs are prepared; otherwise ''. */
   readonly reason: string;
-  /** Whether it takes more input. An open job ends only when it is closed and all its items are done. */
+  /** Whether the job accepts more input. An open job ends only when it is closed and all its items are done. */
   readonly open: boolean;
   readonly progress: Progress;
-  /** Resolves when this tab may be closed. Rejects if the job could not be handed over. */
+  /** Resolves when this tab may be closed. Rejects if the job could not be submitted. */
   readonly ready: Promise<void>;
-  /** True once `ready` has resolved and another member also keeps the job. */
+  /** True once `ready` has resolved and another member also stores the job. */
   readonly closable: boolean;
-  /** Never rejects. */
+  /** Resolves with the final state. Never rejects. */
   readonly done: Promise<JobState>;
   /**
    * Results in input order, from the first one on. If the job failed without any result, for example because its code cannot be loaded, the
@@ -144,9 +140,9 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
    * `initial`. Rejects with an ItemError at the first failed item, and with code 'job-ended' if the job ended early.
    */
   reduce<A>(step: (before: A, value: Value, index: number) => A, initial: A): Promise<A>;
-  /** What was left out of the input table or left as text, a sentence each. Set once `ready` resolves, on the page that submitted it. */
+  /** Notes on what was omitted from the input table or read as text. Set once `ready` resolves, on the page that submitted the job. */
   readonly notes: readonly string[];
-  /** The arguments that were given with the job: `task.args`. */
+  /** The job's arguments: `task.args`. */
   readonly args: unknown;
   /** Who submitted the job. Only this identity may pause, resume or cancel it. */
   readonly submitter: IdentityId;
@@ -163,11 +159,11 @@ export type RunOptions = Partial<Omit<JobSpec, 'code' | 'runtime' | 'packages' |
   readonly inputs: readonly unknown[] | Inputs;
 };
 
-/** What a command line gives for each item. An exit code other than 0 is a failed item, with the end of what the program said as its message. */
+/** The value of one item of a command line. A non-zero exit code fails the item, with the end of the program's output as the message. */
 export interface CommandResult {
-  /** What it printed; bytes where that is no text in UTF-8. */
+  /** Standard output, as bytes if it is not valid UTF-8. */
   readonly stdout: string | Uint8Array;
-  /** What it wrote into the folder `out`, by path from there. */
+  /** The files written to the directory `out`, by relative path. */
   readonly files: Readonly<Record<string, File>>;
   readonly exitCode: 0;
 }
@@ -188,7 +184,7 @@ type Called<Args extends readonly unknown[]> = Args extends readonly [...infer G
 export interface Wrapped<Args extends readonly unknown[], Value> {
   /** Rejects with an ItemError if the function threw, and with code 'job-ended' if the job was cancelled or failed. */
   (...args: Args): Promise<Value>;
-  /** Takes no more calls. Those already made still get their results. */
+  /** Stops accepting calls. Pending calls still get their results. */
   close(): Promise<void>;
 }
 
@@ -197,7 +193,7 @@ export interface Wrapped<Args extends readonly unknown[], Value> {
  * again.
  */
 export interface Task {
-  /** Which item this is, from 0. */
+  /** The item’s index, from 0. */
   readonly index: number;
   /** The job’s arguments. */
   readonly args: unknown;
@@ -207,17 +203,17 @@ export interface Task {
   read(path: string, start?: number, end?: number): Promise<Uint8Array>;
   /** A shared file of the job as text (UTF-8). */
   text(path: string): Promise<string>;
-  /** How far the item is, 0 to 1. */
+  /** Reports the item’s progress, from 0 to 1. */
   progress(fraction: number): void;
-  /** A line that is kept with the result; you can read it on the job’s page. */
+  /** Logs a line that is stored with the result and shown on the job’s page. */
   log(...parts: unknown[]): void;
   /** Milliseconds that grow by one with each call, the same in every run of the item. */
   now(): number;
   /** Uniform in [0, 1), seeded by job and item: the same numbers in every run. */
   random(): number;
-  /** Saves the item’s state, any value that can be a result: whoever computes the item next goes on from the latest. */
+  /** Saves the item’s state (any valid result value), from which the next donor resumes. */
   checkpoint(state: unknown): Promise<void>;
-  /** The latest state that the item has saved; undefined where it begins anew. */
+  /** The state from the item’s latest checkpoint; undefined on a fresh start. */
   readonly restored: unknown;
 }
 
@@ -230,13 +226,13 @@ export interface PeerInfo extends Member {
 /** A group of tabs that work as one computer. */
 export interface GroupInfo {
   readonly group: string;
-  /** A name for people, derived from the id. */
+  /** A display name, derived from the id. */
   readonly name: string;
   /** Whether it is this page's own group. */
   readonly self: boolean;
-  /** Whether any bridge hears it. Always true for this page's own group. */
+  /** Whether any bridge reaches the group. Always true for this page's own group. */
   readonly reachable: boolean;
-  /** For a neighbouring group, as it last said itself. */
+  /** For a neighbouring group, as last reported by that group. */
   readonly members: readonly { readonly peer: PeerId; readonly identity: IdentityId; readonly name: string; readonly state: MemberState }[];
   /** Links between this page's group and this one: which peers hold them, here and there. */
   readonly bridges: readonly { readonly here: PeerId; readonly there: PeerId }[];
@@ -248,19 +244,16 @@ export interface Metrics {
   readonly resources: ResourceState;
   readonly running: readonly Running[];
   readonly given: { readonly parts: number; readonly items: number; readonly cpuMs: number; readonly itemsPerSecond: number };
-  /** The latest hand-over of items that were stopped here. Closing the tab while it is 'sending' loses work. */
+  /** The latest handover of items that were stopped here. Closing the tab while it is 'sending' loses work. */
   readonly handOver?: {
     readonly state: 'sending' | 'done' | 'failed';
     readonly ms: number;
     readonly bytes: number;
     readonly leftBytes: number;
   };
-  /**
-   * How many members of the group, this one included, cannot work for anybody, by reason, the largest number first. This is what jobs
-   * usually wait for. For reasons that concern a single job, such as its memory or a donor's choice, ask `job.standing()`.
-   */
+  /** How many members of the group, this one included, cannot compute at all, by reason, the largest number first. This is what jobs usually wait for. For reasons specific to one job, such as its memory or a donor's choice, use `job.standing()`. */
   readonly constraints: readonly Constraint[];
-  /** The same as a sentence; '' if nobody is kept from working. */
+  /** The constraints as a message; '' if there are none. */
   readonly sentence: string;
 }
 
@@ -291,25 +284,15 @@ export interface Lull extends Apps {
     readonly group: string;
     readonly uri: string;
   };
-  /**
-   * Starts or stops donating. `finish`, with `on` false: stops as soon as the parts that are running have ended. Input by the person at the
-   * machine still stops them at once.
-   */
+  /** Starts or stops donating. With `on` false, `finish` lets the running parts end first; user input on the machine still stops them immediately. */
   donate(on: boolean, limits?: Partial<Limits>, options?: { readonly finish?: boolean }): Promise<void>;
-  /**
-   * Runs `fn` for each input. `fn` is sent as text, so it sees its arguments and nothing around it. The text of a module, or an object that
-   * holds one, also works. Returns at once, with the job in state 'uploading'.
-   */
+  /** Runs `fn` for each input. `fn` is sent as text, so it cannot use variables from its enclosing scope. It may also be the source of a module, or a stored object that holds one. Returns immediately, with the job in state 'uploading'. */
   map<Item, Value = unknown>(
     fn: ((item: Item, task: Task) => Value) | string | ObjectRef,
     inputs: readonly Item[] | Inputs,
     options?: Partial<Omit<JobSpec, 'code' | 'inputs'>>,
   ): Job<Awaited<Value>>;
-  /**
-   * Runs a command line once for each input, such as `fasttree -nt {}`: `{}` is the item, `{name}` a column of a row; without either the
-   * program reads the item from its standard input. `a | b`, `< file`, `> file` and `>> file` work as
-   * in a shell. Each value is a `CommandResult`. Returns at once, as `map` does.
-   */
+  /** Runs a command line once for each input, such as `fasttree -nt {}`: `{}` is the item, `{name}` a column of a row; without either, the program reads the item from its standard input. `a | b`, `< file`, `> file` and `>> file` work as in a shell. Each value is a `CommandResult`. Returns immediately, as `map` does. */
   run(command: string, options: RunOptions): Job<CommandResult>;
   /**
    * Makes a function whose calls run elsewhere. Each call is an item of an open job. `fn` gets the arguments of the call, followed by its
@@ -323,7 +306,7 @@ export interface Lull extends Apps {
   /** Like `jobs`, after searching the whole network for them. */
   findJobs(): Promise<Job[]>;
   job(id: string): Job | undefined;
-  /** Finds a job by its id. If this tab does not know it, the network is asked. */
+  /** Finds a job by its id, searching the network if this tab does not know it. */
   find(id: string): Promise<Job>;
   /** `copies`: how many other stores had the data when the call returned. */
   put(data: Uint8Array | Blob | string, options?: PutOptions): Promise<ObjectRef & { readonly copies?: number }>;

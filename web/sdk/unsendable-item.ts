@@ -1,7 +1,7 @@
-// Finds out which value the browser refused to send, and why.
+// Finds the item that could not be cloned, and explains why.
 import { unsendable } from '../kernel/lib/unsendable.ts';
 
-/** In a sentence; `first` is the index of the first value. */
+/** Returns the error message. `first` is the index of the first value. */
 export function unsendableItem(values: readonly unknown[], first: number, error: Error): string {
   for (const [i, value] of values.entries()) {
     const why = unsendable(value);

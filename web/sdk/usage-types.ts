@@ -1,16 +1,16 @@
-// The public types of usage statements, and of what stands out in a job.
+// The public types of usage statements and findings.
 
 export interface UsageOptions {
   /** The id of one job or app. Default: all that this browser has known. */
   readonly of?: string | undefined;
-  /** What a row is. Default: 'giver' with `of`, else 'job', which includes apps. */
+  /** What to group the rows by. Default: 'giver' with `of`, otherwise 'job', which includes apps. */
   readonly by?: 'job' | 'giver' | 'taker' | 'team' | 'month' | undefined;
   /** Only this month, in UTC: '2026-03'. */
   readonly month?: string | undefined;
-  /** Only what this identity gave, or took. */
+  /** Only what this identity contributed (`giver`) or consumed (`taker`). */
   readonly giver?: string | undefined;
   readonly taker?: string | undefined;
-  /** For `by: 'team'`, the links of the teams. Without its link nobody can tell who is in one. */
+  /** For `by: 'team'`, the teams' links. A team's members can be identified only with its link. */
   readonly teams?: readonly string[] | undefined;
   /** With `of`: also list the job's files. This reads its results. */
   readonly files?: boolean | undefined;
@@ -24,7 +24,7 @@ export interface Amounts {
   /** Memory over time: 1 MiB held for a second is 1 000. */
   readonly memoryMiBMs: number | null;
   readonly memoryPeakBytes: number | null;
-  /** What went to the giver, and came back. */
+  /** Bytes sent to the donor, and returned by it. */
   readonly inputBytes: number | null;
   readonly outputBytes: number | null;
   /** Through files, pipes and standard streams. */
@@ -33,7 +33,7 @@ export interface Amounts {
   readonly filesOpened: number | null;
   readonly systemCalls: number | null;
   readonly processes: number | null;
-  /** The most people who used one job or app at the same time. */
+  /** The peak number of concurrent users of one job or app. */
   readonly users: number | null;
   /** How many of `calls` have only their time counted. */
   readonly unmetered: number | null;
@@ -42,7 +42,7 @@ export interface Amounts {
 }
 
 export interface UsageRow extends Amounts {
-  /** The id of the job, app or person; the month; or the team's place in `teams`, and '' for everybody else. */
+  /** The id of the job, app or identity; the month; or the team's index in `teams`, and '' for everybody else. */
   readonly id: string;
   readonly name: string;
 }
@@ -51,32 +51,32 @@ export interface Usage {
   readonly by: NonNullable<UsageOptions['by']>;
   readonly rows: readonly UsageRow[];
   readonly total: Amounts;
-  /** Only if asked for. */
+  /** Only with the option `files`. */
   readonly files?: readonly { readonly path: string; readonly opened: number; readonly readBytes: number; readonly writtenBytes: number }[];
   /** The prices that the site's operator has set. */
   readonly rates: Readonly<
     { unit: string } & Record<'cpuHour' | 'memoryGiBHour' | 'transferGiB' | 'fileGiB' | 'thousandCalls', number>
   > | null;
-  /** False while some readings could not be fetched. Asking again may bring them. */
+  /** False if some measurements could not be fetched. A later call may get them. */
   readonly complete: boolean;
 }
 
-/** Something that stands out among a job's items, or an app's calls. */
+/** An anomaly among a job's items or an app's calls. */
 export interface Finding {
   /** "14 items with quiet-otter take nine times as long as elsewhere." */
   readonly sentence: string;
-  /** An identity. Null if several donors see it: then it is the program or its input. */
+  /** The donor's identity. Null if several donors show the anomaly, which points to the program or its input. */
   readonly donor: string | null;
   readonly measure: 'time' | 'calls' | 'memory' | 'output';
   readonly than: 'elsewhere' | 'before';
-  /** Below 1 if it is less. */
+  /** The ratio to the baseline; below 1 for a decrease. */
   readonly factor: number;
   readonly items: number;
   /** The items are among [first, end). */
   readonly range: readonly [number, number];
   readonly ongoing: boolean;
-  /** It is about an item that has no result yet. */
+  /** The finding concerns an item that has no result yet. */
   readonly running?: true | undefined;
-  /** The period of the rhythm that was taken out before comparing, if one was found. */
+  /** The period of a recurring pattern that was removed before comparing, if one was found. */
   readonly periodMs?: number | undefined;
 }

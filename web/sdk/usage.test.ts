@@ -1,4 +1,4 @@
-// Statements and findings, over whole kernels.
+// Statements and findings, on full kernels.
 import { expect, test } from 'vitest';
 import { bytesOfHex } from '../kernel/lib/bytes.ts';
 import type { JobId } from '../kernel/lib/ids.ts';
@@ -43,7 +43,7 @@ async function groupOf(seed: string, ofBob: StartOptions = {}, ofAll: StartOptio
   return { group, taker, ann, bob, usage, run };
 }
 
-test('givers, the taker and a newcomer read the same statement, whichever way it is added up', async () => {
+test('donors, the submitter and a newcomer read the same statement, however it is grouped', async () => {
   const { group, taker, ann, usage, run } = await groupOf('sums');
   const team = { key: 'ab'.repeat(32), name: 'Lab', network: 'public' };
   await ann.kernel.bus.ask(schedulerContract, 'team', 'replace', {
@@ -73,7 +73,7 @@ test('givers, the taker and a newcomer read the same statement, whichever way it
   await expect(usage(taker, { of: '0'.repeat(64) })).rejects.toMatchObject({ code: 'not-found' });
 });
 
-test('everybody who had to agree is credited', async () => {
+test('every donor in a quorum is credited', async () => {
   const { taker, usage, run } = await groupOf('checked');
   const of = await run(4, { v: 2, redundancy: 2 });
   expect((await usage(taker, { of })).rows).toMatchObject([
@@ -104,7 +104,7 @@ test('a receipt that is forged or replayed earns nothing', async () => {
   expect(await usage(taker, { by: 'giver' })).toEqual(before);
 });
 
-test('statements outlive their jobs, also cancelled ones, without anybody having asked', async () => {
+test('statements outlive their jobs, including cancelled ones, without having been requested', async () => {
   const { group, taker, usage, run } = await groupOf('kept');
   await run(3);
   await group.clock.advance(61_000);
@@ -159,7 +159,7 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
   for (const [i, donor] of donors.entries()) expect((await usage(donor, { giver: donor.kernel.self.identity })).rows).toEqual([taken[i]]);
 });
 
-test("after a cancel everybody has the taker's statement, and only the taker can sign it", async () => {
+test("after a cancel all peers have the submitter's statement, and only the submitter can sign it", async () => {
   const { group, taker, ann, bob, usage, run } = await groupOf('cancel');
   const other = await run(1);
   const of = await group.submit(taker, 200);
@@ -168,7 +168,7 @@ test("after a cancel everybody has the taker's statement, and only the taker can
     group.clock.finish(
       taker.kernel.bus.ask(ledgerContract, 'events', 'create', { job, body: { kind: 'setting', version: 1, cancelled: true } }),
     );
-  // Bob leaves with an early statement, and Ann goes on.
+  // Bob leaves with an early statement, and Ann continues.
   const early = await usage(bob, { of });
   await group.crash(bob);
   await group.clock.advance(20_000);
@@ -248,7 +248,7 @@ test('an item that hangs is named while it runs', async () => {
   expect(await group.clock.finish(running())).toEqual([]);
 });
 
-test("an app's calls are watched unasked", async () => {
+test("an app's calls are monitored automatically", async () => {
   const group = new TestGroup({ seed: 'watched', script: () => 'hang' });
   const { clock } = group;
   const keeper = await group.start('keeper', { sandbox: listSandbox(clock) });

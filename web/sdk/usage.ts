@@ -1,4 +1,4 @@
-// lull.usage(): adds up the lines of statements, and puts a price on them.
+// Implements lull.usage(): aggregates the lines of usage statements, and prices them.
 import { sha256 } from '@noble/hashes/sha2.js';
 import * as v from 'valibot';
 import { bytesOfHex } from '../kernel/lib/bytes.ts';
@@ -33,19 +33,19 @@ type Label = Pick<UsageRow, 'id' | 'name'>;
 
 export async function usageOf(bus: Bus, rates: Rates | null, options: UsageOptions): Promise<Usage> {
   const parsed = parse(optionsSchema, options);
-  if (!parsed.success) throw badInput(`The options of usage do not fit: ${parsed.message}.`);
+  if (!parsed.success) throw badInput(`Invalid usage options: ${parsed.message}.`);
   const { of, by = of === undefined ? 'job' : 'giver', month, giver, taker } = parsed.output;
   const teams = parsed.output.teams.map(teamIn);
   const reply = await bus.ask(usageContract, 'statements', 'query', { of, party: giver ?? taker }, { timeoutMs });
-  const { statements } = valueOf(reply, 'The usage could not be added up').body;
-  if (of !== undefined && statements.length === 0) throw new LullError('not-found', 'No job or app of that id is known here.');
+  const { statements } = valueOf(reply, 'The usage could not be computed').body;
+  if (of !== undefined && statements.length === 0) throw new LullError('not-found', 'No job or app with this id was found.');
 
   const isAsked = (line: UsageLine) =>
     (month ?? line.month) === line.month && (giver ?? line.giver) === line.giver && (taker ?? line.taker) === line.taker;
   const sums = new Map<string, Label & { used: Used }>();
   let total: Used = { calls: 0, cpuMs: 0, unmetered: 0 };
   let complete = of === undefined || statements.every(({ pending, lines }) => pending === 0 || lines.length > 0);
-  // Anybody may be a giver in the bundles that are unread.
+  // Unread bundles may contain any donor.
   const mayMatch = (lines: readonly UsageLine[]) =>
     lines.length === 0 || lines.some((line) => isAsked({ ...line, giver: giver ?? line.giver }));
   if (statements.some(({ unread, lines }) => unread !== undefined && mayMatch(lines))) complete = false;
@@ -79,7 +79,7 @@ function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: U
 
 function teamIn(link: string): Team {
   const team = parseTeam(link.slice(link.indexOf('#')));
-  if (typeof team !== 'object') throw badInput('A team is named by its link, as "Invite" on the Thanks page gives it.');
+  if (typeof team !== 'object') throw badInput('Invalid team link. Copy it from "Invite" on the Thanks page.');
   return team;
 }
 

@@ -1,18 +1,18 @@
-// A Python package as a file: what it is for, what is in it, and what it needs.
+// Reads a Python wheel: its target platform, its modules and its requirements.
 import { unzipSync } from 'fflate';
 import type { PythonBuild } from '../kernel/lib/python/lock-file.ts';
 
 export interface Wheel {
   readonly fileName: string;
-  /** As packages are compared: 'scikit-learn' for Scikit_Learn. */
+  /** The normalised name: 'scikit-learn' for Scikit_Learn. */
   readonly name: string;
-  /** What `import` finds in it. */
+  /** The top-level modules that it provides. */
   readonly modules: readonly string[];
-  /** Names of the packages without which it does not work. */
+  /** The normalised names of its dependencies. */
   readonly requires: readonly string[];
 }
 
-/** What is wrong with a file, as a sentence for the person who gave it. */
+/** An unusable wheel. The message is user-facing. */
 export class WheelError extends Error {}
 
 export const packageName = (name: string): string => name.replaceAll(/[-_.]+/g, '-').toLowerCase();
@@ -21,20 +21,22 @@ export const packageName = (name: string): string => name.replaceAll(/[-_.]+/g, 
 export function checkWheelName(fileName: string, { abi_version: abi, python }: PythonBuild): string {
   const parts = fileName.replace(/\.whl$/i, '').split('-');
   if (!/\.whl$/i.test(fileName) || parts.length < 5)
-    throw new WheelError(`"${fileName}" is no wheel. A wheel is called like six-1.17.0-py2.py3-none-any.whl; \`pip download\` gets one.`);
+    throw new WheelError(
+      `"${fileName}" is not a wheel. Wheels have names like six-1.17.0-py2.py3-none-any.whl; get one with \`pip download\`.`,
+    );
   const [forPython, , platform] = parts.slice(-3) as [string, string, string];
   const mine = `cp${python.split('.').slice(0, 2).join('')}`;
   const wanted = `${mine}-${mine}-pyemscripten_${abi}_wasm32`;
   if (!platform.split('.').some((one) => one === 'any' || one === `pyemscripten_${abi}_wasm32` || one === `pyodide_${abi}_wasm32`)) {
     const other = /emscripten|pyodide/.test(platform) ? 'another version of Pyodide' : `another system (${platform})`;
-    throw new WheelError(`${fileName} was made for ${other}. Lull needs the one that ends in ${wanted}.whl, or in none-any.whl.`);
+    throw new WheelError(`${fileName} was built for ${other}. Lull needs the one that ends in ${wanted}.whl, or in none-any.whl.`);
   }
   if (
     !forPython
       .split('.')
       .some((one) => one === 'py3' || one === mine || (/^cp3\d+$/.test(one) && parts.at(-2) === 'abi3') || one === `py${mine.slice(2)}`)
   )
-    throw new WheelError(`${fileName} was made for another version of Python (${forPython}). Lull runs Python ${python}.`);
+    throw new WheelError(`${fileName} was built for another version of Python (${forPython}). Lull runs Python ${python}.`);
   return packageName(parts[0]!);
 }
 
@@ -55,9 +57,9 @@ export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> 
     });
     metadata = Object.values(read)[0];
   } catch {
-    // Said below.
+    // Reported below.
   }
-  if (metadata === undefined) throw new WheelError(`${file.name} is damaged, or no wheel inside. Download it again.`);
+  if (metadata === undefined) throw new WheelError(`${file.name} is damaged or is not a wheel. Download it again.`);
   const head = new TextDecoder().decode(metadata).split(/\r?\n\r?\n/, 1)[0]!;
   const requires = [...head.matchAll(/^Requires-Dist: *([\w.-]+)([^;\r\n]*)(?:;(.*))?$/gm)]
     .filter(([, , , marker]) => marker === undefined || applies(marker, build))
@@ -65,7 +67,7 @@ export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> 
   return { fileName: file.name, name, modules: [...modules], requires };
 }
 
-/** Whether a requirement counts here: `python_version < "3.11" and sys_platform == "win32"`. */
+/** Evaluates an environment marker, such as `python_version < "3.11" and sys_platform == "win32"`. */
 function applies(marker: string, { python }: PythonBuild): boolean {
   const here: Readonly<Record<string, string>> = {
     python_version: python.split('.').slice(0, 2).join('.'),

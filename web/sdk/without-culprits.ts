@@ -1,10 +1,7 @@
-// Sends what several callers gave together. If it is refused because of some of it, only those callers are told.
+// Sends a batch on behalf of several callers, and bisects it on failure so that only the callers with invalid entries get the error.
 import { LullError } from './errors.ts';
 
-/**
- * Runs `work` for all at once. If something among them cannot be sent, tries each half, and so on, until `refuse` is called for the ones to
- * blame. Never rejects.
- */
+/** Runs `work` on the whole batch. If an entry is invalid or too large, retries each half recursively, and calls `refuse` for the entries at fault. Any other error refuses the whole batch. Never rejects. */
 export async function withoutCulprits<T>(
   all: readonly T[],
   work: (some: readonly T[]) => Promise<void>,

@@ -7,7 +7,7 @@ import { lullOf } from './testing/lull-of.ts';
 import type { Inputs, Job, JobState, Lull, Result } from './types.ts';
 import { wrap } from './wrap.ts';
 
-/** Jobs that answer at once, with the first argument squared: what is looked at is how calls are shared out among them. */
+/** Fake jobs that immediately return the first argument squared, to test how calls are distributed over jobs. */
 class Jobs {
   readonly all: OpenJob[] = [];
   now = 0;
@@ -53,7 +53,7 @@ class OpenJob {
     return first;
   }
 
-  // Results are there before the append is acknowledged.
+  // Results arrive before the append is acknowledged.
   append = async (inputs: Inputs) => this.take(inputs);
 
   async close() {
@@ -82,17 +82,17 @@ class OpenJob {
 }
 
 describe('a wrapped function', () => {
-  it('answers 5 000 calls one after the other, and no job takes more input than it may', async () => {
+  it('resolves 5 000 sequential calls without exceeding the append limit of any job', async () => {
     const jobs = new Jobs();
     const square = jobs.wrap((n: number) => n * n);
     for (let n = 0; n < 5_000; n++) expect(await square(n)).toBe(n * n);
     expect(jobs.all.length).toBeGreaterThan(1);
     expect(Math.max(...jobs.all.map(({ sizes }) => sizes.length))).toBeLessThan(appendsPerJobMax);
-    // Those that take no more are closed, so that they end.
+    // Full jobs are closed, so that they end.
     expect(jobs.all.map(({ open }) => open)).toEqual(jobs.all.map((job) => job === jobs.all.at(-1)));
   });
 
-  it('sends calls of one moment together', async () => {
+  it('batches calls made in the same tick', async () => {
     const jobs = new Jobs();
     const square = jobs.wrap((n: number) => n * n);
     await square(1);
@@ -101,7 +101,7 @@ describe('a wrapped function', () => {
     expect(jobs.all[0]!.sizes).toEqual([1, 1_000]);
   });
 
-  it('rejects the call that failed, or that cannot be sent, and no other', async () => {
+  it('rejects only the call that failed or cannot be sent', async () => {
     const square = new Jobs().wrap((n: number) => n * n);
     const calls = await Promise.allSettled([square(2), square(-1), square(1e10), square(3)]);
     expect(calls).toMatchObject([
@@ -112,7 +112,7 @@ describe('a wrapped function', () => {
     ]);
   });
 
-  it('goes on in another job when its own is about to expire', async () => {
+  it('rolls over to a new job before the current one expires', async () => {
     const jobs = new Jobs();
     const square = jobs.wrap((n: number) => n * n);
     await square(1);
@@ -121,7 +121,7 @@ describe('a wrapped function', () => {
     expect(jobs.all).toHaveLength(2);
   });
 
-  it('takes no calls once it is closed or its job was cancelled', async () => {
+  it('rejects calls once it is closed or its job is cancelled', async () => {
     const jobs = new Jobs();
     const closed = jobs.wrap((n: number) => n * n);
     const last = closed(5);
@@ -135,7 +135,7 @@ describe('a wrapped function', () => {
     await expect(cancelled(2)).rejects.toMatchObject({ code: 'job-ended', message: 'The job is cancelled.' });
   });
 
-  it('gives its function what the call was given, and behind that the task', async () => {
+  it('passes the arguments of the call, followed by the task', async () => {
     const jobs = new Jobs();
     await jobs.wrap((a: number, b: number, task: { index: number }) => a * b + task.index)(2, 3);
     const module = (await import(`data:text/javascript,${encodeURIComponent(jobs.all[0]!.code)}`)) as {
@@ -144,7 +144,7 @@ describe('a wrapped function', () => {
     expect(module.default([2, 3], { index: 4 })).toBe(10);
   });
 
-  it('answers each call as soon as messages travel: nothing on the way waits for its time', async () => {
+  it('resolves each call within the message latency, without waiting for timers', async () => {
     const delayMs = 2;
     const group = new TestGroup({ seed: 'calls', network: { delayMs }, script: (index) => ({ ms: 1, value: index }) });
     const submitter = await group.start('submitter');
@@ -160,7 +160,7 @@ describe('a wrapped function', () => {
       expect(await clock.finish(call(n))).toBe(n);
       took.push(clock.now() - began);
     }
-    // Eight messages one after the other, and what running takes.
+    // Eight sequential messages, plus the run time.
     expect(took.toSorted((a, b) => a - b)[10]).toBeLessThanOrEqual(10 * delayMs);
   });
 });

@@ -1,5 +1,4 @@
-// A function whose calls run elsewhere: each call is an item of an open job, and its promise has the result. Calls made at the same moment
-// share an append. A job accepts only so many appends, so before they run out, the next calls go to a new job.
+// Implements lull.wrap(): each call becomes an item of an open job, and resolves with its result. Calls made in the same tick share an append. A job accepts a limited number of appends, so calls roll over to a new job before that limit.
 import { appendsPerJobMax } from '../kernel/limits.ts';
 import { badInput, ItemError, LullError } from './errors.ts';
 import { endOf } from './fold.ts';
@@ -9,10 +8,10 @@ import { checkOptions } from './argument-checks.ts';
 import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from './types.ts';
 import { withoutCulprits } from './without-culprits.ts';
 
-/** How many appends one job gets. With each call the job's own events are searched, which is quicker in smaller jobs. */
+/** Each call searches the job's own events, which is faster in smaller jobs. */
 const appendsMax = appendsPerJobMax / 4;
 const callsMax = 100_000;
-/** The results are only for this page, so what it leaves behind need not stay around for two weeks. */
+/** Only this page reads the results, so the jobs expire sooner than the default. */
 const lifeMs = 24 * 3_600_000;
 
 interface Call {
@@ -25,7 +24,7 @@ interface Call {
 interface Line {
   readonly job: Job;
   readonly calls: Map<number, Call>;
-  /** Results that came before their calls were known. */
+  /** Results that arrived before their append was acknowledged. */
   readonly early: Map<number, Result>;
   /** No more calls are added after this time. */
   readonly until: number;
@@ -33,7 +32,7 @@ interface Line {
   taken: number;
 }
 
-/** @throws LullError 'bad-input' if it is no function, or cannot be sent */
+/** @throws LullError 'bad-input' if `fn` is not a function, or cannot be sent */
 export function wrap(
   map: Lull['map'],
   now: () => number,
@@ -41,7 +40,7 @@ export function wrap(
   options?: WrapOptions,
 ): Wrapped<unknown[], unknown> {
   checkOptions(options);
-  if (typeof fn !== 'function') throw badInput('wrap() takes a function of the page: the text of a module is for map().');
+  if (typeof fn !== 'function') throw badInput('wrap() takes a function. For module source, use map().');
   const calls = new Calls(map, now, moduleOfCalls(fn), { name: fn.name || 'wrap', ...options });
   return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });
 }
@@ -67,12 +66,12 @@ class Calls {
       this.#waiting.push({ args, resolve, reject });
       if (this.#sending) return;
       this.#sending = true;
-      // Calls made at the same moment go together.
+      // Batch the calls made in the same tick.
       queueMicrotask(() => void this.#send());
     });
   }
 
-  /** Resolves once the job takes no more calls. Those under way still get their results. */
+  /** Resolves once the job is closed. Pending calls still get their results. */
   close(): Promise<void> {
     this.#over ??= new LullError('aborted', 'The function was closed.');
     return (this.#closing ??= (async () => {
@@ -108,7 +107,7 @@ class Calls {
       this.#expect(line, await line.job.append({ items }), calls);
       return;
     }
-    // It ends once its calls have.
+    // The old job ends once its pending calls have finished.
     void line?.job.close().catch(() => undefined);
     this.#line = undefined;
     const expiresAt = this.options.expiresAt ?? new Date(this.now() + lifeMs);

@@ -1,8 +1,8 @@
-// Text that is neither UTF-8 nor UTF-16. No file says which code page it was saved in, but people recognise their own words.
+// Guesses the code page of text that is neither UTF-8 nor UTF-16. Files do not declare it, so each guess has sample words for the user to recognise.
 
 export interface Reading {
   readonly encoding: string;
-  /** What some words of the text are then. */
+  /** Sample words from the text, decoded with this encoding. */
   readonly words: string;
 }
 
@@ -10,7 +10,7 @@ const codePages = ['windows-1252', 'macintosh', 'windows-1250', 'windows-1251', 
 const searchedBytes = 1024 * 1024;
 const wordsMax = 6;
 
-/** The readings that differ, the likeliest first; none where most of the text is good UTF-8, so that no code page is right for all of it, or all of it ASCII. */
+/** Returns the distinct guesses, the likeliest first. Returns none for ASCII, and for mostly valid UTF-8, which no code page would decode correctly. */
 export function readingsOf(bytes: Uint8Array): Reading[] {
   const head = bytes.subarray(0, searchedBytes);
   const asUtf8 = new TextDecoder().decode(head);
@@ -27,7 +27,7 @@ export function readingsOf(bytes: Uint8Array): Reading[] {
   return [...readings.values()].toSorted((a, b) => oddness(a) - oddness(b));
 }
 
-/** Words have few signs in them that are neither letters nor punctuation. */
+/** Counts the characters that are unlikely in words: neither letters nor punctuation. */
 const oddness = ({ words }: Reading) => words.match(/[^\p{L}\p{M}\p{P}\s]/gu)?.length ?? 0;
 
 /** Words that show what the code pages disagree about. */

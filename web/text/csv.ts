@@ -1,13 +1,13 @@
-// CSV after RFC 4180, as spreadsheets open it. Users' text stays text.
+// Writes CSV (RFC 4180) for spreadsheets, and guards against text being evaluated as a formula.
 import { bytesIn } from '../kernel/lib/bytes-in.ts';
 import { isFile } from '../kernel/lib/files.ts';
 import { dateText } from '../kernel/lib/python/exact-date.ts';
 import { plain } from './plain.ts';
 
-/** Columns of values that may become columns of their own; past this an object goes into one cell as JSON. */
+/** With more keys than this, an object is written to one cell as JSON. */
 const columnsMax = 64;
 
-/** The union of the values' keys, in order of appearance, where every value is a plain object; null where a single column serves better. */
+/** The union of the values' keys, in order of appearance, if every value is a plain object. Null if a single column serves better. */
 export function columnsOf(values: readonly unknown[]): string[] | null {
   const columns = new Set<string>();
   for (const value of values) {
@@ -42,14 +42,14 @@ const inert = /^(?:[-+/]+|=+|@|[-+](?:[$€£]?[\d.,][\d.,'’ \u00a0\u2009\u202
 const isFormula = (text: string) => /^\s*[=+\-@]/.test(text) && !inert.test(text.trim());
 
 function withExactDates(this: Readonly<Record<string, unknown>>, key: string, value: unknown): unknown {
-  // `value` is text already where the original is a date.
+  // For a Date, `toJSON` has already turned `value` into a string.
   const original = this[key];
   return original instanceof Date ? dateText(original) : plain(key, value);
 }
 
 function cell(value: unknown, formulaGuard: boolean): string {
   if (value === undefined || value === null) return '';
-  // A date that is none is an empty cell, as in JSON it is null.
+  // An invalid date becomes an empty cell, as it becomes null in JSON.
   const text =
     value instanceof Date
       ? (dateText(value) ?? '')

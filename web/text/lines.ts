@@ -1,51 +1,51 @@
-// The lines of a text, whatever system and encoding it was saved in. Whoever takes lines reads them here: the form, a try-out, a job, the terminal.
+// Splits text into lines, for any encoding and line ending. The form, trial runs, jobs and the CLI all read lines through this file.
 import { concatBytes } from '../kernel/lib/bytes.ts';
 
 /** LF, CR LF, or CR alone, as spreadsheets save it for the Mac. */
 const lineEnd = /\r\n?|\n/;
-const remedy = 'Save it as UTF-8 and try again.';
+const remedy = 'Save the file as UTF-8 and try again.';
 
-/** What is no text, or does not say in which encoding. The message names the line and the way out. */
+/** The data is not text, or its encoding is unknown. The message names the line and the remedy. */
 export class NotTextError extends Error {}
 
-/** Lines without their ends; an end of the last line begins no further one. */
+/** Returns the lines without their endings. A final line end does not start another line. */
 export function linesOf(text: string): string[] {
   const lines = text.split(lineEnd).map(withoutMark);
   if (lines.at(-1) === '') lines.pop();
   return lines;
 }
 
-/** `encoding`: where the file does not say itself. @throws NotTextError */
+/** `encoding` overrides detection by byte-order mark. @throws NotTextError */
 export function linesIn(bytes: Uint8Array, encoding?: string): string[] {
   const reader = new LineReader(encoding);
   return [...reader.push(bytes), ...reader.end()];
 }
 
-/** A text that is small enough to be read whole, its line ends made LF. @throws NotTextError */
+/** Decodes a text that fits in memory, and normalises its line ends to LF. @throws NotTextError */
 export const textIn = (bytes: Uint8Array, encoding?: string): string =>
   linesIn(bytes, encoding)
     .map((line) => `${line}\n`)
     .join('');
 
-/** For bytes that come part by part, cut anywhere. */
+/** A streaming reader. Chunks may be split at any byte. */
 export class LineReader {
   #decoders: { readonly strict: TextDecoder; readonly lenient: TextDecoder } | undefined;
-  /** A first byte, which does not tell the encoding yet. */
+  /** Buffers the first byte, because detecting the encoding takes two. */
   #head: Uint8Array = new Uint8Array();
   /** A CR, whose LF may come next. */
   #held = '';
-  /** Of a line that goes on. */
+  /** The start of an unfinished line. */
   #rest = '';
   #read = 0;
 
   constructor(private readonly given?: string) {}
 
-  /** The lines that end here. @throws NotTextError */
+  /** Returns the lines that this chunk completes. @throws NotTextError */
   push(bytes: Uint8Array): string[] {
     return this.#take(bytes, true);
   }
 
-  /** The last line, where nothing has ended it. @throws NotTextError */
+  /** Returns the last line, if it has no line end. @throws NotTextError */
   end(): string[] {
     const lines = this.#take(new Uint8Array(), false);
     return this.#rest === '' ? lines : [...lines, withoutMark(this.#rest)];
@@ -72,15 +72,15 @@ export class LineReader {
       const encoding = this.given ?? encodingOf(bytes);
       this.#decoders = { strict: new TextDecoder(encoding, { fatal: true }), lenient: new TextDecoder(encoding) };
     }
-    // The strict one knows whether something is wrong, the other where.
+    // The strict decoder detects an error, and the lenient one locates it.
     const text = this.#decoders.lenient.decode(bytes, { stream: more });
     const nul = text.indexOf('\0');
-    if (nul >= 0) throw this.#wrongAt(text, nul, 'holds a NUL byte, as text in UTF-16 without a byte-order mark does');
+    if (nul >= 0) throw this.#wrongAt(text, nul, 'contains a NUL byte, which suggests UTF-16 without a byte-order mark');
     try {
       this.#decoders.strict.decode(bytes, { stream: more });
     } catch {
       const encoding = this.#decoders.strict.encoding.toUpperCase();
-      throw this.#wrongAt(text, text.indexOf('\uFFFD'), `is not text in ${encoding}, but perhaps in Windows-1252`);
+      throw this.#wrongAt(text, text.indexOf('\uFFFD'), `is not valid ${encoding}, and may be Windows-1252`);
     }
     return text;
   }
@@ -91,9 +91,9 @@ export class LineReader {
   }
 }
 
-/** As a byte-order mark says. */
+/** Detects the encoding from the byte-order mark. Default: UTF-8. */
 export const encodingOf = ([first, second]: Uint8Array) =>
   first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 
-/** Files that were put together have a byte-order mark at the beginning of each; donors drop it from every line. */
+/** Concatenated files have a byte-order mark at the start of each; donors drop it from every line. */
 const withoutMark = (line: string) => (line.startsWith('\uFEFF') ? line.slice(1) : line);

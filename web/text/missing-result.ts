@@ -1,4 +1,4 @@
-// Apart from the CSV writers, so that /sdk.js does not bundle them.
+// The placeholder for a missing result. Separate from the CSV writers, so that /sdk.js does not bundle them.
 
 /** Stands in for an item without a result wherever only its position identifies a line. */
 export const missingResult = (index: number) => ({

@@ -1,13 +1,10 @@
-// Numbers as people and their programs write them.
+// Parses numbers in table cells, with either decimal sign and with thousands separators.
 
 export type DecimalSign = '.' | ',';
 
 /** Spreadsheets group thousands in these ways too, whatever the decimal sign. */
 const gaps = "'’\u00a0\u2009\u202f";
-/**
- * What looks like a number and is a name stays text: 007, an id of more digits than a number can hold, +491761234567. So does "1.", which
- * counts something.
- */
+/** Identifiers that look like numbers stay text: 007, ids with more digits than a number can hold, +491761234567, and ordinals such as "1.". */
 const shapeOf = (decimal: string, thousands: string) =>
   new RegExp(
     `^(?!\\+\\d{7})([+-]?)(?=[.,]?\\d)(0|[1-9]\\d{0,14}|[1-9]\\d{0,2}([${thousands}${gaps}])\\d{3}(?:\\3\\d{3}){0,3})?(?:[${decimal}](\\d+))?(e[+-]?\\d+)?$`,
@@ -15,12 +12,12 @@ const shapeOf = (decimal: string, thousands: string) =>
   );
 const shapes: Record<DecimalSign, RegExp> = { '.': shapeOf('.', ','), ',': shapeOf(',', '.') };
 const simple = /^-?(?:0|[1-9]\d{0,14})(?:\.\d{1,20})?$/;
-/** Most cells of a large table are text, and need no closer look. */
+/** A fast pre-check, because most cells of a large table are text. */
 const mayBe = /^[-+\u2212]?[.,\di\uff0b-\uff19]/i;
 const wide = /[\uff0b-\uff19\u2212]/;
 const infinite = /^([+-]?)inf(?:inity)?$/i;
 
-/** undefined for what is none. */
+/** Undefined if the cell is not a number. */
 export function numberIn(cell: string, decimal: DecimalSign): number | undefined {
   if (simple.test(cell) && (decimal === '.' || !cell.includes('.'))) return Number(cell);
   if (!mayBe.test(cell)) return undefined;
@@ -43,5 +40,5 @@ export const isNumeric = (cell: string): boolean => numberIn(cell, '.') !== unde
 const narrow = (cell: string): string =>
   cell.replaceAll(/[\uff0b-\uff19]/g, (letter) => String.fromCharCode(letter.charCodeAt(0) - 0xfee0)).replace('\u2212', '-');
 
-/** What statistics programs write where there is no number. */
+/** Whether the cell is empty or marks a missing value, such as NA. */
 export const isNoNumber = (cell: string): boolean => cell === '' || (cell.length < 5 && /^(?:#?n\/?a|nan|null|[-–—.]|\.\.)$/i.test(cell));

@@ -1,10 +1,10 @@
-// Values as JSON has them, for files that other programs read.
+// Converts values to plain JSON, for files that other programs read.
 import { bytesIn, isNumbers } from '../kernel/lib/bytes-in.ts';
 import { fileBytes, isFile, isPicture } from '../kernel/lib/files.ts';
 
-/** What JSON has no word for, for `JSON.stringify`. */
+/** A `JSON.stringify` replacer for values that JSON cannot represent. */
 export function plain(_key: string, value: unknown): unknown {
-  // NaN and Infinity would both become null, and nobody could tell a division by zero from a value that is missing.
+  // NaN and Infinity would both become null, which is indistinguishable from a missing value.
   if (typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))) return String(value);
   if (Object.is(value, -0)) return minusZero;
   if (value instanceof Map || value instanceof Set || isNumbers(value)) return [...value];
@@ -15,7 +15,7 @@ export function plain(_key: string, value: unknown): unknown {
   return bytes === undefined ? value : { base64: base64Of(bytes) };
 }
 
-/** JSON has it, and `JSON.stringify` writes 0. */
+/** JSON allows -0, but `JSON.stringify` writes 0. */
 const minusZero = (JSON as { readonly rawJSON?: (text: string) => unknown }).rawJSON?.('-0') ?? 0;
 
 /** Only in Node, where it is a hundred times faster: the gateway sends all bytes of results as base64. */

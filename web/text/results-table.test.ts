@@ -16,7 +16,7 @@ it('has the columns of the rows first, then a single value as `result`', () => {
   ).toBe('id,beta,result,error\n007,0.5,1.25,\n008,,,no beta\n');
 });
 
-it('has the keys of an object as columns, and those it repeats from the row once', () => {
+it("writes an object's keys as columns, without duplicating those repeated from the row", () => {
   const rows = [
     { a: 1, b: 2 },
     { a: 3, b: 4 },
@@ -28,18 +28,18 @@ it('has the keys of an object as columns, and those it repeats from the row once
   expect(csv(rows.slice(0, 1), [{ value: { a: 1, b: 20 } }])).toBe('a,b,result_b,error\n1,2,20,\n');
 });
 
-it('leaves a column of the rows its name where we have one of that name too', () => {
+it('renames its own columns if the input already uses their names', () => {
   expect(csv([{ result: 1, error: 2 }], [{ value: 3 }])).toBe('result,error,result_result,item_error\n1,2,3,\n');
 });
 
-it('keeps the order that objects cannot keep, and lets no text become a formula', () => {
+it('preserves the given column order, and guards against formulas', () => {
   expect(csv([{ 2020: 1, place: '=cmd()' }], [{ value: '+A1' }], ['place', '2020'])).toBe("place,2020,result,error\n'=cmd(),1,'+A1,\n");
 });
 
-it('has all rows without a result where all have failed', () => {
+it('writes every row even if all items failed', () => {
   expect(csv([{ a: 1 }], [failed('x')])).toBe('a,result,error\n1,,x\n');
 });
 
-it('writes an error without a message by its name', () => {
+it('writes the name of an error that has no message', () => {
   expect([...resultsTable([1], [{ error: { name: 'AssertionError', message: '' } }])][1]).toBe(',AssertionError\r\n');
 });

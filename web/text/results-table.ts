@@ -1,15 +1,15 @@
-// What came of the rows of a table, as a table again: the columns they had, then what was computed.
+// Writes a job's results as a CSV table: the input columns, then the computed ones.
 import type { TableCell } from '../kernel/lib/table-cell.ts';
 import { cellsOf, rowOf } from '../kernel/lib/table-row.ts';
 import { columnsOf, csvLine, type CsvOptions } from './csv.ts';
 
 type Row = Readonly<Record<string, unknown>>;
-/** As much of a result as is written. */
+/** The fields of a result that are written. */
 type Outcome = ({ readonly value: unknown } | { readonly error: { readonly name?: string; readonly message: string } }) & {
   readonly checked?: string;
 };
 
-/** Whether it can stand in a line of a table: an object whose values are single cells. */
+/** Whether the item fits a table row: a plain object with scalar values. */
 export const isRow = (item: unknown): item is Row =>
   typeof item === 'object' &&
   item !== null &&
@@ -29,7 +29,7 @@ export async function inputsWithCells(job: InputSource, from: number, max: numbe
   return (await job.inputs(from, max)).map((item, i) => (cells?.[i] ? rowOf(cells[i]) : item));
 }
 
-/** An older site cannot tell the cells. */
+/** An older site does not support `cells`. */
 function unlessUnsupported(error: unknown): undefined {
   if ((error as { code?: string }).code !== 'not-built') throw error;
   return undefined;

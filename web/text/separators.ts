@@ -1,3 +1,4 @@
+// The column separators that a table may use, and their display names.
 /** 'none': each line is one cell. */
 export const separators = [',', ';', '\t', '|', ' ', 'none'] as const;
 export type Separator = (typeof separators)[number];

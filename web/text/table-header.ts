@@ -6,7 +6,7 @@ import type { Question } from './table.ts';
 
 export interface Place {
   readonly name: string;
-  /** Which cell of a row, from 0. */
+  /** The index of its cell in a row, from 0. */
   readonly at: number;
 }
 
@@ -35,7 +35,7 @@ export function withoutCommentSign(names: readonly string[], below: Cells, separ
   return isComment ? names.with(0, names[0].slice(1).trim()) : names;
 }
 
-/** @param filled the rows that have any cell, from 0 */
+/** @param filled the indices of the non-empty rows */
 export function headerOf({ cells, quoted }: Grid, filled: readonly number[]): { readonly header: number; readonly question?: Question } {
   const ask = (sentence: string, values: readonly number[]) => ({
     header: values[0]!,
@@ -44,11 +44,11 @@ export function headerOf({ cells, quoted }: Grid, filled: readonly number[]): { 
       sentence,
       choices: values.map((value) => ({
         value,
-        words: value === 0 ? 'There are none: it is data' : `Row ${value}: ${cells[value - 1]!.filter((cell) => cell !== '').join(', ')}`,
+        words: value === 0 ? 'No header: all rows are data' : `Row ${value}: ${cells[value - 1]!.filter((cell) => cell !== '').join(', ')}`,
       })),
     },
   });
-  const whichRow = 'Which row has the names of the columns?';
+  const whichRow = 'Which row has the column names?';
 
   const [top, ...rest] = filled.slice(0, rowsSampled).filter((i) => !cells[i]![0]!.startsWith('#'));
   const body = rest.map((i) => cells[i]!);
@@ -81,10 +81,10 @@ export function headerOf({ cells, quoted }: Grid, filled: readonly number[]): { 
   // A header with unnamed columns is no fuller than a title.
   const above = at > 0 ? [filled[at - 1]! + 1] : [];
   const isData = below.length === 0 || names.every((cell) => cell === '' || isNumeric(cell));
-  return ask(`Row ${row + 1} has numbers. Are they names of columns?`, [...above, ...(isData ? [0, row + 1] : [row + 1, 0])]);
+  return ask(`Row ${row + 1} has numbers. Are they column names?`, [...above, ...(isData ? [0, row + 1] : [row + 1, 0])]);
 }
 
-/** Those with a name or a value. @throws TableError where a row has cells that belong to no column */
+/** Returns the columns that have a name or a value. @throws TableError if a row has cells that belong to no column */
 export function columnsOf(cells: Cells, data: readonly number[], names: readonly string[], separator: Separator): Place[] {
   const counts: number[] = [];
   for (const i of data) for (const [at, cell] of cells[i]!.entries()) if (cell !== '') counts[at] = (counts[at] ?? 0) + 1;
@@ -93,7 +93,7 @@ export function columnsOf(cells: Cells, data: readonly number[], names: readonly
   if (stray >= 0) {
     const row = data.find((i) => (cells[i]![stray] ?? '') !== '')!;
     throw new TableError(
-      `Row ${(row + 1).toLocaleString('en')} has ${cells[row]!.findLastIndex((cell) => cell !== '') + 1} cells, and only ${named} columns have names. A cell that holds ${separator === '\t' ? 'a tab' : `"${separator}"`} has to stand in quotes.`,
+      `Row ${(row + 1).toLocaleString('en')} has ${cells[row]!.findLastIndex((cell) => cell !== '') + 1} cells, but only ${named} columns have names. A cell that contains ${separator === '\t' ? 'a tab' : `"${separator}"`} must be quoted.`,
     );
   }
   // No object may have a key of this name.

@@ -1,6 +1,6 @@
 export type ColumnType = 'number' | 'text' | 'boolean';
 
-/** What may be said of a table; the rest is recognised. */
+/** How to read a table. Omitted options are detected. */
 export interface TableOptions {
   /** As `TextDecoder` names it, such as 'windows-1252'. */
   readonly encoding?: string | undefined;
@@ -10,10 +10,10 @@ export interface TableOptions {
   readonly separator?: ',' | ';' | '\t' | '|' | ' ' | 'none' | undefined;
   /** The decimal sign of its numbers. */
   readonly decimal?: '.' | ',' | undefined;
-  /** The row that has the names of the columns, as a spreadsheet counts, from 1; 0 where there is none. Rows above it are left out. */
+  /** The number of the header row, from 1 as in a spreadsheet; 0 if there is none. Rows above it are omitted. */
   readonly header?: number | undefined;
-  /** Rows below that one that are no data, such as units and totals. 'none' keeps even the rows whose cells are all empty. */
+  /** Rows below the header that are not data, such as units and totals. 'none' keeps even rows whose cells are all empty. */
   readonly skip?: readonly number[] | 'none' | undefined;
-  /** Of columns by name. A column is recognised as numbers where all its cells are that have anything in them. */
+  /** Column types by name. By default a column is numeric if all its non-empty cells are numbers. */
   readonly types?: Readonly<Record<string, ColumnType>> | undefined;
 }

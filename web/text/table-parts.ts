@@ -64,7 +64,7 @@ export function suspectRows(
     else if (equalsHeader(cells[i]!, names)) doubts.set(i, 'a repeated header');
   }
   const rows = data.filter((i) => !doubts.has(i));
-  // A footnote fills one cell; so does an item of which nothing else is known.
+  // A footnote fills one cell, but so may a row of data.
   const usual = usualFill(cells, rows);
   while (usual > 2 && rows.length > 1 && fill(cells[rows.at(-1)!]!) === 1) doubts.set(rows.pop()!, 'a footnote');
   if (mayStartWithUnits(cells, rows, columns)) doubts.set(rows.shift()!, 'units');

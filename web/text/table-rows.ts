@@ -1,15 +1,15 @@
-// The cells of a table, before anybody asks what they mean.
+// Decodes delimited text and parses it into a grid of uninterpreted cells.
 import Papa from 'papaparse';
 import { readingsOf, type Reading } from './code-pages.ts';
 import { encodingOf, linesOf, NotTextError, textIn } from './lines.ts';
 import type { Separator } from './separators.ts';
 import type { Question } from './table.ts';
 
-/** A table that cannot be read. The message names the place and the cause. */
+/** A table that cannot be read. The message names the location and the cause. */
 export class TableError extends Error {
   constructor(
     message: string,
-    /** Present if an option would settle it. */
+    /** Present if setting an option would resolve the error. */
     readonly question?: Question,
   ) {
     super(message);
@@ -43,7 +43,7 @@ export function usualFill(cells: Cells, rows: readonly number[]): number {
 export interface TableText {
   readonly text: string;
   readonly encoding: string;
-  /** What the text may be, where the file does not say which: `text` is the first of them unless one was said. */
+  /** Candidate encodings, if the file does not declare one. `text` uses the first, unless an encoding was specified. */
   readonly readings: readonly Reading[];
 }
 
@@ -58,7 +58,7 @@ export function tableText(source: Uint8Array | string, encoding: string | undefi
       readings: encoding === undefined || encoding.startsWith('utf') ? [] : readingsOf(source),
     };
   } catch (error) {
-    if (error instanceof RangeError) throw new TableError(`No browser knows the encoding "${encoding}".`);
+    if (error instanceof RangeError) throw new TableError(`Unknown encoding "${encoding}".`);
     if (!(error instanceof NotTextError)) throw error;
     const readings = encoding === undefined ? readingsOf(source) : [];
     if (readings.length === 0) throw new TableError(error.message);
@@ -72,7 +72,7 @@ export function parseGrid(given: string, separator: Separator, linesBefore: numb
   if (wrong !== undefined) {
     const line = text.slice(0, wrong.index).split('\n').length + linesBefore;
     throw new TableError(
-      `Line ${line.toLocaleString('en')} has a cell that begins with a quote, and ${wrong.code === 'MissingQuotes' ? 'no quote ends it' : 'goes on after the quote that ends it'}. A quote inside of a cell is written twice.`,
+      `Line ${line.toLocaleString('en')} has a quoted cell with ${wrong.code === 'MissingQuotes' ? 'no closing quote' : 'text after its closing quote'}. Write a quote inside a cell twice.`,
     );
   }
   return { cells: data.map(normalized), written: data, quoted: text.includes('"') ? quotedCells(text, data, separator) : [], typed: false };
@@ -111,7 +111,7 @@ function quoteEscapedBars(text: string): string {
 function withoutAlignment(text: string, separator: Separator): string {
   if (separator === ' ') return text.replaceAll(/("(?:\\"|[^"])*")|^ +| +$|( ) +/gm, '$1$2');
   if (separator === 'none' || !text.includes(`${separator} "`)) return text;
-  // Some programs write a space after each separator; a quote after it begins a cell all the same.
+  // Some programs write a space after each separator. A quote after that space still begins a cell.
   return text.replaceAll(new RegExp(`("[^"]*")|([${separator}]) +(?=")`, 'g'), '$1$2');
 }
 
@@ -129,6 +129,6 @@ function quotedCells(text: string, rows: Cells, separator: Separator): boolean[]
   );
 }
 
-/** macOS keeps accents apart from their letters: a column is found by its name either way. */
+/** Normalises accents to NFC, because macOS stores them decomposed and a column name must match either way. */
 export const composed = (text: string): string =>
   !/[\u0300-\u036f]/.test(text) ? text : text.replaceAll(/\p{L}[\u0300-\u036f]+/gu, (letter) => letter.normalize('NFC'));

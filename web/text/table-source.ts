@@ -1,4 +1,4 @@
-// From a file or a text to a grid of cells.
+// Opens a file or a string as a grid of cells, detecting its format, encoding and separator.
 import type { Separator } from './separators.ts';
 import type { TableOptions } from './table-options.ts';
 import { parseGrid, TableError, tableText, type Grid } from './table-rows.ts';
@@ -12,7 +12,7 @@ export interface OpenedTable {
   readonly notes: readonly string[];
 }
 
-/** More than that takes a page's memory, and minutes. */
+/** A larger table would exhaust a page's memory and take minutes. */
 const bytesMax = 64 * 1024 * 1024;
 const zipSignature = [0x50, 0x4b, 3, 4];
 const compoundFileSignature = [0xd0, 0xcf, 0x11, 0xe0];
@@ -35,9 +35,7 @@ export function openText(source: Uint8Array | string, options: TableOptions): Op
         : 'The old .xls format is not supported. Save the workbook as .xlsx or CSV.',
     );
   if (source.length > bytesMax)
-    throw new TableError(
-      'A table may have at most 64 MiB. The lines of a larger one can be items too: then each is a text, and your code splits it.',
-    );
+    throw new TableError('A table must be at most 64 MiB. For a larger file, use its lines as items and split each line in your code.');
   if (options.sheet !== undefined)
     throw new TableError('The table is not an .xlsx workbook, so it has no sheets. Remove the sheet option.');
   const { text: whole, encoding, readings } = tableText(source, options.encoding);
@@ -48,7 +46,7 @@ export function openText(source: Uint8Array | string, options: TableOptions): Op
   const separator = options.separator ?? detected.separator;
   const whichEncoding: Question = {
     option: 'encoding',
-    sentence: 'The file does not say in which encoding it was saved. Which words are right?',
+    sentence: 'The encoding of the file is unknown. Which words look right?',
     choices: readings.map(({ encoding: value, words }) => ({ value, words })),
   };
   return {

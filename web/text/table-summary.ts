@@ -1,4 +1,4 @@
-// What a form needs to know of a table. It is small whatever the table's size, so a Worker can do the reading.
+// Summarises a table for the New job form. The summary is small whatever the table's size, so a Worker can do the reading.
 import { spread } from '../kernel/lib/spread.ts';
 import type { TableCell } from '../kernel/lib/table-cell.ts';
 import { skippedRows } from './skipped-rows.ts';
@@ -13,12 +13,12 @@ export interface TableSummary extends Pick<Table, 'columns' | 'taken' | 'questio
   readonly fileRows: number;
   /** The first, the middle and the last row of data. */
   readonly sample: readonly (readonly TableCell[])[];
-  /** The first and the last rows below the names. */
+  /** The first and the last rows below the header. */
   readonly preview: readonly PreviewRow[];
 }
 
 interface PreviewRow {
-  /** As a spreadsheet counts. */
+  /** The row number, from 1 as in a spreadsheet. */
   readonly row: number;
   readonly cells: readonly string[];
   /** By column; null for a row that is left out. */

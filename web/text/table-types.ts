@@ -23,7 +23,7 @@ export interface Body {
   readonly quotesMarkText: boolean;
 }
 
-/** Whoever declares 007 a number means 7. */
+/** Also accepts leading zeros: in a column declared as numbers, 007 is 7. */
 export const parseNumber = (cell: string, sign: DecimalSign): number | undefined =>
   numberIn(cell, sign) ?? numberIn(cell.replace(/^([+-]?)0+(?=\d)/, '$1'), sign);
 

@@ -14,7 +14,7 @@ const rowsOf = (source: Uint8Array | string, options?: TableOptions) => {
   return table.rows;
 };
 
-describe('one table, however it was saved,', () => {
+describe('one table in many formats', () => {
   const header = ['id', 'name', 'beta', 'count', 'day', 'note'];
   const body = [
     ['001', 'Zoë', '0.25', '1200', '2024-03-05', 'a, b; c'],
@@ -84,18 +84,18 @@ describe('one table, however it was saved,', () => {
     'put together from two that have the same names': save([header, body[0]!, header, ...body.slice(1)]),
     'pasted with the fence around it': `\`\`\`csv\n${text}\`\`\``,
   };
-  it.each(Object.entries(variants))('%s, gives the same rows', (_, source) => {
+  it.each(Object.entries(variants))('%s gives the same rows', (_, source) => {
     expect(rowsOf(source)).toEqual(rows);
   });
 
-  it('and what it was taken for gives it again', () => {
+  it('is reproduced by its resolved options', () => {
     for (const source of Object.values(variants)) {
       const { taken } = readText(source);
       expect(readText(source, taken)).toMatchObject({ rows, taken });
     }
   });
 
-  it('in a code page, is shown in each that may be meant', () => {
+  it('offers each plausible code page', () => {
     const { questions, rows: read } = readText(latin(text));
     expect(questions).toMatchObject([
       { option: 'encoding', choices: [{ value: 'windows-1252', words: 'Zoë, José' }, { value: 'macintosh' }, {}] },
@@ -108,7 +108,7 @@ describe('one table, however it was saved,', () => {
   });
 });
 
-describe('a column', () => {
+describe('column types and names', () => {
   it.each([
     ['numbers with gaps', ['1', '', '2.5'], [1, null, 2.5]],
     ['leading zeros', ['07', '8'], ['07', '8']],
@@ -118,11 +118,11 @@ describe('a column', () => {
     ['signs and exponents', ['-1', '+2', '−3', '4e-2', '.5', 'Inf'], [-1, 2, -3, 0.04, 0.5, Infinity]],
     ['percentages, times and versions', ['5%', '12:30', '1.2.3'], ['5%', '12:30', '1.2.3']],
     ['nothing', ['', 'NA'], [null, 'NA']],
-  ])('of %s', (_, cells, values) => {
+  ])('infers the values of a column of %s', (_, cells, values) => {
     expect(rowsOf(lines('name,x', ...cells.map((cell) => `a,${cell}`))).map(({ x }) => x)).toEqual(values);
   });
 
-  it('that is text because of one cell says which, and can be said to be numbers, or text', () => {
+  it('names the cell that makes a column text, and accepts a declared type', () => {
     const text = lines('id,x', '01,1', '02,2', '03,x');
     expect(readText(text).notes).toEqual([
       'Column "id" is read as text: "01" in row 2 has a leading zero.',
@@ -133,7 +133,7 @@ describe('a column', () => {
     expect(rowsOf('a,b\n1,2', { types: { b: 'text' } })).toEqual([{ a: 1, b: '2' }]);
   });
 
-  it('has a name of its own, and none that an object cannot have', () => {
+  it('gives each column a unique name that is a valid object key', () => {
     expect(readText(lines('x,,x,x_2,__proto__', '1,2,3,4,5')).columns.map(({ name }) => name)).toEqual([
       'x',
       'column_2',
@@ -145,8 +145,8 @@ describe('a column', () => {
   });
 });
 
-describe('what may mean two things is asked', () => {
-  it('a comma that is a thousand or a decimal sign, unless other numbers tell', () => {
+describe('ambiguities become questions:', () => {
+  it('a comma as thousands separator or decimal sign, unless other numbers decide', () => {
     const text = lines('id;x', 'a;1,234', 'b;5,678');
     expect(readText(text).questions).toEqual([
       {
@@ -162,11 +162,11 @@ describe('what may mean two things is asked', () => {
     expect(rowsOf(text, { decimal: '.' })[0]!['x']).toBe(1234);
     expect(rowsOf(text, { decimal: ',' })[0]!['x']).toBe(1.234);
     expect(rowsOf(`${text}\nc;0,5`)[0]!['x']).toBe(1.234);
-    // Where commas part the cells, a point is no thousand.
+    // In a comma-separated file, a point is not a thousands separator.
     expect(rowsOf(lines('id,x', 'a,1.234'))[0]!['x']).toBe(1.234);
   });
 
-  it('with the option that settles it, where nobody is there to answer', async () => {
+  it('an error names the option to set if no user can answer', async () => {
     expect(await packTable(lines('id;x', 'a;1,234'), {}, 1_000, 1_000)).toHaveProperty(
       'sentence',
       expect.stringContaining(
@@ -181,7 +181,7 @@ describe('what may mean two things is asked', () => {
     ]);
   });
 
-  it('names that are numbers, but for years', () => {
+  it('numeric column names, except years', () => {
     const text = lines('0.1,5', '0.2,6');
     expect(readText(text).questions).toMatchObject([{ option: 'header', choices: [{ value: 0 }, { value: 1, words: 'Row 1: 0.1, 5' }] }]);
     expect(rowsOf(text, { header: 0 })).toEqual([
@@ -192,7 +192,7 @@ describe('what may mean two things is asked', () => {
     expect(rowsOf(lines('country,2020,2021', 'Chad,5,6'))).toEqual([{ country: 'Chad', 2020: 5, 2021: 6 }]);
   });
 
-  it('a note or a total that may be an item', () => {
+  it('a footnote or total that may be data', () => {
     const text = lines('id,x,y', 'a,1,2', 'b,3,4', 'Total,5,5', 'Source: a book,,');
     const { questions, taken } = readText(text);
     expect(questions).toMatchObject([{ option: 'skip', choices: [{ value: [] }, { value: [4, 5] }] }]);
@@ -225,13 +225,13 @@ describe('no row is dropped on a guess:', () => {
     ['a total', 'pooling,n\nmean,1\nmax,2\nsum,3', 4],
     ['a ruled line', 'a,b\n---,---\nATG,---\nATG,TTT', 2],
     ['a repeated header', 'from,to\na,b\nfrom,to\nc,d', 3],
-  ])('what may be %s is asked about', (what, text, row) => {
+  ])('what may be %s becomes a question', (what, text, row) => {
     expect(said(readText(text))).toEqual([expect.stringContaining(`may be ${what}.`)]);
     expect(rowsOf(text, { skip: [] })).toHaveLength(3);
     expect(readText(text, { skip: [row] }).lines).toEqual([2, 3, 4].filter((line) => line !== row));
   });
 
-  it('one column of decimal commas is asked about', () => {
+  it('a single column of decimal commas becomes a question', () => {
     expect(said(readText('dose\n0,5\n1,5'))).toEqual(['Is "dose" the name of the only column?']);
     expect(rowsOf('dose\n0,5\n1,5', { separator: 'none' })).toEqual([{ dose: 0.5 }, { dose: 1.5 }]);
   });
@@ -357,15 +357,15 @@ it('booleans are converted on request, and reported otherwise', () => {
   expect(() => readText('ok\nmaybe', { types })).toThrow('"maybe" in row 2 is not a boolean');
 });
 
-describe('what cannot be read', () => {
+describe('unreadable tables', () => {
   it.each<[string, string | Uint8Array, string]>([
     ['an empty file', '', 'The table is empty.'],
-    ['names alone', 'a,b\n', 'no row below'],
-    ['a quote that nothing ends', lines('a,b', '1,"2', '3,4'), 'Line 2 has a cell that begins with a quote, and no quote ends it'],
-    ['a quote inside of a cell', lines('a,b', '1,2', '3,"5" pipe"'), 'Line 3 has a cell that begins with a quote, and goes on'],
-    ['a comma without quotes', lines('a,b', 'x,1', 'Smith, Anna,2', 'y,3'), 'Row 3 has 3 cells, and only 2 columns have names'],
+    ['names alone', 'a,b\n', 'no data rows'],
+    ['a quote that nothing ends', lines('a,b', '1,"2', '3,4'), 'Line 2 has a quoted cell with no closing quote'],
+    ['a quote inside of a cell', lines('a,b', '1,2', '3,"5" pipe"'), 'Line 3 has a quoted cell with text after'],
+    ['a comma without quotes', lines('a,b', 'x,1', 'Smith, Anna,2', 'y,3'), 'Row 3 has 3 cells, but only 2 columns have names'],
     ['a NUL byte', 'a,b\n1,\0', 'NUL'],
-    ['one byte of a code page in UTF-8', Buffer.concat([Buffer.from('a,b\nZoë,é\n'), latin('José,1')]), 'Line 3 is not text in UTF-8'],
+    ['one byte of a code page in UTF-8', Buffer.concat([Buffer.from('a,b\nZoë,é\n'), latin('José,1')]), 'Line 3 is not valid UTF-8'],
   ])('%s: the message names the cause', (_, source, sentence) => {
     const bytes = typeof source === 'string' ? Buffer.from(source) : source;
     expect(() => readText(bytes)).toThrow(TableError);

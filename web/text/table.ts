@@ -1,4 +1,4 @@
-// Reads a table as people save it, and reports how, so that a person can correct it. What is ambiguous becomes a question.
+// Reads a table and reports the detected options, so that the user can correct them. Each ambiguity becomes a question.
 import type { TableCell } from '../kernel/lib/table-cell.ts';
 import { isNoNumber, type DecimalSign } from './numbers.ts';
 import { decimalOf } from './table-decimal.ts';
@@ -11,7 +11,7 @@ import { composed, fill, TableError, type Cells, type Grid } from './table-rows.
 import { openTable, type OpenedTable } from './table-source.ts';
 import { parseBoolean, parseNumber, typedColumn, type Body, type Column } from './table-types.ts';
 
-/** What the table does not tell. Until it is answered, `choices[0]` is taken. */
+/** An ambiguity in the table. `choices[0]` applies until the user answers. */
 export interface Question {
   readonly option: Exclude<keyof TableOptions, 'types'>;
   readonly sentence: string;
@@ -27,17 +27,17 @@ export type TakenFor = OpenedTable['format'] & {
 };
 
 export interface AskedQuestion extends Question {
-  /** By the options. */
+  /** Whether the options answer the question. */
   readonly answered: boolean;
 }
 
 export interface Table {
   readonly columns: readonly Column[];
-  /** The data rows, as a spreadsheet counts. */
+  /** The numbers of the data rows, from 1 as in a spreadsheet. */
   readonly lines: readonly number[];
   /** The cells of one of `lines`. */
   readonly cellsAt: (line: number) => TableCell[];
-  /** Given as options, it gives this table. */
+  /** The resolved options. Passing them back reproduces this table. */
   readonly taken: TakenFor;
   readonly questions: readonly AskedQuestion[];
   /** What was left out or left as text without an option saying so. */
@@ -67,7 +67,7 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const suspects = suspectRows(cells, layout.rows, names, places, sign);
   const { total, labelled } = options.skip === undefined ? suspects : { total: [] as number[], labelled: [] };
   const rows = unskipped.filter((i) => !total.includes(i));
-  if (rows.length === 0) throw new TableError('The table has names of columns, and no row below them.');
+  if (rows.length === 0) throw new TableError('The table has a header but no data rows.');
 
   const body = { grid, rows, sign, quotesMarkText };
   const columns = places.map((place) => typedColumn(body, place, declared.get(place.name)));
@@ -121,7 +121,7 @@ function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
   );
   const header = options.header ?? found.header;
   if (!Number.isInteger(header) || header < 0 || header > cells.length)
-    throw new TableError(`There is no row ${header} for the names of the columns: the table has ${cells.length}.`);
+    throw new TableError(`The header cannot be row ${header}: the table has ${cells.length} rows.`);
   const written = cells[header - 1] ?? [];
   const keepsName = grid.typed || grid.quoted[header - 1]?.[0] === true || Object.hasOwn(options.types ?? {}, written[0] ?? '');
   const names = keepsName ? written : withoutCommentSign(written, cells.slice(header), format.separator);

@@ -1,6 +1,7 @@
+// Parses a line that the user typed as a call to an app.
 import { parseJson } from '../kernel/lib/exact-json.ts';
 
-/** The call that a typed line stands for. A compiled program gets the line itself; JavaScript gets the value if the line is JSON. */
+/** A compiled program gets the line itself. A JavaScript app gets the parsed value if the line is JSON. */
 export function typedCall(line: string, runtime: string): unknown {
   if (runtime !== 'js') return line;
   try {

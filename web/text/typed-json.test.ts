@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseTyped, typed } from './typed-json.ts';
 
-test('whatever an item or a result can be survives the way through JSON', () => {
+test('every type of item or result survives a round trip', () => {
   const value = {
     plain: [1, -0, 'text', null, true],
     none: [Number.NaN, Infinity, -Infinity],
@@ -14,7 +14,7 @@ test('whatever an item or a result can be survives the way through JSON', () => 
   expect(parseTyped(JSON.stringify(value, typed))).toEqual(value);
 });
 
-test('an object that looks like one of these is none', () => {
+test('escapes an object that looks like a tagged value', () => {
   expect(parseTyped(JSON.stringify({ $date: 'no date', $set: 1 }, typed))).toEqual(
     new Map<string, unknown>([
       ['$date', 'no date'],
@@ -23,7 +23,7 @@ test('an object that looks like one of these is none', () => {
   );
 });
 
-test('numbers of one kind are a list, and what is no date is said', () => {
+test('writes a typed array as a list, and rejects an invalid date', () => {
   expect(JSON.stringify(Float64Array.of(1, Number.NaN), typed)).toBe('[1,{"$number":"NaN"}]');
-  expect(() => parseTyped('{"$date":"May"}')).toThrow('"May" is no date');
+  expect(() => parseTyped('{"$date":"May"}')).toThrow('"May" is not a valid date');
 });

@@ -1,12 +1,12 @@
-// JSON that also says what JSON has no word for, so that a program in another language gets what was there: { "$date": "2026-05-01T12:00:00.000Z" }.
+// JSON with type tags for values that JSON cannot represent, so that clients in other languages get them intact: { "$date": "2026-05-01T12:00:00.000Z" }.
 import { bytesIn, isNumbers } from '../kernel/lib/bytes-in.ts';
 import { parseJson } from '../kernel/lib/exact-json.ts';
 import { fileBytes, isFile, makeFile } from '../kernel/lib/files.ts';
 import { base64Of, plain } from './plain.ts';
 
-/** For `JSON.stringify`. Files must have been read. */
+/** A `JSON.stringify` replacer. Files must have been read beforehand. */
 export function typed(this: unknown, key: string, given: unknown): unknown {
-  // `given` is a text already, where this is a date.
+  // For a Date, `toJSON` has already turned `given` into a string, so read the original.
   const value = (this as Readonly<Record<string, unknown>>)[key];
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : { $date: value.toISOString() };
   if (typeof value === 'bigint') return { $integer: String(value) };
@@ -17,12 +17,12 @@ export function typed(this: unknown, key: string, given: unknown): unknown {
   if (isFile(value)) return { $file: base64Of(fileBytes(value)!), name: value.name ?? '', type: value.type };
   const bytes = isNumbers(value) ? undefined : bytesIn(value);
   if (bytes !== undefined) return { $bytes: base64Of(bytes) };
-  // Whoever reads it would take it for one of these.
+  // Escape objects that a reader would mistake for a tagged value.
   if (isObject(value) && Object.keys(value).some((name) => name.startsWith('$'))) return { $map: Object.entries(value) };
   return plain(key, given);
 }
 
-/** @throws SyntaxError when `text` is not JSON; Error with a sentence for a value that is not what it says */
+/** @throws SyntaxError if `text` is not JSON; Error if a tagged value is invalid */
 export function parseTyped(text: string): unknown {
   const value = parseJson(text);
   return text.includes('"$') ? revived(value) : value;
@@ -31,7 +31,8 @@ export function parseTyped(text: string): unknown {
 const readers: Readonly<Record<string, (content: unknown, around: Readonly<Record<string, unknown>>) => unknown>> = {
   $date: (content) => {
     const date = new Date(String(content));
-    if (Number.isNaN(date.getTime())) throw new Error(`${JSON.stringify(content)} is no date: it is like "2026-05-01T12:00:00Z".`);
+    if (Number.isNaN(date.getTime()))
+      throw new Error(`${JSON.stringify(content)} is not a valid date. Use a form like "2026-05-01T12:00:00Z".`);
     return date;
   },
   $integer: (content) => BigInt(String(content)),
@@ -57,6 +58,6 @@ function bytesOf(base64: unknown): Uint8Array {
   try {
     return Uint8Array.from(atob(String(base64)), (letter) => letter.charCodeAt(0));
   } catch {
-    throw new Error('"$bytes" and "$file" hold base64.');
+    throw new Error('"$bytes" and "$file" must contain base64.');
   }
 }

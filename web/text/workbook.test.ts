@@ -6,7 +6,8 @@ import { expect, it } from 'vitest';
 import { readCertainTable } from './table.ts';
 import { rowsIn } from './testing/read-text.ts';
 
-const fixture = (name: string) => readFileSync(new URL(`testing/${name}.xlsx`, import.meta.url));
+const fixtures = new URL('./testing/', import.meta.url);
+const fixture = (name: string) => readFileSync(new URL(`${name}.xlsx`, fixtures));
 const samples = fixture('samples');
 
 it.each(['samples', 'samples-1904'])('%s: text, numbers, formula results, booleans, dates and times', async (name) => {

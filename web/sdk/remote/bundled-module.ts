@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import { recordPackages } from '../../build/bundled-packages.ts';
 
-/** A module and all it imports as one ES module without imports. */
+/** Bundles a module and its dependencies into one ES module without imports. */
 export async function bundledModule(entry: URL, mode = 'production'): Promise<string> {
   const output = await build({
     configFile: false,
@@ -18,6 +18,6 @@ export async function bundledModule(entry: URL, mode = 'production'): Promise<st
   const chunks = bundle !== undefined && 'output' in bundle ? bundle.output : [];
   const [chunk] = chunks;
   if (chunks.length !== 1 || chunk?.type !== 'chunk' || chunk.imports.length > 0)
-    throw new Error(`${entry.pathname} is not one module by itself`);
+    throw new Error(`${entry.pathname} did not bundle into a single module without imports`);
   return chunk.code;
 }

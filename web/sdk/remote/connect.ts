@@ -1,6 +1,6 @@
-// From a page of any origin to the network of a site: its /embed page in a hidden frame, and a port to it.
+// Implements connect(): loads a site's /embed page in a hidden frame and opens a MessagePort to it.
 import { parseInvite } from '../../kernel/lib/invite.ts';
-import { badInput, LullError, throwIfAborted } from '../errors.ts';
+import { abortedError, badInput, LullError, throwIfAborted } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Lull } from '../types.ts';
 import type { ConnectOptions, Net } from './net.ts';
@@ -11,23 +11,17 @@ import { netOver } from './remote-net.ts';
 const timeoutMsDefault = 20_000;
 const secretForm = /^[0-9a-f]{64}$/;
 
-/** By site and identity: a notebook's cell that is run again gets the connection there is. */
+/** Cached by site, identity and network, so that rerunning a notebook cell reuses the connection. */
 const open = new Map<string, Promise<Net>>();
 
-/**
- * Connects this page to the network of the site at `url` (default: where this module came from). From another origin the identity is this
- * page's own site's, kept by the browser for it alone, unless `options.identity` brings another. On the site itself: `globalThis.lull`. An
- * invite link of a private network leads into that network.
- * @throws LullError 'bad-input' for what is no address; 'unreachable' where no Lull answers in time; 'refused' where the browser lacks what
- * Lull needs
- */
+/** Connects this page to the network of the site at `url` (default: the site that served this module). On another origin, the browser stores a separate identity for the embedding site, unless `options.identity` supplies one. On the site itself, this uses `globalThis.lull`. An invite link connects to its private network. @throws LullError 'bad-input' for an invalid URL; 'unreachable' if the site does not respond in time; 'refused' if the browser lacks a required feature */
 export async function connect(url?: string | URL, options?: ConnectOptions): Promise<Net> {
   if (typeof document === 'undefined') throw new LullError('refused', 'This module needs a page. In Node, import the package "lull".');
   const { site, network } = addressOf(url);
   checkOptions(options);
   const { identity = null, signal, timeoutMs = timeoutMsDefault } = options ?? {};
-  if (!(timeoutMs > 0)) throw badInput('timeoutMs is a number of milliseconds above 0.');
-  if (identity !== null && !secretForm.test(identity)) throw badInput('An identity is a secret of 64 hex digits.');
+  if (!(timeoutMs > 0)) throw badInput('"timeoutMs" must be a positive number.');
+  if (identity !== null && !secretForm.test(identity)) throw badInput('"identity" must be 64 hex digits.');
   throwIfAborted(signal);
   if (site === location.origin && identity === null && network === null && 'lull' in globalThis)
     return onTheSite((globalThis as unknown as { lull: Lull }).lull);
@@ -53,21 +47,21 @@ interface Address {
 function addressOf(url: string | URL | undefined): Address {
   let parsed: URL | undefined;
   try {
-    // Relative to nothing: "lull.example" would be a page of this site.
+    // Only absolute paths get a base URL; otherwise "lull.example" would resolve to a page of this site.
     parsed = new URL(url ?? import.meta.url, typeof url === 'string' && url.startsWith('/') ? document.baseURI : undefined);
   } catch {
-    // Said below.
+    // Reported below.
   }
   if (parsed === undefined || (parsed.protocol !== 'https:' && parsed.protocol !== 'http:')) {
-    const given = url === undefined ? '' : ` "${String(url).slice(0, 200)}" is no address of one.`;
-    throw badInput(`Say where the site is: connect("https://...").${given}`);
+    const given = url === undefined ? '' : ` "${String(url).slice(0, 200)}" is not an HTTP(S) URL.`;
+    throw badInput(`Pass the site URL: connect("https://...").${given}`);
   }
   const invite = parseInvite(parsed.hash);
-  if (invite === 'damaged') throw badInput('This invite link is damaged: it does not hold a whole key.');
+  if (invite === 'damaged') throw badInput('This invite link is damaged: its key is incomplete.');
   return { site: parsed.origin, network: invite?.key ?? null };
 }
 
-/** The person's own page of the site: their own identity, and all they may do. */
+/** On the site's own pages, the connection is the page's `lull`, with the user's identity and full rights. */
 async function onTheSite(lull: Lull): Promise<Net> {
   await lull.ready;
   const more = {
@@ -104,17 +98,17 @@ function throughFrame({ site, identity, network, signal, timeoutMs }: Wanted, on
     const giveUp = (error: LullError) => (end === undefined ? fail(error) : end(error));
     const timer = setTimeout(() => {
       const answered = end !== undefined;
-      const sentence = answered ? 'joined no network in time' : 'did not answer';
-      const hint = answered ? '' : ' Is it a Lull site, and does the policy of this page (frame-src) allow a frame of it?';
+      const sentence = answered ? 'did not join a network in time' : 'did not respond';
+      const hint = answered ? '' : ' Check the URL, and the frame-src policy of this page.';
       giveUp(new LullError('unreachable', `${site} ${sentence}.${hint}`));
     }, timeoutMs);
-    signal?.addEventListener('abort', () => giveUp(new LullError('aborted', 'It was called off.')), { signal: stopListening.signal });
+    signal?.addEventListener('abort', () => giveUp(abortedError()), { signal: stopListening.signal });
     window.addEventListener(
       'message',
       ({ source, origin, data }: MessageEvent<Partial<WindowMessage> | null>) => {
         if (end !== undefined || source === null || source !== frame.contentWindow || origin !== site || data?.lull !== 'up') return;
         if (data.version !== portVersion) {
-          fail(new LullError('unreachable', `${site} speaks another version of Lull than this module: load ${site}/sdk.js.`));
+          fail(new LullError('unreachable', `${site} runs a different version of Lull: import ${site}/sdk.js.`));
           return;
         }
         const { port1, port2 } = new MessageChannel();
@@ -140,7 +134,7 @@ function hiddenFrame(url: string): HTMLIFrameElement {
   frame.setAttribute('aria-hidden', 'true');
   frame.tabIndex = -1;
   frame.title = 'Lull';
-  // In view and invisible: frames that are not rendered at all are slowed down.
+  // In the viewport but invisible, because browsers throttle frames that are not rendered.
   Object.assign(frame.style, {
     position: 'fixed',
     left: '0',

@@ -1,4 +1,4 @@
-// /sdk.d.ts: needs no other file, and says what the sources say. And docs/sdk.md names everything in it.
+// /sdk.d.ts is self-contained and matches the sources, and docs/sdk.md names everything in it.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -16,7 +16,7 @@ const types = await sdkTypes();
 const documented = readFileSync(path.join(root, 'docs/sdk.md'), 'utf8');
 const source = (file: string) => JSON.stringify(path.relative(folder, path.join(root, 'web/sdk', file)).replaceAll('\\', '/'));
 
-/** Programs beside the types. */
+/** Programs to compile against the types. */
 const programs = {
   useful: `
     import { connect, ItemError, LullError, type Job, type Net, type Result, type Task } from './sdk.js';
@@ -51,7 +51,7 @@ const programs = {
     import type { LullErrorCode } from ${source('errors.ts')};
     import type { connect } from ${source('remote/connect.ts')};
     type Same<A, B> = [A] extends [B] ? ([B] extends [A] ? true : false) : false;
-    // Ids are texts over there, and each of a kind of its own here.
+    // Ids are plain strings in the published types, and branded in the sources.
     type Alike<A, B> = [A] extends [B] ? Same<keyof A, keyof B> : false;
     export const same: [
       Same<keyof types.Lull, keyof told.Lull>, Same<keyof types.Job, keyof told.Job>, Same<keyof remote.Net, keyof told.Net>,
@@ -64,7 +64,7 @@ const programs = {
   `,
   documented: [...documented.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, code]) => code).join('\n'),
 };
-/** What the compiler has to say about each. */
+/** The compiler's diagnostics for each program. */
 const complaints: Record<string, string> = {};
 
 beforeAll(() => {
@@ -99,24 +99,24 @@ it('exports the names that programs import, with their comments', () => {
   expect(types).not.toMatch(/; *\/\*\*/);
 });
 
-it('belongs to a module that imports nothing either, and is loaded in a moment', async () => {
+it('describes a module that is small and has no imports either', async () => {
   const script = await sdkScript();
   expect(script).not.toMatch(/\bfrom\s*["']|^import\b/m);
   expect(script.length).toBeLessThan(44_000);
 });
 
-it('compiles the program of somebody who has nothing else, and the one that is documented', () => {
+it('compiles a standalone program, and the documented one', () => {
   expect(complaints['useful']).toBeUndefined();
   expect(programs.documented).toContain('connect');
   expect(complaints['documented']).toBeUndefined();
 });
 
-it('notices a program that is wrong', () => {
+it('rejects an ill-typed program', () => {
   expect(complaints['wrongItems']).toContain('TS');
   expect(complaints['wrongName']).toContain('donut');
 });
 
-it('says the same as the sources', () => {
+it('matches the types in the sources', () => {
   expect(complaints['sources']).toBeUndefined();
   expect(complaints['elsewhere']).toBeUndefined();
 });
@@ -140,7 +140,7 @@ it.each([
   expect(members.filter((member) => !new RegExp(`\`[^\`\n]*\\b${member}\\b|^.*\\.${member}\\(`, 'm').test(documented))).toEqual([]);
 });
 
-it('docs/sdk.md names every code of an error', () => {
+it('docs/sdk.md names every error code', () => {
   const codes = [...types.matchAll(/^type (?:FaultCode|LullErrorCode) =([\s\S]*?);/gm)].flatMap(([, union]) =>
     [...union!.matchAll(/'([a-z-]+)'/g)].map(([, code]) => code!),
   );

@@ -1,12 +1,12 @@
-// What `connect` gives to a page of another origin: the public API, and what there is to a connection.
+// The public types of connect(): its options, and the connection that it returns.
 import type { Lull } from '../types.ts';
 
 export interface ConnectOptions {
-  /** Another identity than the embedding site's own: a secret from `exportIdentity`. It is not kept; give it each time. */
+  /** A secret from `exportIdentity`, to use instead of the embedding site's identity. It is not stored, so pass it each time. */
   readonly identity?: string;
-  /** Calls the attempt off; a connection that is there already stays. */
+  /** Aborts the attempt to connect. Has no effect on an established connection. */
   readonly signal?: AbortSignal;
-  /** How long the site may take to answer. Default: 20 000. */
+  /** How long to wait for the site to respond. Default: 20 000. */
   readonly timeoutMs?: number;
 }
 
@@ -17,12 +17,12 @@ export interface ConnectOptions {
 export interface Net extends Lull {
   /** The site's origin. */
   readonly site: string;
-  /** Its jobs have `encodedResults`. Absent in older releases. */
+  /** Whether jobs have `encodedResults`. Absent in older releases. */
   readonly encodedValues?: boolean;
-  /** The identity, and the jobs with it, are found again after a reload; false where the browser keeps nothing for embedded pages. */
+  /** Whether the identity, and so its jobs, survive a reload. False if the browser gives embedded pages no persistent storage. */
   readonly kept: boolean;
-  /** The secret of this identity, 64 hex digits: whoever has it has its jobs. */
+  /** The secret of this identity, 64 hex digits. Anybody who has it controls the identity's jobs. */
   exportIdentity(): Promise<string>;
-  /** Ends the connection; jobs that were handed over go on. What is still waited for rejects with code 'aborted'. */
+  /** Ends the connection. Submitted jobs keep running; pending calls reject with code 'aborted'. */
   close(): void;
 }

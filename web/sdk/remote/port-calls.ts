@@ -1,4 +1,4 @@
-// Calls and streams over a port. Everything waited for is settled at the latest when the far side is gone.
+// The RPC client of the port protocol: calls, result streams and keep-alive pings. All pending calls reject when the connection ends.
 import type { JobMethod } from '../../api/job-methods.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../types.ts';
@@ -18,7 +18,7 @@ import {
 } from './port-protocol.ts';
 import { Turns } from '../turns.ts';
 
-/** What is used of a MessagePort. */
+/** The subset of MessagePort that is used. */
 export interface Port {
   postMessage(message: unknown): void;
   addEventListener(type: 'message' | 'messageerror' | 'close', listener: (event: { readonly data?: unknown }) => void): void;
@@ -67,7 +67,7 @@ export class PortCalls {
     private readonly listener: PortListener,
   ) {
     port.addEventListener('message', ({ data }) => this.#hear(data as ToPage));
-    // Only some browsers tell; the others notice by the pings.
+    // Only some browsers fire this event; the others rely on pings.
     port.addEventListener('close', () => this.end(gone()));
     port.start();
     this.#ping = setInterval(() => this.#look(), pingEveryMs);
@@ -78,7 +78,7 @@ export class PortCalls {
     return this.#methods?.includes(method) ?? !laterMethods.includes(method);
   }
 
-  /** @throws LullError as the far side answered, or 'unreachable' where it is gone; 'bad-input' where an argument cannot be cloned */
+  /** @throws LullError: the host's fault; 'unreachable' if the host is gone; 'bad-input' if an argument cannot be cloned */
   async call(method: JobMethod | NetMethod, args: readonly unknown[], options: CallOptions = {}): Promise<unknown> {
     const { job = null, signal } = options;
     throwIfAborted(signal);
@@ -96,7 +96,7 @@ export class PortCalls {
     }
   }
 
-  /** The results of a job, a batch ahead of whoever reads them. */
+  /** Streams a job's results, prefetching one batch. */
   async *results(job: JobKey, order: ResultOrder): AsyncGenerator<Result, void> {
     const leave = await this.#streams.enter();
     const id = this.#next++;
@@ -108,7 +108,7 @@ export class PortCalls {
         const { results, over } = await ahead;
         if (!over) {
           ahead = pull();
-          // Whoever stops reading here is not told what became of it.
+          // The reader may stop before it awaits this batch.
           ahead.catch(() => undefined);
         }
         yield* results;
@@ -125,7 +125,7 @@ export class PortCalls {
     if (this.#over === undefined) this.#send({ t: 'watch', job, on });
   }
 
-  /** Ends the connection; may be called twice. */
+  /** Ends the connection. Idempotent. */
   end(error: LullError): void {
     if (this.#over !== undefined) return;
     this.#over = error;
@@ -144,7 +144,7 @@ export class PortCalls {
         this.port.postMessage(message);
       } catch (error) {
         this.#waiting.delete(id);
-        reject(badInput(`That cannot be sent: ${error instanceof Error ? error.message : String(error)}.`, { cause: error }));
+        reject(badInput(`An argument cannot be sent: ${error instanceof Error ? error.message : String(error)}.`, { cause: error }));
       }
     });
   }
@@ -155,7 +155,7 @@ export class PortCalls {
   }
 
   #hear(message: ToPage): void {
-    // Whatever is heard shows that the far side lives.
+    // Any message shows that the host is alive.
     this.#ponged = this.#pinged;
     switch (message.t) {
       case 'up':
@@ -187,11 +187,11 @@ export class PortCalls {
     return waiting;
   }
 
-  /** Counts pings and not time: a frozen page must not take its own sleep for the far side's. */
+  /** Counts missed pings rather than elapsed time, so that a page that was frozen does not declare the host dead. */
   #look(): void {
     if (this.#pinged - this.#ponged >= pingsMissedMax) return this.end(gone());
     this.#send({ t: 'ping', n: ++this.#pinged });
   }
 }
 
-const gone = () => new LullError('unreachable', 'The connection to the site is gone: its frame was taken out of the page, or it crashed.');
+const gone = () => new LullError('unreachable', 'Lost the connection to the site: its frame was removed or crashed.');

@@ -1,13 +1,13 @@
-// What a page of another origin (connect.ts) and the site's /embed page in it (web/embed/) say to each other.
+// The messages between a page of another origin (connect.ts) and the site's /embed frame (web/embed/).
 //
 //   page                                   /embed, in a hidden frame
-//    |  <-- window message: 'up'                |   may be read by anybody
-//    |  --- window message: 'open', a port -->  |   tells by its origin who embeds
-//    |  <== 'up' or 'refused'                   |   everything from here on through the port
+//    |  <-- window message: 'up'                |   any origin may read it
+//    |  --- window message: 'open', a port -->  |   its origin identifies the embedder
+//    |  <== 'up' or 'refused'                   |   all later messages use the port
 //    |  === 'call', 'open', 'pull', ... ==>     |
 //    |  <== 'answer', 'fault', 'results', 'state', ...
 //
-// Structured clone carries the values. The page is a stranger to the site: web/embed/requests.ts checks every word of it.
+// Values travel by structured clone. The site does not trust the page: web/embed/requests.ts validates every message.
 import type { JobMethod } from '../../api/job-methods.ts';
 import type { AppInfo } from '../app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
@@ -15,33 +15,30 @@ import type { GroupInfo, Lull, Metrics, PeerInfo, Progress, Result, JobState } f
 
 export const portVersion = 1;
 
-/** Calls that wait for their answers, and results being read, at once; who wants more waits its turn in the page. */
+/** Limits on concurrent calls and result streams. Further ones queue in the page. */
 export const callsAtOnceMax = 256;
 export const streamsAtOnceMax = 64;
-/** Values of one message: more of them go in several. */
+/** Longer lists are split over several messages. */
 export const valuesPerMessageMax = 5_000;
 export const resultsPerPullMax = 512;
 export const pingEveryMs = 10_000;
-/** Of these without an answer the far side counts as gone. */
+/** After this many unanswered pings the host counts as gone. */
 export const pingsMissedMax = 3;
 
 export type WindowMessage =
   | { readonly lull: 'up'; readonly version: number }
-  /**
-   * `identity`: a secret of 64 hex digits, null for the embedding site's own identity. `network`: the key of a private network, as many
-   * digits, null for the public one.
-   */
+  /** `identity`: a secret of 64 hex digits, or null for the embedding site's own identity. `network`: the key of a private network, also 64 hex digits, or null for the public one. */
   | { readonly lull: 'open'; readonly version: number; readonly identity: string | null; readonly network: string | null };
 
-/** A job this connection started, by the number the page gave it; any other by its id. */
+/** The page's own number for a job that this connection started; the job's id for any other. */
 export type JobKey = number | string;
 
-/** In place of `{ items }`: those sent before, in runs, under this number. */
+/** Replaces `{ items }`: refers to a list that was sent ahead in batches. */
 export interface SentList {
   readonly list: number;
 }
 
-/** Those of a job and an app are in web/api. An app's is sent as 'app', with the app, the method and its arguments. */
+/** The methods of jobs and apps are in web/api. An app's method is sent as 'app', with the app, the method and its arguments. */
 export const netMethods = [
   'start',
   'values',
@@ -57,7 +54,7 @@ export const netMethods = [
 ] as const;
 export type NetMethod = (typeof netMethods)[number];
 
-/** A frame that does not list its methods may lack these, and ends the connection when it is asked for one. */
+/** A frame that does not list its methods may lack these, and ends the connection if one is called. */
 export const laterMethods: readonly string[] = ['encodedInputs', 'cells', 'findApps', 'findJobs', 'encoded-completed'];
 
 /** The last two are those of `Job.encodedResults`. A frame that has 'encoded-completed' lists it among its methods. */
@@ -74,10 +71,10 @@ export type ToHost =
     }
   | { readonly t: 'abort'; readonly id: number }
   | { readonly t: 'open'; readonly id: number; readonly job: JobKey; readonly order: ResultOrder }
-  /** The next results of an open reading: at most `max`, at least one unless it is over. */
+  /** Requests the next results of an open stream: at most `max`, and at least one unless the stream has ended. */
   | { readonly t: 'pull'; readonly id: number; readonly max: number }
   | { readonly t: 'shut'; readonly id: number }
-  /** Somebody looks at this job: also tell how many of its items run. */
+  /** The job has subscribers, so the host should also report how many of its items are running. */
   | { readonly t: 'watch'; readonly job: JobKey; readonly on: boolean }
   | { readonly t: 'ping'; readonly n: number };
 
@@ -101,11 +98,11 @@ export interface JobSnapshot {
   readonly hasReduce: boolean;
   readonly createdAt: number;
   readonly submitter: string;
-  /** Only where it is told of for the first time. */
+  /** Only in the first snapshot of a job. */
   readonly args?: unknown;
 }
 
-/** What has changed since the last one. */
+/** A delta: has only the fields that changed since the last update. */
 export interface State {
   readonly self?: Lull['self'];
   readonly peers?: readonly PeerInfo[];
@@ -113,12 +110,12 @@ export interface State {
   readonly metrics?: Metrics;
   readonly apps?: readonly AppInfo[];
   readonly jobs?: readonly JobSnapshot[];
-  /** Ids of all there are, in order. */
+  /** The ids of all jobs, in order. */
   readonly ids?: readonly string[];
 }
 
 export type ToPage =
-  /** `kept`: the identity outlives this visit. `methods`: those that it serves; older frames do not say. */
+  /** `kept`: the identity outlives this visit. `methods`: those that the frame supports; older frames omit it. */
   | { readonly t: 'up'; readonly kept: boolean; readonly state: State; readonly methods?: readonly string[] }
   | { readonly t: 'refused'; readonly fault: WireFault }
   | { readonly t: 'answer'; readonly id: number; readonly value: unknown }

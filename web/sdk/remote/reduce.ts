@@ -1,11 +1,11 @@
-// Runs a reduce step in a Worker of the page: it is that page's own code, and a long one must not hold the page up.
+// Runs a reduce step in a Worker of the embedding page: it is that page's own code, and must not block its thread.
 import { itemRandom } from '../../../worker/item-random.ts';
 import { seedGlobals } from '../../../worker/seeded-globals.ts';
 import { sameEverywhere } from '../../kernel/lib/same-everywhere.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { Job } from '../types.ts';
 
-/** As for the reduce step on the site itself. */
+/** The same limit as on the site itself. */
 export const reduceMsMax = 10 * 60_000;
 
 export const reduceWorkerScript = `(${sameEverywhere.toString()})(globalThis);
@@ -25,7 +25,7 @@ onmessage = async ({ data: { code, values, args, seed } }) => {
 
 const urlOf = (script: string) => URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
 
-/** @throws LullError 'bad-input' where the step fails, 'refused' where the page may start no Worker, 'too-late' after ten minutes */
+/** @throws LullError 'bad-input' if the step fails, 'refused' if the page may not start a Worker, 'too-late' after ten minutes */
 export async function runReduce({ args }: Pick<Job, 'args'>, code: string, values: readonly unknown[], seed?: string): Promise<unknown> {
   const urls = [urlOf(reduceWorkerScript), urlOf(code)] as const;
   let running: Worker | undefined;
@@ -33,12 +33,7 @@ export async function runReduce({ args }: Pick<Job, 'args'>, code: string, value
   try {
     return await new Promise((resolve, reject) => {
       const refused = () =>
-        reject(
-          new LullError(
-            'refused',
-            "The reduce step needs a Worker, and this page's policy allows none from blob: use reduce(fn, initial).",
-          ),
-        );
+        reject(new LullError('refused', "This page's policy blocks the blob: Worker of the reduce step. Use reduce(fn, initial)."));
       try {
         running = new Worker(urls[0], { type: 'module', name: 'lull-reduce' });
       } catch {
@@ -46,7 +41,7 @@ export async function runReduce({ args }: Pick<Job, 'args'>, code: string, value
       }
       timer = setTimeout(() => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')), reduceMsMax);
       running.onerror = refused;
-      running.onmessageerror = () => reject(badInput('The reduce step gave what cannot be sent.'));
+      running.onmessageerror = () => reject(badInput('The reduced value cannot be cloned.'));
       running.onmessage = ({ data }: MessageEvent<{ ok: true; value: unknown } | { ok: false; message: string }>) =>
         data.ok ? resolve(data.value) : reject(badInput(`The reduce step failed: ${data.message}`));
       running.postMessage({ code: urls[1], values, args, seed });

@@ -1,4 +1,4 @@
-// Apps over a port. Functions become text here; everything else is checked and done in the site's frame.
+// The apps API over a port. Functions are serialised here; the site's frame validates and does everything else.
 import { appMethods, type AppMethod, type AppMethods } from '../../api/app-methods.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { sourceOf } from '../app-source.ts';
@@ -9,14 +9,14 @@ import { isRef } from '../given-files.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { PortCalls } from './port-calls.ts';
 
-/** `take` is given what the frame tells of them. */
+/** `take` receives the list of apps from each state update. */
 export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: readonly AppInfo[]): void } {
   let known: readonly AppInfo[] = [];
   const listeners = new Set<(apps: AppInfo[]) => void>();
   const alive = () => known.filter(({ ended }) => !ended);
 
   const app: Apps['app'] = (id, options) => {
-    if (!isHex64(id)) throw badInput("An app's id has 64 hex digits.");
+    if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
     checkOptions(options);
     const target = { id, credential: options?.credential };
     const ask = (method: AppMethod, args: readonly unknown[], onStatus?: HostOptions['onStatus']) =>

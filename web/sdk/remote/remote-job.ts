@@ -1,4 +1,4 @@
-// A job as a page of another origin sees it: a copy of its state that the site's frame keeps true, and calls for the rest.
+// `Job` over a port: properties come from snapshots that the site's frame sends, and methods are forwarded to it.
 import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { deferred } from '../deferred.ts';
@@ -12,7 +12,7 @@ import { Listeners } from '../listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 
-/** Inputs as they go over the port: a list went ahead. */
+/** Inputs as sent over the port, where a list is replaced by a reference to one that was sent ahead. */
 export type SentInputs = Exclude<Inputs, { items: unknown } | { files: unknown }> | SentList;
 
 /** Runs the reduce step of `job` on the caller's side. */
@@ -21,8 +21,8 @@ export type ReduceRunner = (job: Job, code: string, values: readonly unknown[], 
 export interface RemoteJobHost {
   readonly calls: PortCalls;
   readonly runReduce: ReduceRunner;
-  /** Lists go ahead of the call that needs them, in runs; so many at a time. */
-  giving<T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>): Promise<T>;
+  /** Sends a list of items ahead in batches, then makes the call that refers to it. Limits how many lists are in flight. */
+  withInputs<T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>): Promise<T>;
 }
 
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these methods
@@ -56,9 +56,9 @@ export class RemoteJob implements Job {
   ) {
     this.#snapshot = snapshot;
     this.args = snapshot.args;
-    // A rejection is for whoever awaits it; nobody has to.
+    // Callers need not handle this rejection.
     this.ready.catch(() => undefined);
-    // Not one of this connection's: it was handed over before.
+    // A job that this connection did not start has already been submitted.
     if (snapshot.key === null) this.#ready.resolve();
     this.update(snapshot);
   }
@@ -102,7 +102,6 @@ export class RemoteJob implements Job {
   }
 
   update(snapshot: JobSnapshot): void {
-    // What ended before it was handed over has nothing more to tell: the site's frame has forgotten it.
     this.#snapshot = { ...snapshot, key: this.#snapshot.key ?? snapshot.key };
     if (hasEnded(snapshot)) this.#done.resolve(snapshot.state);
     this.#listeners.tell();
@@ -132,7 +131,7 @@ export class RemoteJob implements Job {
   }
 
   async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
-    // A job that could not be handed over has no results, and the reason is what should be thrown.
+    // If submission failed, throw that error.
     await this.ready;
     yield* this.host.calls.results(this.key, order);
   }
@@ -155,13 +154,13 @@ export class RemoteJob implements Job {
     const { runtime, reduce, reduceSeed } = await this.source();
     if (reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     if (descriptorOf(runtime).reducesIn !== 'js')
-      throw badInput("A reduce step in Python runs on the site's own pages: open the job there, or use reduce(step, initial) here.");
+      throw badInput('A Python reduce step runs only on the site. Open the job there, or use reduce(step, initial).');
     return this.host.runReduce(this, reduce, await allValues(this, options.onProgress), reduceSeed);
   }
 
   append(inputs: Inputs | readonly unknown[]): Promise<number> {
     const given = Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs);
-    return this.host.giving(given, (sent) => this.#call('append', sent) as Promise<number>);
+    return this.host.withInputs(given, (sent) => this.#call('append', sent) as Promise<number>);
   }
 
   subscribe(listener: () => void): () => void {
@@ -173,7 +172,7 @@ export class RemoteJob implements Job {
     };
   }
 
-  /** Tells the site's frame whether somebody looks. Not before the job is handed over: until then it does not know of it. */
+  /** Reports to the site's frame whether the job has subscribers. Waits for submission, because until then the frame does not know the job. */
   #watch(): void {
     const tell = () => {
       const wanted = this.#listeners.size > 0;

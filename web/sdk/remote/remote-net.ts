@@ -1,4 +1,4 @@
-// The public API over a port: what it tells at once comes from copies that the site's frame keeps true.
+// The public API over a port. Synchronous members read state that the site's frame sends; the rest are calls to it.
 import { bytesIn } from '../../kernel/lib/bytes-in.ts';
 import { unsendable } from '../../kernel/lib/unsendable.ts';
 import { deferred } from '../deferred.ts';
@@ -19,19 +19,19 @@ import { remoteApps } from './remote-apps.ts';
 import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
 import type { Usage } from '../usage-types.ts';
 
-/** Lists that the site's frame keeps until the call that needs them has come. */
+/** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const listsAtOnce = 32;
 
 export interface Connection {
   readonly net: Net;
-  /** Resolves when the site's frame has joined, or runs alone. */
+  /** Resolves when the site's frame has joined a group, or found that it is alone. */
   readonly up: Promise<void>;
   end(error: LullError): void;
 }
 
 /** What differs between a page and Node. */
 export interface ConnectionHooks {
-  /** Called once, when the connection has ended, whoever ended it. */
+  /** Called once when either side has ended the connection. */
   readonly onEnd: () => void;
   readonly runReduce: ReduceRunner;
   /** Awaited before a job is sent. */
@@ -89,13 +89,13 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
   const host = {
     calls,
     runReduce: hooks.runReduce,
-    giving: <T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>) => lists.run(async () => call(await sent(inputs))),
+    withInputs: <T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>) => lists.run(async () => call(await sent(inputs))),
   };
 
   async function sent(inputs: Inputs): Promise<SentInputs> {
     const given: unknown = inputs;
     if (typeof given === 'object' && given !== null && 'files' in inputs) return sent({ items: filesAsItems(inputs.files) });
-    // What is no input at all is refused over there, with its sentence.
+    // The frame rejects invalid inputs, with the proper message.
     if (typeof given !== 'object' || given === null || !('items' in inputs) || !Array.isArray(inputs.items)) return inputs as SentInputs;
     const list = nextList++;
     const { items } = inputs;
@@ -135,12 +135,12 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       await hooks.beforeStart?.(spec);
       throwIfAborted(signal);
       await room
-        .take(() => host.giving(inputs, (given) => calls.call('start', [key, { ...plain, inputs: given }], { signal })))
+        .take(() => host.withInputs(inputs, (given) => calls.call('start', [key, { ...plain, inputs: given }], { signal })))
         .catch((error: unknown) => {
           throw error instanceof LullError && error.cause instanceof Error ? (unsendableOption(plain) ?? error) : error;
         });
       job.handedOver();
-      // From here on it is the job itself that is called off.
+      // From here on, the signal cancels the job.
       const cancel = () => void job.cancel().catch(() => undefined);
       if (isAborted(signal)) cancel();
       else signal?.addEventListener('abort', cancel, { once: true });
@@ -167,8 +167,7 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       if (self === undefined) throw notUp();
       return self;
     },
-    donate: () =>
-      Promise.reject(new LullError('refused', `A page that embeds Lull cannot donate: only its person can, on ${site} itself.`)),
+    donate: () => Promise.reject(new LullError('refused', `A page that embeds Lull cannot donate. Donate on ${site} itself.`)),
     ...jobStarters(begin),
     wrap: ((fn, options) => wrap(net.map, Date.now, fn as () => unknown, options)) as Lull['wrap'],
     async submit(given) {
@@ -194,7 +193,7 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       checkOptions(given);
       const { signal, onProgress, ...options } = given ?? {};
       await up;
-      // A copy over the port either way; a view would carry all the buffer behind it.
+      // Copy the bytes, because cloning a view would send its entire underlying buffer.
       const bytes = bytesIn(data)?.slice() ?? data;
       return (await calls.call('put', [bytes, options], { signal, onProgress })) as ObjectRef;
     },
@@ -231,5 +230,5 @@ function unsendableOption(options: object): LullError | undefined {
   return undefined;
 }
 
-const notUp = () => new LullError('overloaded', 'The connection is not up yet: await ready first.');
+const notUp = () => new LullError('overloaded', 'Not connected yet: await ready first.');
 const isAborted = (signal: AbortSignal | undefined) => signal?.aborted === true;

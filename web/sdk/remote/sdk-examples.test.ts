@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { examplesIn, sdkExamples } from './sdk-examples.ts';
 
-test('an example is known by the heading it stands under; what is no example for people is left out', () => {
+test('titles examples by their heading, and skips test-only blocks', () => {
   const text =
     '# SDK\n\n```html\n<p>\n```\n\n## Results\n\ntext\n\n```js\na();\n```\n\n```ts\nlet b: 1;\n```\n\n```js site\nc();\n```\n\n```js\ne();\n```\n\n## Shell\n\n```sh\nd\n```\n';
   expect(examplesIn(text)).toEqual([
@@ -12,7 +12,7 @@ test('an example is known by the heading it stands under; what is no example for
   ]);
 });
 
-test('those of docs/sdk.md name the site by one name, which the page replaces', () => {
+test('the examples in docs/sdk.md all use the placeholder site that the page replaces', () => {
   const examples = sdkExamples();
   expect(examples.length).toBeGreaterThan(10);
   const modules = examples.filter(({ language }) => language !== 'sh');

@@ -1,11 +1,11 @@
 /// <reference types="node" />
-// The examples of docs/sdk.md for the site's own page of them: the same text that the tests run.
+// Extracts the examples of docs/sdk.md for the site's examples page, so that it shows the same code that the tests run.
 import { readFileSync } from 'node:fs';
 import type { SdkExample } from 'virtual:sdk-examples';
 
 export const sdkExamples = (): SdkExample[] => examplesIn(readFileSync(new URL('../../../docs/sdk.md', import.meta.url), 'utf8'));
 
-/** Those before the first heading are a whole page; the second under a heading is called so; what only the tests or a compiler want (`js file=...`, `ts`) is left out. */
+/** Titles each example by its heading, numbered from the second on. Skips blocks meant only for tests or the compiler (`js file=...`, `ts`). */
 export function examplesIn(text: string): SdkExample[] {
   const found: SdkExample[] = [];
   let title = 'A whole page';

@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// Makes /sdk.js and /sdk.d.ts: served in development, written in a build. Their names carry no hash, for other sites import them by name.
+// A Vite plugin that serves /sdk.js and /sdk.d.ts in development and emits them in a build. Their names have no hash, because other sites import them.
 import type { Plugin } from 'vite';
 import { sdkTypes } from '../../build/declarations.ts';
 import { bundledModule } from './bundled-module.ts';
@@ -18,7 +18,7 @@ export function sdkFiles(): Plugin {
     configResolved(config) {
       mode = config.mode;
     },
-    // What the code editor says of `task` is what the types say, and the site's examples are those that the tests run.
+    // Virtual modules keep the editor's help for `task` in sync with the types, and the site's examples with the tested ones.
     resolveId: (id) => (id in made ? `\0${id}` : undefined),
     load: (id) => made[id.slice(1)]?.(),
     configureServer(server) {

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { membersOf, taskMembers } from './task-members.ts';
 
-test('what a task has is said as it is declared, with what is said of it and what it is called with', () => {
+test('lists the members of Task with their types, comments and parameters', () => {
   const members = taskMembers();
   expect(members.map(({ name }) => name)).toEqual('index args signal read text progress log now random checkpoint restored'.split(' '));
   expect(members.every(({ about }) => about.endsWith('.'))).toBe(true);
   expect(members.find(({ name }) => name === 'progress')).toEqual({
     name: 'progress',
     type: '(fraction: number) => void',
-    about: 'How far the item is, 0 to 1.',
+    about: 'Reports the item’s progress, from 0 to 1.',
     parameters: [{ name: 'fraction', type: 'number', optional: false, rest: false }],
   });
   expect(members.find(({ name }) => name === 'log')?.parameters).toEqual([
@@ -17,7 +17,7 @@ test('what a task has is said as it is declared, with what is said of it and wha
   expect(members.find(({ name }) => name === 'index')).toMatchObject({ type: 'number', parameters: null });
 });
 
-test('what more than one call may be given is told apart', () => {
+test('splits several parameters, including generic and optional ones', () => {
   const source = 'export interface Made {\n  at(place: Map<string, number>, again?: boolean): Promise<void>;\n}\n';
   expect(membersOf(source, 'Made')).toEqual([
     {
@@ -32,7 +32,7 @@ test('what more than one call may be given is told apart', () => {
   ]);
 });
 
-test('a declaration that cannot be said stops the build instead of being left out', () => {
+test('throws on a declaration that it cannot parse', () => {
   expect(() => membersOf('export interface Made {\n  [key: string]: number;\n}\n', 'Made')).toThrow('[key: string]');
   expect(() => membersOf('', 'Made')).toThrow('lack');
 });

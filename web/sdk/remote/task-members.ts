@@ -1,15 +1,14 @@
 /// <reference types="node" />
-// The members of `Task` as its declaration says them, for the code editor: one source for the types of /sdk.d.ts and for what is said
-// while somebody writes.
+// Parses the members of `Task` from its declaration, so that /sdk.d.ts and the code editor's completions have one source.
 import { readFileSync } from 'node:fs';
 import type { TaskMember, TaskParameter } from 'virtual:task-members';
 
 export const taskMembers = (): TaskMember[] => membersOf(readFileSync(new URL('../types.ts', import.meta.url), 'utf8'), 'Task');
 
-/** Of an interface that says each member on a line of its own. @throws Error with the line that is none */
+/** Each member and each comment must be on a single line. @throws Error with the line that cannot be parsed */
 export function membersOf(source: string, name: string): TaskMember[] {
   const body = new RegExp(`^export interface ${name} \\{\\n([\\s\\S]*?)^\\}`, 'm').exec(source)?.[1];
-  if (body === undefined) throw new Error(`the sources of the public types lack an interface ${name}`);
+  if (body === undefined) throw new Error(`The public types lack an interface ${name}.`);
   const members: TaskMember[] = [];
   let about = '';
   for (const line of body.split('\n')) {
@@ -23,7 +22,7 @@ export function membersOf(source: string, name: string): TaskMember[] {
     if (property !== null) members.push({ name: property[1]!, type: property[2]!, about, parameters: null });
     else if (method !== null)
       members.push({ name: method[1]!, type: `(${method[2]}) => ${method[3]}`, about, parameters: parametersOf(method[2]!) });
-    else if (line.trim() !== '') throw new Error(`a member of ${name} that the editor could not say: ${line.trim()}`);
+    else if (line.trim() !== '') throw new Error(`Cannot parse this member of ${name} for the editor: ${line.trim()}`);
     about = '';
   }
   return members;

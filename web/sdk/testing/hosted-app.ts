@@ -1,4 +1,4 @@
-// An app, its owner and some donors: whole kernels on a virtual clock.
+// Test fixture: an app, its owner and some donors, as full kernels on a virtual clock.
 import { expect, onTestFinished } from 'vitest';
 import { listSandbox } from '../../kernel/testing/list-app.ts';
 import { TestGroup, type StartOptions } from '../../kernel/testing/test-group.ts';
@@ -27,7 +27,7 @@ export async function hosted(donorCount: number, options: HostOptions = {}, code
   const app = await done(owner.lull.host(code, options));
   const primary = () => donors.find(({ peer }) => peer === app.info!.members[0])!;
 
-  /** Appends without a break while `act` goes on, and checks that nothing is lost, doubled or reordered. Answers the longest wait. */
+  /** Calls the app continuously during `act`, and checks that no call is lost, duplicated or reordered. Returns the longest wait. */
   const underLoad = async (act: () => Promise<unknown>) => {
     const load = { on: true, count: (await done(app.call(1))) as number, longestMs: 0 };
     const calling = (async () => {

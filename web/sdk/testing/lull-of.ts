@@ -1,4 +1,4 @@
-// The public API over a whole kernel of a test's group.
+// Creates the public API on the kernel of a test peer.
 import { packTable } from '../../../worker/table-pages.ts';
 import { textStart } from '../../kernel/lib/line-count.ts';
 import { pack } from '../../kernel/lib/packed.ts';
@@ -12,7 +12,7 @@ import type { TestPeer } from '../../kernel/testing/test-group.ts';
 import { createLull } from '../lull.ts';
 import type { Lull } from '../types.ts';
 
-/** Packs values here, as the Worker does for a page. */
+/** Packs values in-process, in place of the page's Worker. */
 const codec = {
   countLines: () => Promise.resolve({ ...textStart, begun: 0, plain: true }),
   packTable,
@@ -22,7 +22,7 @@ const codec = {
   },
 };
 
-/** Each tab numbers its jobs by its own name. `bus` is for tests that listen in. */
+/** Each tab's random numbers are seeded by its name. Pass `bus` to intercept requests. */
 export function lullOf(group: { readonly clock: Clock }, peer: Pick<TestPeer, 'name' | 'kernel'>, bus: Bus = peer.kernel.bus): Lull {
   return createLull({
     started: Promise.resolve(),

@@ -1,4 +1,4 @@
-// A ledger and result objects of one made-up job over a range, for the tests of what reads them.
+// A fake ledger and result objects for one job over a range, for tests of result readers.
 import { hexOf } from '../../kernel/lib/bytes.ts';
 import { objectId, type EventId, type ObjectId } from '../../kernel/lib/ids.ts';
 import { pack, unpack } from '../../kernel/lib/packed.ts';
@@ -15,9 +15,9 @@ export class MadeUpResults {
   readonly manifest;
   readonly bus;
   spans: DecidedSpan[] = [];
-  /** Objects nobody can be asked for now. */
+  /** Objects that are currently unreachable. */
   readonly away = new Set<ObjectId>();
-  /** Runs before a result object is handed out. */
+  /** Runs before a result object is returned. */
   beforeBlob: () => void | Promise<void> = () => undefined;
   readonly #objects = new Map<ObjectId, Uint8Array>();
   #objectsMade = 0;
@@ -29,7 +29,7 @@ export class MadeUpResults {
         spans: this.spans.filter(({ range }) => range[1] > from).slice(0, max),
       }),
       'ledger events create': ({ body }: { body: { spans: { range: [number, number]; event: EventId }[] } }) => {
-        if (body.spans.length > acceptedSpansMax) throw new Error('Nobody would take that event.');
+        if (body.spans.length > acceptedSpansMax) throw new Error('The event has too many spans.');
         this.accepted.push(...body.spans);
         for (const taken of body.spans)
           for (const span of this.spans)

@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// Wheels for tests, as small as they may be.
+// Builds minimal wheels for tests.
 import { readFileSync } from 'node:fs';
 import binaryen from 'binaryen';
 import { strToU8, zipSync } from 'fflate';
@@ -25,7 +25,7 @@ export function madeWheel(fileName: string, files: Readonly<Record<string, strin
   return new File([packed], fileName);
 }
 
-/** A compiled one: `import fast; fast.pi(1_000)`. */
+/** A wheel with a compiled module: `import fast; fast.pi(1_000)`. */
 export function compiledWheel(): File {
   const module = binaryen.parseText(readFileSync(new URL('fast.wat', import.meta.url), 'utf8'));
   const code = module.emitBinary();

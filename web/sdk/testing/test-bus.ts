@@ -1,4 +1,4 @@
-// A bus whose answers a test writes by hand, for what whole kernels would never say.
+// A stub bus with hand-written handlers, for replies that a real kernel would never give.
 import { identityId, makePeerId } from '../../kernel/lib/ids.ts';
 import { failure, FaultError, success } from '../../kernel/lib/outcome.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -8,7 +8,7 @@ export type Answers = Record<string, (request: never) => unknown>;
 
 export const testIdentity = identityId('1'.repeat(64));
 
-/** `answers` go by `<service> <resource> <verb>`; whatever has none is not found. What they throw is a fault, 'unreachable' unless it says which. */
+/** Handlers are keyed by `<service> <resource> <verb>`; any other request fails with 'not-found'. A thrown error becomes a fault, 'unreachable' unless it has a code. */
 export function testBus(answers: Answers): Bus {
   return {
     self: {

@@ -1,4 +1,4 @@
-// Several groups of whole kernels in virtual time, used through the public API.
+// Several groups of full kernels in virtual time, used through the public API.
 import type { GroupId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';

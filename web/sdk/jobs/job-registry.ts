@@ -1,0 +1,149 @@
+// Holds one handle for each job that this page uses, and keeps the handles in sync with the ledger.
+import type { JobId } from '../../kernel/lib/ids.ts';
+import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Bus } from '../../kernel/service.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
+import type { KernelMonitor } from '../host/kernel-monitor.ts';
+import { uploadInputs } from '../inputs.ts';
+import { JobHandle, type JobHost } from '../job-handle.ts';
+import { OutdatedDonors } from '../outdated-donors.ts';
+import { StallMonitor } from '../stall-monitor.ts';
+
+const pollEveryMs = 500;
+
+export class JobRegistry {
+  /** Handles of jobs that are being submitted, by manifest nonce, because the ledger may publish a job before this page knows its id. */
+  readonly submitting = new Map<string, JobHandle>();
+  readonly outdatedDonors: OutdatedDonors;
+  readonly #stalls: StallMonitor;
+  readonly #jobHost: JobHost;
+  readonly #handles = new Map<JobId, JobHandle>();
+  readonly #waiters = new Set<() => void>();
+  #summaries = new Map<JobId, JobSummary>();
+  #isLoaded = false;
+
+  constructor(
+    private readonly host: KernelHost,
+    private readonly kernel: KernelMonitor,
+  ) {
+    const bus = () => host.bus();
+    this.outdatedDonors = new OutdatedDonors(bus, () => this.#updateHandles());
+    this.#stalls = new StallMonitor(bus, () => this.#updateHandles());
+    this.#jobHost = {
+      bus,
+      now: () => host.clock.now(),
+      runsCode: host.runsCode !== false,
+      nextChange: (ms, sooner) => this.nextChange(ms, sooner),
+      upload: (inputs, expires) =>
+        kernel.retryOnRestart(() => uploadInputs({ bus: bus(), codec: host.codec, expires, signal: undefined }, inputs)),
+      identityOf: (peer) => kernel.members.find((member) => member.peer === peer)?.identity ?? '',
+    };
+  }
+
+  /** Whether the ledger has published its jobs at least once. */
+  get isLoaded(): boolean {
+    return this.#isLoaded;
+  }
+
+  /** Call with each new kernel. */
+  watch(bus: Bus): void {
+    bus.watch(ledgerContract, 'jobs', ({ jobs }) => {
+      this.#isLoaded = true;
+      this.replaceSummaries(jobs);
+      for (const wake of this.#waiters) wake();
+    });
+    bus.watch(ledgerContract, 'decided', ({ job, ranges }) => this.#handles.get(job)?.decided(ranges));
+  }
+
+  /** Refreshes what the kernel does not publish, immediately and then for the life of the page. */
+  poll(): void {
+    const { host } = this;
+    for (const handle of this.#handles.values()) {
+      void handle.refreshClaimed();
+      void handle.checkClosable();
+      void handle.confirmUnloadable();
+    }
+    const watched = [...this.#handles.keys()].flatMap((id) => this.#summaries.get(id) ?? []);
+    // After a move to another group or a kernel restart, the ledger must follow these jobs again.
+    for (const { id, partial } of watched) if (partial) void host.bus().ask(ledgerContract, 'finds', 'lookup', { job: id });
+    void this.outdatedDonors.refresh(watched, this.kernel.members);
+    void this.#stalls.refresh(watched, host.clock.now());
+    host.clock.after(pollEveryMs, () => this.poll());
+  }
+
+  membersChanged(): void {
+    for (const handle of this.#handles.values()) handle.membersChanged();
+  }
+
+  /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
+  nextChange(ms: number, sooner?: Promise<void>): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = () => {
+        cancel();
+        this.#waiters.delete(wake);
+        resolve();
+      };
+      const cancel = this.host.clock.after(ms, wake);
+      this.#waiters.add(wake);
+      void sooner?.then(wake);
+    });
+  }
+
+  summaryOf(id: JobId): JobSummary | undefined {
+    return this.#summaries.get(id);
+  }
+
+  ownSummaries(): JobSummary[] {
+    return [...this.#summaries.values()].filter(({ manifest }) => manifest.submitter === this.host.bus().self.identity);
+  }
+
+  addSummary(summary: JobSummary): void {
+    this.#summaries.set(summary.id, summary);
+    this.#updateHandles();
+  }
+
+  replaceSummaries(summaries: readonly JobSummary[]): void {
+    this.#summaries = new Map(summaries.map((summary) => [summary.id, summary]));
+    this.#updateHandles();
+  }
+
+  /** Creates the handle of a job that has no id yet. */
+  createHandle(name: string): JobHandle {
+    return new JobHandle(this.#jobHost, '', name, this.host.clock.wall());
+  }
+
+  /** Registers a handle from `createHandle` once its job has an id. */
+  register(id: JobId, handle: JobHandle): void {
+    this.#handles.set(id, handle);
+    handle.named(id);
+  }
+
+  /** Returns the job's handle, and creates it on first use. */
+  handleOf(summary: JobSummary): JobHandle {
+    const { submitter, nonce, name, createdAt } = summary.manifest;
+    const existing =
+      this.#handles.get(summary.id) ?? (submitter === this.host.bus().self.identity ? this.submitting.get(nonce) : undefined);
+    if (existing !== undefined) return existing;
+    const handle = new JobHandle(this.#jobHost, summary.id, name, createdAt);
+    this.#handles.set(summary.id, handle);
+    this.updateHandle(summary);
+    // The job is in this tab's ledger, so it has already been submitted, here or elsewhere.
+    handle.handedOver();
+    return handle;
+  }
+
+  get(id: JobId): JobHandle | undefined {
+    // The ledger may not have published a job that was just submitted.
+    const summary = this.#summaries.get(id);
+    return summary === undefined || summary.partial ? this.#handles.get(id) : this.handleOf(summary);
+  }
+
+  /** Passes the summary to the job's handle, if it has one, with the reasons that only this page can supply. */
+  updateHandle(summary: JobSummary): void {
+    this.#handles.get(summary.id)?.update(this.#stalls.explain(this.outdatedDonors.explain(summary)));
+  }
+
+  #updateHandles(): void {
+    for (const summary of this.#summaries.values()) this.updateHandle(summary);
+  }
+}

@@ -1,0 +1,109 @@
+// Uploads a job's code, inputs and shared files, and builds the manifest that refers to them.
+import { hexOf } from '../../kernel/lib/bytes.ts';
+import { encodeWithFiles } from '../../kernel/lib/value-codec.ts';
+import type { JobManifest } from '../../kernel/protocol/job-manifest.ts';
+import { checkedExpiry } from '../argument-checks.ts';
+import { checkingFields } from '../checking.ts';
+import { badInput, LullError } from '../errors.ts';
+import { givenFiles, type GivenFile } from '../given-files.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
+import { uploadInputs } from '../inputs.ts';
+import type { ResolvedSpec } from '../layers.ts';
+import { idIn, manifestOf, putObject, type StoredObject } from '../objects.ts';
+import { preparationOf } from '../preparation.ts';
+import { storedFiles } from '../shared-files.ts';
+import { toManifest } from '../to-manifest.ts';
+import type { ObjectRef } from '../types.ts';
+
+const codeBytesMax = 4 * 1024 * 1024;
+const argsBytesMax = 64 * 1024;
+
+export interface JobUploadDeps {
+  readonly host: KernelHost;
+  readonly readObject: (ref: ObjectRef) => Promise<Uint8Array>;
+  /** Whether to write the lowest manifest version that fits, so that older tabs can compute the job. */
+  readonly shouldSuitOlderTabs: () => boolean | Promise<boolean>;
+}
+
+interface UploadedJob {
+  readonly manifest: JobManifest;
+  /** The lowest number of copies that other stores have acknowledged for any of the job's objects. */
+  readonly acknowledgedCopies: number;
+  readonly notes: readonly string[];
+}
+
+/** `preparedFiles` replace the files that the job's options list. @throws LullError */
+export async function uploadJob(
+  { host, readObject, shouldSuitOlderTabs }: JobUploadDeps,
+  resolved: ResolvedSpec,
+  preparedFiles: readonly GivenFile[] | undefined,
+): Promise<UploadedJob> {
+  const bus = () => host.bus();
+  const spec = ((await preparationOf(resolved).complete?.(resolved, { request: host.fetch, read: readObject })) ??
+    resolved) as ResolvedSpec;
+  const now = host.clock.wall();
+  const expires = checkedExpiry(spec, now);
+  const name = spec.name.trim();
+  const open = spec.open === true;
+  const suitsOlderTabs = shouldSuitOlderTabs();
+  // The uploads run concurrently. If one fails, the others are aborted.
+  const storing = new AbortController();
+  const signal = spec.signal === undefined ? storing.signal : AbortSignal.any([spec.signal, storing.signal]);
+  const expiresAt = new Date(expires);
+  const [code, reduce, { input, copies, columns, notes = [] }, shared] = await Promise.all([
+    uploadCode(host, spec.code, `${name}.mjs`, expires, signal),
+    spec.reduce === undefined || spec.reduce.trim() === '' ? null : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, expires, signal),
+    uploadInputs({ bus: bus(), codec: host.codec, expires, signal, mayBeEmpty: open }, spec.inputs),
+    storedFiles(bus(), host.clock, preparedFiles ?? givenFiles(spec), expiresAt, signal),
+  ]).catch((error: unknown) => {
+    storing.abort();
+    throw error;
+  });
+  const { segments } = await manifestOf(bus(), code.object);
+  const manifest = toManifest(spec, {
+    network: bus().self.network,
+    submitter: bus().self.identity,
+    home: bus().self.group(),
+    nonce: hexOf(host.random.bytes(16)),
+    createdAt: now,
+    expires,
+    code: code.object,
+    codeHash: segments[0]!.hash,
+    reduce: reduce?.object ?? null,
+    args: await encodedArgs(spec.args),
+    input,
+    files: shared.files,
+    columns,
+    checking: await checkingFields(bus(), spec),
+    suitsOlderTabs: await suitsOlderTabs,
+  });
+  const counts = [code.copies, reduce?.copies, copies, shared.copies].filter((count) => typeof count === 'number');
+  return { manifest, acknowledgedCopies: Math.min(...counts), notes };
+}
+
+async function uploadCode(
+  host: KernelHost,
+  code: string | ObjectRef,
+  name: string,
+  expires: number,
+  signal: AbortSignal,
+): Promise<StoredObject> {
+  // The holders of stored code may have left since, so its copies are checked again before the job counts as replicated.
+  if (typeof code !== 'string') return { ...code, object: idIn(code), copies: 0 };
+  if (code.trim() === '') throw badInput('There is no code. Pass an ES module with a default export.');
+  const bytes = new TextEncoder().encode(code);
+  if (bytes.length > codeBytesMax) throw new LullError('too-large', `The code must be at most ${codeBytesMax / 2 ** 20} MiB.`);
+  return putObject(host.bus(), bytes, host.clock.wall(), { name, type: 'text/javascript', expiresAt: new Date(expires), signal });
+}
+
+async function encodedArgs(args: unknown): Promise<Uint8Array> {
+  let bytes: Uint8Array;
+  try {
+    bytes = await encodeWithFiles(args, argsBytesMax);
+  } catch (error) {
+    throw badInput(`The arguments cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
+  }
+  if (bytes.length > argsBytesMax)
+    throw new LullError('too-large', 'The arguments must be at most 64 KiB. Pass larger data as a shared file.');
+  return bytes;
+}
