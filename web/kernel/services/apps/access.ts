@@ -1,8 +1,8 @@
-// Who may call an app.
+// Decides who may call an app.
 import type { IdentityId } from '../../lib/ids.ts';
 import type { AppManifest } from '../../protocol/app.ts';
 
-/** Why `identity` may not call; undefined if it may. `credential`: the key of a pass whose signature has been checked. */
+/** Why `identity` may not call, or undefined if it may. `credential` is the key of a pass whose signature has been verified. */
 export function whyNotAllowed(
   { access, owner, callers = [] }: AppManifest,
   identity: IdentityId,
@@ -10,6 +10,6 @@ export function whyNotAllowed(
 ): string | undefined {
   if (access !== 'invited' || identity === owner || callers.some(({ key }) => key === identity || key === credential)) return undefined;
   return credential === undefined
-    ? 'Only people whom its owner has invited may call this app. Ask the owner for a credential.'
-    : 'That credential has been revoked, or is for another app. Ask the owner for a new one.';
+    ? 'This app accepts only invited callers. Ask the owner for a credential.'
+    : 'The credential has been revoked or belongs to another app. Ask the owner for a new one.';
 }

@@ -1,4 +1,4 @@
-// Where the members of one app are now. A member is a log on a disk, and each page load of its store is another peer, perhaps in another group.
+// Maps an app's Raft members to their current peers. A member is a log on a disk; each page load of its store is a new peer, possibly in another group.
 import type { PeerId } from '../../lib/ids.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { appsContract, type LogStatus } from '../../protocol/contracts/apps.ts';
@@ -13,7 +13,7 @@ const searchMsMax = 8_000;
 export class Addresses {
   readonly #peers = new Map<MemberId, PeerId>();
   readonly #probing = new Set<PeerId>();
-  /** Members whose peer answers, but no longer has their log. */
+  /** Members whose peer responds but no longer has their log. */
   readonly lost = new Set<MemberId>();
   /** The most up-to-date log that another member has reported. */
   reported: LogStatus | undefined;
@@ -36,7 +36,7 @@ export class Addresses {
     return peer;
   }
 
-  /** False unless `peer` is of the member's identity: nobody else may speak for it. */
+  /** Returns false unless `peer` has the member's identity: no other identity may act for it. */
   set(member: MemberId, peer: PeerId): boolean {
     if (!isSameIdentity(member, peer) || (member === this.self && peer !== this.context.self.peer)) return false;
     this.lost.delete(member);
@@ -48,7 +48,7 @@ export class Addresses {
     return true;
   }
 
-  /** Looks for these members in this group at once, and in the others with backoff. Asking also opens the links that Raft's messages need. */
+  /** Probes for these members: in this group immediately, in other groups with backoff. Probing also opens the links that Raft messages need. */
   locate(app: KnownApp, missing: readonly MemberId[]): void {
     const now = this.context.platform.clock.now();
     if (missing.length === 0) return void (this.#search = { at: 0, backoffMs: searchMsMin });

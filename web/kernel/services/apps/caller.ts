@@ -1,5 +1,4 @@
-// This tab's calls to one app. They stay in order, because the next ones are sent when the last are answered; all that wait go together. What is
-// sent again has the same number, so the app does it once.
+// Sends this tab's calls to one app. Only one batch is in flight, which keeps the calls in order. A retry reuses its sequence number, so the app applies it only once.
 import { FaultError } from '../../lib/outcome.ts';
 import { callTimeoutMs } from '../../limits.ts';
 import { callBytesMax, callsStatement, callsTogetherMax, type AppAnswer, type AppId, type Pass } from '../../protocol/app.ts';
@@ -7,7 +6,7 @@ import { appsContract } from '../../protocol/contracts/apps.ts';
 import type { Primaries } from './primaries.ts';
 import type { AppsContext, Registry } from './registry.ts';
 
-/** Of the calls that go together: the first, and what fits behind it. */
+/** A batch holds the first call and as many more as fit. */
 export const batchBytesMax = 1.5 * callBytesMax;
 
 interface Wanted {
@@ -19,7 +18,7 @@ interface Wanted {
 
 export class Caller {
   readonly #waiting: Wanted[] = [];
-  /** Grows also where a page begins again under the same name. */
+  /** Based on the wall clock, so it also increases when the kernel restarts with the same peer id. */
   #number: number;
   #calling = false;
 
@@ -33,7 +32,7 @@ export class Caller {
   }
 
   call(call: Uint8Array, pass: Pass | undefined): Promise<AppAnswer> {
-    if (call.length > callBytesMax) throw new FaultError('too-large', `One call may have at most ${callBytesMax / 1024} KiB.`);
+    if (call.length > callBytesMax) throw new FaultError('too-large', `The call exceeds the limit of ${callBytesMax / 1024} KiB.`);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ call, pass, resolve, reject });
       void this.#drain();
@@ -49,7 +48,7 @@ export class Caller {
       try {
         for (const [place, answer] of (await this.#send(batch)).entries()) batch[place]!.resolve(answer);
       } catch (error) {
-        // Calls behind one whose fate is unknown may depend on it, so they are not sent.
+        // Later calls may depend on one whose outcome is unknown, so they are not sent.
         const behind = error instanceof FaultError && error.code === 'refused' ? [] : this.#waiting.splice(0);
         for (const { reject } of [...batch, ...behind]) reject(error);
       }

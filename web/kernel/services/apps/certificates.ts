@@ -1,5 +1,4 @@
-// Who may be believed about an app's members. Keepers are trusted not to lie, so it is enough to prove that one is or was a keeper: by a chain of
-// signatures that begins with the owner's, in which each keeper vouches for the one it has recruited.
+// Decides whose reports about an app's members are trusted. Keepers are assumed honest, so proving that a peer is or was a keeper is enough. The proof is a chain of signatures that starts with the owner's, in which each keeper vouches for the one it recruited.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
@@ -34,9 +33,9 @@ export async function certifies(signer: Signer, app: KnownApp, certificate: Cert
 }
 
 export class Certificates {
-  /** This identity's own. They outlive its logs, so that a former keeper can still say where an app has gone. */
+  /** This identity's certificates. They outlive its logs, so that a former keeper can still report where an app has moved. */
   readonly #held = new Map<AppId, Certificate>();
-  /** By app and peer. */
+  /** Keyed by app and peer. */
   readonly #proven = new Set<string>();
   readonly #proving = new Map<string, Promise<boolean>>();
   readonly #renewed = new Set<string>();
@@ -61,12 +60,12 @@ export class Certificates {
     return isRoot(app, history, this.context.self.identity) ? { history, historySignature, links: [] } : this.#held.get(app.id);
   }
 
-  /** Stores it, unless one is held that is no longer. @throws FaultError */
+  /** Stores the certificate unless the stored chain is at least as short. @throws FaultError */
   async accept(app: KnownApp, certificate: Certificate): Promise<void> {
     const { self, platform } = this.context;
     if (certificate.links.length >= (this.#held.get(app.id)?.links.length ?? Infinity)) return;
     if (!(await certifies(platform.signer, app, certificate, self.peer)))
-      throw new FaultError('refused', 'That certificate does not go back to the owner.');
+      throw new FaultError('refused', 'The certificate chain does not lead to the owner of the app.');
     unwrap(await platform.storage.write([{ table: 'meta', key: this.#key(app.id), value: encodeWire(certificate) }]));
     this.#held.set(app.id, certificate);
   }
@@ -76,7 +75,7 @@ export class Certificates {
     return this.own(app)?.links.length === certificateLinksMax;
   }
 
-  /** Vouches for `peer`. True once it has the certificate on disk. */
+  /** Vouches for `peer`. Resolves to true once the peer has stored the certificate. */
   async issue(app: KnownApp, peer: PeerId): Promise<boolean> {
     const { self, platform } = this.context;
     const own = this.own(app);
@@ -86,7 +85,7 @@ export class Certificates {
     return (await this.context.ask(appsContract, 'certificates', 'update', { app: app.id, certificate }, { peer })).ok;
   }
 
-  /** By the owner, whose signature cuts the chain short for the primary and for all whom it recruits. */
+  /** Called on the owner, whose signature shortens the chain for the primary and everyone it recruits. */
   async renew(app: KnownApp): Promise<void> {
     const primary = app.standing?.primary;
     const key = `${app.id} ${primary}`;
@@ -102,7 +101,7 @@ export class Certificates {
     return isNamed || peerBelongsTo(peer, this.context.self.identity) || this.#proven.has(`${app.id} ${peer}`);
   }
 
-  /** Like `isTrusted`, after asking an unknown peer for its certificate. */
+  /** Like `isTrusted`, but first requests an unknown peer's certificate. */
   async verify(app: KnownApp, peer: PeerId): Promise<boolean> {
     if (!isCertified(app) || this.isTrusted(app, peer)) return isCertified(app);
     const key = `${app.id} ${peer}`;

@@ -1,10 +1,9 @@
-// The apps of a tab take turns, first come first served, on cores that they lease from the executor. So apps and jobs together stay within
-// the donor's limits.
+// Schedules a tab's apps, first come first served, on cores leased from the executor, so that apps and jobs together stay within the donor's limits.
 import type { Cancel } from '../../platform.ts';
 import { executorContract, type Running } from '../../protocol/contracts/executor.ts';
 import type { AppsContext } from './registry.ts';
 
-/** An idle core is kept so long, so that the next call need not wait for a job's part to end. */
+/** How long an idle core stays leased, so that the next call need not wait for a job's part to end. */
 const lingerMs = 10_000;
 /** While jobs have no core at all, a lease ends after this time, between two calls. */
 const timeSliceMs = 1_000;
@@ -38,7 +37,7 @@ export class Cores {
     if (this.#leases.size > 0) this.#schedule();
   }
 
-  /** Afterwards the core rests for the rest of its share of time. The result does not wait for that. */
+  /** Runs `work` on a core. The core then pauses to respect the donor's share of time, but the result does not wait for that. */
   async use(work: () => Promise<void>): Promise<void> {
     const { clock } = this.context.platform;
     const lease = await new Promise<Lease>((resolve) => {
@@ -64,7 +63,7 @@ export class Cores {
   #schedule(): void {
     const { clock } = this.context.platform;
     const now = clock.now();
-    // With no core allowed the sandboxes are killed, and those that wait here still need a turn to find that out.
+    // With no core allowed the sandboxes are killed, but queued work still has to run to notice that.
     const most = Math.max(1, this.#allowed);
     for (const lease of this.#in('idle'))
       if (this.#leases.size > most || this.#endOf(lease) <= now) this.#release(lease);

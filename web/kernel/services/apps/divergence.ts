@@ -1,12 +1,11 @@
-// Whenever the leader takes a snapshot, the followers hash their state at the same entry. One that differs is reset to the snapshot: callers
-// have been answered from the leader's state, so that one counts.
+// Detects diverged replicas. When the leader takes a snapshot, the followers hash their state at the same entry. One that differs is reset to the snapshot, because callers have already seen the leader's state.
 import type { PeerId } from '../../lib/ids.ts';
 import { callMsMax, type AppId } from '../../protocol/app.ts';
 import { appsContract } from '../../protocol/contracts/apps.ts';
 import type { Bus } from '../../service.ts';
 
 const diverged =
-  'The replicas of this app reached different states, and were reset to that of the primary. Its code is not deterministic: it may depend on timers, or on how long something took.';
+  'The replicas of this app reached different states and were reset to match the primary. The app is not deterministic: its code may depend on timers or elapsed time.';
 
 export class DivergenceCheck {
   /** '' unless the last comparison found a difference. */
@@ -17,7 +16,7 @@ export class DivergenceCheck {
     private readonly app: AppId,
   ) {}
 
-  /** Asks at once, before the followers get later entries. `hash` is undefined where the leader could not save its own state. True if one differs. */
+  /** Sends the requests immediately, before the followers receive later entries. `hash` is undefined if the leader could not save its own state. Returns true if a follower differs. */
   async compare(index: number, hash: Promise<string | undefined>, followers: readonly PeerId[]): Promise<boolean> {
     const request = { app: this.app, index };
     const verdicts = await Promise.all(

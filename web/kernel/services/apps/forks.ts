@@ -1,5 +1,4 @@
-// Finds out whether a forced restart has left calls behind. The keeper whose log was chosen records where the new history forks from the old one.
-// Tabs with a fenced log report their last call to the primary, which compares it with that position. Followers copy the primary's record.
+// Detects whether a forced restart lost calls. The keeper whose log was chosen records where the new history forks from the old one. Tabs with a fenced log report their last call to the primary, which compares it with that position. Followers copy the primary's record.
 import * as v from 'valibot';
 import type { PeerId } from '../../lib/ids.ts';
 import { parse } from '../../lib/parse.ts';
@@ -14,7 +13,7 @@ const recordsSchema = v.array(v.strictTuple([v.number(), lineageSchema]));
 const unknown: Lineage = { forks: [], ahead: [] };
 
 export class Forks {
-  /** By app and history. */
+  /** Keyed by app and history. */
   readonly #lineages = new Map<AppId, Map<number, Lineage>>();
 
   constructor(private readonly context: AppsContext) {}
@@ -37,7 +36,7 @@ export class Forks {
     this.#merge(app, history, { forks: [...this.get(app, fork.history).forks, fork], ahead: [] });
   }
 
-  /** On the primary. Without a record of the fork, as after a restart from a snapshot, every call counts as left behind. */
+  /** Called on the primary. If the fork was not recorded, as after a restart from a snapshot, every call counts as lost. */
   compare(app: AppId, history: number, lastCall: HistoryPosition): void {
     const fork = this.get(app, history).forks.find((one) => one.history === lastCall.history);
     const isAhead = lastCall.history < history && (fork === undefined || comparePositions(lastCall, fork) > 0);
@@ -49,7 +48,7 @@ export class Forks {
     if (reply.ok) this.#merge(app, history, reply.value.body);
   }
 
-  /** For the owner; '' if no calls are known to be missing. */
+  /** A warning for the owner; '' if no calls are known to be lost. */
   warning(app: AppId, history: number): string {
     const latest = this.get(app, history).ahead.at(-1);
     return latest === undefined ? '' : `History ${latest} has calls that the restart left out. To go back, restart with history ${latest}.`;

@@ -1,6 +1,4 @@
-// Finds out whether a JavaScript app keeps data that a snapshot would lose. One instance is restored from the new snapshot, another replays the log
-// that it is to replace; then both get the log's calls once more, and must give the same answers and reach the same state.
-// Repeated writes would refill a lost variable before it is read, so the calls are also tried in reverse order.
+// Detects whether a JavaScript app holds data that a snapshot would lose. One instance is restored from the new snapshot and another replays the log that it replaces. Both then receive the log's calls again, and must return the same responses and reach the same state. Repeated writes could refill a lost variable before it is read, so the calls are also tried in reverse order.
 import type { ObjectId } from '../../lib/ids.ts';
 import type { CallsTurn, Turn, Variables } from '../../protocol/app.ts';
 import type { Instance, Saved } from './instance.ts';
@@ -8,13 +6,13 @@ import type { KnownApp } from './known.ts';
 import type { Trials } from './trials.ts';
 
 const turnsTogetherMax = 64;
-/** A costlier comparison is made only where there is a reason. */
+/** Above these costs, the check runs only if there is reason for suspicion. */
 const routineMax = { cpuMs: 1_000, stateBytes: 16 * 1024 * 1024 };
-/** Callers wait for so long when the app wakes from its log. */
+/** Bounds how long callers wait while a waking app replays its log. */
 const retainedCpuMsMax = 10_000;
 
-const advice = 'Read the data out, and upgrade to code that keeps it in `state`';
-const hiddenState = `It behaves differently after a restore, so it keeps data in variables outside \`state\`. ${advice}: it takes no more calls once its log is full.`;
+const advice = 'Export the data and upgrade to code that stores it in `state`';
+const hiddenState = `The app behaves differently after a restore, so it holds data in variables outside \`state\`. ${advice}: calls are refused once the log is full.`;
 const variablesWarning = (name: string) =>
   `Calls change ${name}, which is not part of \`state\` and will be reset. Move it into \`state\`, unless it is only a cache.`;
 
@@ -24,7 +22,7 @@ export interface Replaced {
   readonly turns: readonly (Turn | null)[];
 }
 
-/** What the live instance had at the end of that log. */
+/** The live instance's state at the end of that log. */
 export interface Captured {
   readonly app: KnownApp;
   readonly saved: Saved;
@@ -40,7 +38,7 @@ export const capture = async (instance: Instance): Promise<Captured> => ({
 const callsIn = ({ turns }: Replaced) => turns.filter((turn) => turn?.kind === 'calls');
 const cpuMsOf = (log: Replaced) => callsIn(log).reduce((sum, { metered }) => sum + (metered?.used.cpuMs ?? 1), 0);
 
-/** Variables that have changed may be a cache, or data that no call has read yet. So the log is worth keeping while that costs little. */
+/** Changed variables may be a cache, or data that no call has read yet, so the log is retained while that is cheap. */
 export const isWorthRetaining = (variables: Variables, log: Replaced): boolean =>
   variables.kind === 'changed' && cpuMsOf(log) <= retainedCpuMsMax;
 
@@ -55,12 +53,12 @@ export class HiddenStateCheck {
     private readonly hash: (bytes: Uint8Array | null) => Promise<string>,
   ) {}
 
-  /** It stays after the variable has been reset, until the app is upgraded. */
+  /** The warning persists after the variable has been reset, until the app is upgraded. */
   warningFor({ manifest: { version = 1 } }: KnownApp): string {
     return this.#warning.version === version ? this.#warning.text : '';
   }
 
-  /** Another leader may find what this one has not, and keep the log for it. */
+  /** Discards a passed check: another leader may find hidden state that this one missed, and retain the log because of it. */
   forgetPass(): void {
     this.#passed = undefined;
   }
@@ -75,7 +73,7 @@ export class HiddenStateCheck {
     const isCheap = cpuMsOf(log) <= routineMax.cpuMs && (captured.saved.state?.length ?? 0) <= routineMax.stateBytes;
     if (this.#failed !== version && (isSuspect || isCheap)) {
       const throwIfAborted = this.trials.guard();
-      // Repeating a call may take the sandbox down, which shows nothing.
+      // Repeating a call may crash the sandbox, which proves nothing.
       const differsAfter = (calls: readonly CallsTurn[]) => this.#differs(captured, log, calls, throwIfAborted).catch(() => false);
       const differs = (await differsAfter(callsIn(log))) || (isSuspect && (await differsAfter(reversed(callsIn(log)))));
       throwIfAborted();
@@ -96,7 +94,7 @@ export class HiddenStateCheck {
       return this.trials.run(app, async (trial) => {
         await prepare(trial);
         const seen = await this.#answers(trial, calls);
-        // What an app's own `save` gives may depend on how its memory is laid out.
+        // The output of an app's custom `save` may depend on its memory layout.
         return variables.kind === 'custom' ? seen : [...seen, await this.hash((await trial.save()).state)];
       });
     };
@@ -109,7 +107,7 @@ export class HiddenStateCheck {
     return a.some((seen, i) => seen !== b[i] && seen === a2[i] && b[i] === b2[i]);
   }
 
-  /** A hash for each call, since a log's answers may not fit in memory. */
+  /** One hash per call, because the responses of a whole log may not fit in memory. */
   async #answers(trial: Instance, turns: readonly CallsTurn[]): Promise<string[]> {
     const hashes: string[] = [];
     for (let at = 0; at < turns.length; at += turnsTogetherMax) {

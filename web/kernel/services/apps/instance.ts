@@ -1,4 +1,4 @@
-// An app as it runs in this tab: the state machine that the log's entries are applied to. The same entries give the same state on every member.
+// A running app: the state machine that log entries are applied to. The same entries produce the same state on every member.
 import { equalBytes } from '../../lib/bytes.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
@@ -25,16 +25,16 @@ import { manifestIn, revised, type KnownApp } from './known.ts';
 import type { AppObjects } from './objects.ts';
 import { Stage } from './stage.ts';
 
-/** How many callers are remembered: one that is forgotten and sends again what it has sent would be answered twice. */
+/** The size of the deduplication table. A retry from an evicted caller would be applied twice. */
 const callersMax = 1_000;
 
 export type Answers = readonly AppAnswer[];
 
-/** All that the entries so far have made. */
+/** The result of applying all entries so far. */
 export interface Saved {
-  /** null until somebody has called. */
+  /** null until the first call. */
   readonly state: Uint8Array | null;
-  /** What each caller was last answered. */
+  /** The last responses sent to each caller. */
   readonly answered: readonly (readonly [caller: PeerId, number: number, answers: Answers])[];
   readonly revision?: Revision | undefined;
   readonly usage?: readonly UsageLine[] | undefined;
@@ -49,11 +49,11 @@ export interface InstanceNeeds {
 }
 
 export class Instance {
-  /** With the revision that has been applied here, which need not be the latest. */
+  /** Has the revision applied here, which may not be the latest. */
   app: KnownApp;
   readonly answered = new Map<PeerId, { readonly number: number; readonly answers: Answers }>();
   #stage: Stage;
-  /** Takes over at the next upgrade. It exists beforehand so that `kill` always reaches it. */
+  /** Takes over at the next upgrade. Created in advance so that `kill` always reaches it. */
   #spare: Stage;
 
   constructor(
@@ -65,7 +65,7 @@ export class Instance {
     this.app = { ...app, manifest: manifestIn(app.signed), revision: undefined };
   }
 
-  /** @throws Error in a sentence, as all methods do */
+  /** @throws Error with a user-facing message, as all methods do */
   async start(state: ObjectId | null): Promise<void> {
     return this.restore(state === null ? undefined : await this.needs.objects.saved(state));
   }
@@ -82,7 +82,7 @@ export class Instance {
     this.#spare.kill();
   }
 
-  /** Does the calls and notes what each caller was answered. */
+  /** Applies the calls and records each caller's responses. */
   async call(
     turns: readonly CallsTurn[],
     { careful = true, isNew = false },
@@ -110,7 +110,7 @@ export class Instance {
     });
   }
 
-  /** Goes on under another manifest, in a new sandbox if that needs one. After a failure the instance is of no more use. */
+  /** Switches to a revised manifest, in a new sandbox if necessary. After a failure the instance is unusable. */
   async revise({ revision, at, chance }: RevisedTurn): Promise<void> {
     const next = await revised(this.needs.platform, this.app, revision);
     const isUpgrade = next.manifest.version !== this.app.manifest.version;

@@ -1,5 +1,4 @@
-// One app that this tab keeps, and its place among the members. A follower tells the primary how it is doing. The primary tells everybody
-// that it leads, replaces members, and hands over when it is moved or cannot go on.
+// One app that this tab keeps, as a member of its Raft cluster. A follower reports its condition to the primary. The primary announces its leadership, replaces members, and transfers leadership when the app is moved or cannot run here.
 import { equalBytes } from '../../lib/bytes.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -17,17 +16,17 @@ import { noMajority, type AppsContext, type Registry } from './registry.ts';
 import { Replica, type AppMessage } from './replica.ts';
 import { Retention } from './retention.ts';
 
-/** Whoever does not keep the app is not asked again for so long. */
+/** A peer that refused to keep the app is not asked again for this long. */
 const refusedMs = 10_000;
-/** After so long without a word a member is replaced, and a copy that is no member gives up. */
+/** After this long without contact a member is replaced, and a replica that is not a member gives up. */
 const silentMs = 3_000;
 const abandonedMs = 60_000;
-/** A move is called off when the owner has not asked for it for so long. */
+/** A move is cancelled unless the owner repeats the request within this time. */
 const moveMs = 3_000;
 export const wouldKeepMs = 2_000;
 
-const outOfRoom = `The app takes no calls, because its log has no room. ${noRoom} It needs a higher limit, or another donor.`;
-const chainTooLong = 'This app has changed hands so often that it can take no new keepers until its owner opens a tab.';
+const outOfRoom = `The app is refusing calls because its log cannot grow. ${noRoom} Raise the limit or add another donor.`;
+const chainTooLong = 'This app has changed keepers too often and cannot recruit new ones until its owner opens a tab.';
 
 export interface KeeperNeeds extends InstanceNeeds {
   readonly context: AppsContext;
@@ -35,7 +34,7 @@ export interface KeeperNeeds extends InstanceNeeds {
   readonly store: LogStore;
   readonly forks: Forks;
   storeNodes(): readonly PeerId[];
-  /** Why this tab's person does not let the app run now; undefined if they do. */
+  /** Why the app may not run in this tab now; undefined if it may. */
   hindrance(app: KnownApp): 'busy' | 'leaving' | 'store' | undefined;
 }
 
@@ -75,13 +74,13 @@ export class Keeper {
           const blocksCommit = this.#diskProblem !== undefined && unstable.after >= this.replica.raft.commitIndex;
           const written = await store.write(this.label, unstable, () => registry.record(this.app), blocksCommit);
           this.#diskProblem = written.ok ? undefined : `The app's log cannot be written. ${written.fault.message}`;
-          // Ahead of the acknowledgement, so that the primary sends no more.
+          // Reported before the acknowledgement, so that the primary stops sending.
           if (store.quota.isFull) this.#report();
           return written.ok;
         },
         send: (to, message) => this.#send(to, message),
         changed: () => this.#announce(),
-        hasRoom: () => this.#hasRoom,
+        hasCapacity: () => this.#hasRoom,
         hasOlderRelease: () => this.addresses.includesOlderRelease(this.app, this.#presentFollowers),
         dropState: (state) => {
           const peers = [...registry.people.map(({ peer }) => peer), ...this.#followers.map((one) => this.addresses.peerOf(one))];
@@ -117,7 +116,7 @@ export class Keeper {
     return hindrance ?? (broken !== undefined ? 'broken' : isReady ? 'ready' : 'starting');
   }
 
-  /** Whether the others go on without this copy, so that its log can be discarded. */
+  /** Whether the cluster continues without this replica, so that its log can be discarded. */
   get isRemoved(): boolean {
     const { raft } = this.replica;
     const { member } = this.label;
@@ -125,19 +124,19 @@ export class Keeper {
     if (raft.leads || silenceMs <= silentMs) return false;
     const isCurrent = (position: Position) => comparePositions(position, raft.last) >= 0;
     const [{ reported }, standing, isMember] = [this.addresses, this.#trustedStanding, raft.neededMembers.includes(member)];
-    // A learner may have been promoted just before its leader went away, so it needs a leader's word, or a long time.
+    // A learner may have been promoted just before its leader left, so it waits for a leader's confirmation or a long timeout.
     if (reported && isCurrent(reported.last) && !reported.members.includes(member) && (isMember || reported.leads)) return true;
     if (standing && isCurrent(standing) && !standing.members.some((peer) => isSameIdentity(peer, member))) return true;
     return !isMember && (raft.joining || silenceMs > abandonedMs);
   }
 
-  /** Why callers get no answer here, or what else is wrong; '' where they only have to ask the primary, or wait. */
+  /** Why callers get no response here, or what else is wrong; '' if they only need to wait or call the primary. */
   get problem(): string {
     const { raft, broken, saves } = this.replica;
     if (!raft.leads) return (this.#diskProblem ?? (raft.leader === undefined ? noMajority : '')).slice(0, whyCharsMax);
     const hindrance = this.needs.hindrance(this.app);
-    if (hindrance === 'leaving') return 'The people who keep this app have chosen not to run it any more, and nobody else is free.';
-    if (hindrance !== undefined) return 'The people who keep this app need their machines now, and nobody else is free.';
+    if (hindrance === 'leaving') return 'The keepers of this app have chosen to stop running it, and no other donor is available.';
+    if (hindrance !== undefined) return 'The keepers of this app are using their machines, and no other donor is available.';
     const exhausted = this.needs.registry.certificates.isExhausted(this.app) ? chainTooLong : '';
     return (
       this.#diskProblem ??
@@ -147,22 +146,22 @@ export class Keeper {
     ).slice(0, whyCharsMax);
   }
 
-  /** Whether the app runs on none of its members, so that waiting will not help. */
+  /** Whether the app runs on none of its members, so that retrying will not help. */
   get isHopeless(): boolean {
     const { raft, broken } = this.replica;
     const hasFailed = (member: MemberId) => ['broken', 'store'].includes(this.#conditionOf(member) ?? '');
     return raft.leads && broken !== undefined && this.#presentFollowers.every(hasFailed);
   }
 
-  /** Tabs of an older version never say how they are doing. */
+  /** Tabs of an older version never report their condition. */
   get hasOlderMember(): boolean {
     return this.app.manifest.v === 1 && this.#presentFollowers.some((member) => !this.#conditions.has(member));
   }
 
-  /** `sender` and `recipient` are members, where they are not the peers themselves. */
+  /** `sender` and `recipient` are member ids, which default to the peer ids. */
   receive(peer: PeerId, message: AppMessage, sender = peer, recipient = this.needs.context.self.peer): void {
     const { raft } = this.replica;
-    // Replies count only from those who were asked, which includes the learner.
+    // Responses count only from replication targets, which include the learner.
     const isReply = message.t === 'appended' && message.term <= raft.term && raft.replicatesTo(sender);
     const named = raft.joining ? membersOf(this.app) : (this.#trustedStanding?.members ?? []);
     const isKnown = isReply || raft.members.includes(sender) || named.includes(peer) || this.addresses.reported?.members.includes(sender);
@@ -172,7 +171,7 @@ export class Keeper {
     raft.receive(sender, message);
   }
 
-  /** `peer` says that it has the log of `member`. */
+  /** `peer` reports that it has the log of `member`. */
   greet(peer: PeerId, member: MemberId): void {
     if (this.replica.raft.members.includes(member)) this.addresses.set(member, peer);
   }
@@ -184,18 +183,18 @@ export class Keeper {
     this.#mend();
   }
 
-  /** @throws FaultError where `to` cannot take it */
+  /** @throws FaultError if `to` cannot keep the app */
   moveTo(to: PeerId): void {
     const present = [this.label.member, ...this.#presentFollowers].map((member) => this.addresses.peerOf(member));
     const target = this.needs.registry.people.find(({ peer }) => peer === to);
-    if (!isFree(target) || this.#refusedAt.has(to)) throw new FaultError('refused', 'That tab is not free to keep the app.');
+    if (!isFree(target) || this.#refusedAt.has(to)) throw new FaultError('refused', 'The target tab is not available to keep the app.');
     if (present.some((peer) => peer !== to && isSameIdentity(peer, to)))
-      throw new FaultError('refused', 'Another tab of that person keeps the app already.');
+      throw new FaultError('refused', 'The target donor already keeps the app in another tab.');
     this.#move = { to, until: this.#now() + moveMs };
     this.#mend();
   }
 
-  /** Called regularly, and at once when the person's wishes change. */
+  /** Called periodically, and immediately when the donor's settings change. */
   look(): void {
     const { replica, app, needs } = this;
     const { raft } = replica;
@@ -212,7 +211,7 @@ export class Keeper {
     this.#announce();
   }
 
-  /** Whether a keeper that joined while this member was away leads or campaigns. Raft repeats the message once its certificate is checked. */
+  /** Whether the sender is a leader or candidate that joined while this member was away. Raft resends the message, by which time its certificate is verified. */
   #isSuccessor(peer: PeerId, { t }: AppMessage): boolean {
     const { certificates } = this.needs.registry;
     if (t === 'vote' || t === 'appended') return false;
@@ -220,7 +219,7 @@ export class Keeper {
     return certificates.isTrusted(this.app, peer);
   }
 
-  /** Without certificates, honest tabs pass on what strangers say. A log is then at stake only on the word of a member that leads. */
+  /** Without certificates, honest tabs relay unverified claims. A log is then discarded only on a first-hand report from a member that leads. */
   get #trustedStanding(): Standing | null {
     const { standing, source } = this.app;
     if (isCertified(this.app)) return standing;
@@ -251,7 +250,7 @@ export class Keeper {
     const { context } = this.needs;
     const { member: sender, history } = this.label;
     const peer = this.addresses.peerOf(recipient);
-    // Older tabs refuse these fields, and never need them: they are members only under the id of their page.
+    // Older tabs reject these fields and never need them: their member id is always their peer id.
     const names = { ...(sender !== context.self.peer && { sender }), ...(recipient !== peer && { recipient }) };
     context.tell(appsContract, 'log', 'update', { app: this.first.id, history, message: message as never, ...names }, peer);
   }
@@ -341,7 +340,7 @@ export class Keeper {
     else void this.#recruit(change.invite);
   }
 
-  /** Copies the app to `peer` while it runs here, and makes `peer` a member once it has caught up. */
+  /** Adds `peer` as a learner while the app runs here, and promotes it to a voter once it has caught up. */
   async #recruit(peer: PeerId): Promise<void> {
     const { context, registry } = this.needs;
     const { raft } = this.replica;
@@ -349,10 +348,10 @@ export class Keeper {
     if (raft.members.includes(peer)) return;
     if (raft.replicatesTo(peer)) {
       const condition = this.#conditions.get(peer);
-      // Where a copy is missing, the log alone is worth having.
+      // If a replica is missing, a member that only has the log is still useful.
       const isNeeded = condition === 'store' || 1 + this.#presentFollowers.length < this.app.manifest.replicas;
       if (condition === 'broken' || condition === 'full' || condition === 'leaving') this.#refusedAt.set(peer, this.#now());
-      // Of too many members the next primary removes the last but itself: this tab, after a move.
+      // With too many members, the next primary removes the last one other than itself: after a move, this tab.
       else if (isNeeded ? raft.hasCaughtUp(peer) : this.#isReady(peer)) raft.reconfigure([...this.#followers, self, peer]);
       return;
     }
@@ -377,7 +376,7 @@ export class Keeper {
   async #admit(peer: PeerId): Promise<boolean> {
     const { context, registry } = this.needs;
     if (isCertified(this.app)) return registry.certificates.issue(this.app, peer);
-    // Older tabs follow only a member that has the id of its page.
+    // Older tabs follow only a member whose id is its peer id.
     return this.label.member === context.self.peer || !(await this.addresses.includesOlderRelease(this.app, [peer]));
   }
 }

@@ -1,5 +1,4 @@
-// The logs that this store holds, and a keeper for each that may run. A log outlives its keeper: it is discarded only when the app is over, or
-// its members have replaced it. One that a restart has fenced off stays, so that the owner can go back to it.
+// Manages the Raft logs in this store, and a `Keeper` for each log that may run. A log outlives its keeper: it is discarded only when the app has ended or its members have replaced it. A log fenced off by a restart is retained, so that the owner can go back to it.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { successorOf, type AppId } from '../../protocol/app.ts';
@@ -10,18 +9,18 @@ import { LogQuota } from './log-quota.ts';
 import { labelOf, LogStore, type AppLog, type LogHeader, type LogLabel } from './log-store.ts';
 import type { OperatorRules } from './operator-rules.ts';
 
-/** How many apps one tab keeps for others and for its own person. A store node runs none of them. */
+/** How many apps one tab keeps, including its user's own. A store node runs none of them. */
 const keptMax = { tab: 8, storeNode: 64 };
-/** With the fenced ones. */
+/** Including fenced logs. */
 const logsPerAppMax = 16;
 const forkSyncEveryMs = 10_000;
 
 export class Keepers {
   readonly running = new Map<AppId, Keeper>();
   readonly #store: LogStore;
-  /** Apps that this tab has said it would keep. */
+  /** Apps that this tab has agreed to keep. */
   readonly #promised = new Set<AppId>();
-  /** Of fenced logs, which never change. */
+  /** The last call in each fenced log. Fenced logs never change. */
   readonly #lastCalls = new WeakMap<LogHeader, HistoryPosition | null>();
   #forkSyncAt = 0;
   #isOpen = false;
@@ -36,7 +35,7 @@ export class Keepers {
     this.#store = new LogStore(platform.storage, `${self.network}/${self.identity}`, new LogQuota(needs.context, platform.clock));
   }
 
-  /** A second tab leaves the logs to the tab that speaks for the store. */
+  /** A second tab leaves the logs to the store's leader tab. */
   async open(): Promise<void> {
     this.#isClosed = false;
     await this.needs.forks.load();
@@ -49,7 +48,7 @@ export class Keepers {
     for (const id of [...this.running.keys()]) this.#stop(id);
   }
 
-  /** False where there is no room for another log. */
+  /** Agrees to keep the app. Returns false if there is no capacity for another log. */
   async promise(id: AppId): Promise<boolean> {
     const { quota, usedBytes } = this.#store;
     if (!this.#hasPlaceFor(id) || !(await quota.hasRoom(usedBytes))) return false;
@@ -62,7 +61,7 @@ export class Keepers {
     return this.running.has(id) || this.#promised.has(id);
   }
 
-  /** Begins a new log. Being named is not enough: this tab must have been asked, and have agreed. */
+  /** Starts a new log. Being named as a member is not enough: this tab must have agreed in `reserve`. */
   join(app: KnownApp, joining: boolean): void {
     const { id, signed, manifest } = app;
     const { number: history, members, state } = signed.history;
@@ -81,7 +80,7 @@ export class Keepers {
     return this.#store.logsOf(id).flatMap((log) => (this.#isFenced(log) ? [log.snapshot.state] : []));
   }
 
-  /** Of the latest log, unless a history is `wanted`. */
+  /** The status of the latest log, or of the `requested` history. */
   status(id: AppId, wanted?: number): LogStatus | null {
     const keeper = this.running.get(id);
     if (keeper !== undefined && (wanted ?? keeper.label.history) === keeper.label.history) {
@@ -94,7 +93,7 @@ export class Keepers {
     return { member: header.member, history: header.history, last: header.last, members: [], leads: false, state: header.snapshot.state };
   }
 
-  /** Called regularly, and when an app's history or the person's wishes change. */
+  /** Called periodically, and when an app's history or the donor's settings change. */
   look(): void {
     if (!this.#isOpen) return;
     const { registry } = this.needs;
@@ -162,7 +161,7 @@ export class Keepers {
     if (!mayResume(log, app)) return;
     const history = app.signed.history.number;
     if (log.history === history) return this.#start(app, log);
-    // A forced restart: this log goes on in a new term, with itself as the only member.
+    // A forced restart: this log continues in a new term, with itself as the only member.
     const { snapshot } = log;
     const [member, term] = [successorOf(log), log.term + 1];
     const after = snapshot.index + log.entries.length;
@@ -177,7 +176,7 @@ export class Keepers {
     this.running.set(app.id, keeper);
     const { registry } = this.needs;
     registry.remember(app.id);
-    // After a restart the history no longer names this member, but its log may still be asked for.
+    // After a restart the history no longer names this member, but its log may still be requested.
     const certificate = registry.certificates.own(app);
     if (certificate !== undefined) registry.certificates.accept(app, certificate).catch(() => undefined);
     keeper.look();
@@ -191,7 +190,7 @@ export class Keepers {
   }
 }
 
-/** Calls before the snapshot count as made at its position. */
+/** Calls before the snapshot count as made at the snapshot's position. */
 function lastCallIn({ history, snapshot, entries }: AppLog & LogLabel): HistoryPosition | null {
   const at = entries.findLastIndex(({ body }) => body?.kind === 'calls');
   if (at >= 0) return { history, index: snapshot.index + 1 + at, term: entries[at]!.term };

@@ -1,4 +1,4 @@
-// The apps that this tab has heard of, each as its owner has signed it.
+// An app as the registry knows it (its signed manifest, history and last reported status), and functions to sign and verify one.
 import { hexOf } from '../../lib/bytes.ts';
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -21,7 +21,7 @@ import { warningPrefix, type Standing, type ToldApp } from '../../protocol/contr
 
 export interface KnownApp {
   readonly id: AppId;
-  /** The latest one: that of `revision`, if there is one. */
+  /** The latest manifest: that of `revision`, if there is one. */
   readonly manifest: AppManifest;
   readonly signed: SignedApp;
   readonly revision: Revision | undefined;
@@ -33,7 +33,7 @@ export interface KnownApp {
 /** @throws FaultError */
 export function manifestIn({ manifest }: SignedApp | Revision): AppManifest {
   const parsed = parse(appManifestSchema, decodeWire(manifest));
-  if (!parsed.success) throw new FaultError('malformed', `That is no app: ${parsed.message}`);
+  if (!parsed.success) throw new FaultError('malformed', `Invalid app manifest: ${parsed.message}`);
   return parsed.output;
 }
 
@@ -46,7 +46,7 @@ export const toldOf = ({ signed, standing, revision }: KnownApp): ToldApp => ({ 
 export const warningOf = ({ standing }: KnownApp): string =>
   standing?.problem?.startsWith(warningPrefix) ? standing.problem.slice(warningPrefix.length) : '';
 
-/** Checks what somebody says an owner has signed. @throws FaultError */
+/** Verifies the owner's signatures on a received app. @throws FaultError */
 export async function opened(
   platform: Pick<Platform, 'digest' | 'signer'>,
   { app: signed, standing, revision }: ToldApp,
@@ -57,18 +57,18 @@ export async function opened(
   const isOwners =
     (await signer.verify(manifest.owner, appStatement(id), signed.signature)) &&
     (await signer.verify(manifest.owner, historyStatement(id, signed.history), signed.historySignature));
-  if (!isOwners) throw new FaultError('refused', 'Its owner has not signed that.');
+  if (!isOwners) throw new FaultError('refused', 'The app is not signed by its owner.');
   const app = { id, manifest, signed, standing, revision: undefined };
   return revision === undefined ? app : revised(platform, app, revision);
 }
 
 const fixed = ['owner', 'network', 'nonce', 'runtime', 'createdAt', 'expires'] as const;
 
-/** The app with this revision. @throws FaultError unless its owner has signed that */
+/** Returns the app with this revision. @throws FaultError unless its owner has signed the revision */
 export async function revised({ signer }: Pick<Platform, 'signer'>, app: KnownApp, revision: Revision): Promise<KnownApp> {
   const manifest = manifestIn(revision);
   if (!(await signer.verify(app.manifest.owner, revisionStatement(app.id, revision.manifest), revision.signature)))
-    throw new FaultError('refused', 'Its owner has not signed that.');
+    throw new FaultError('refused', 'The revision is not signed by the owner of the app.');
   const changed = fixed.find((field) => manifest[field] !== app.manifest[field]);
   if (changed !== undefined) throw new FaultError('refused', `An app cannot change its "${changed}".`);
   return { ...app, manifest, revision };
@@ -89,19 +89,19 @@ export async function signedApp(
   };
 }
 
-/** Whether `next` says something later than `before`. */
+/** Whether `next` is at least as recent as `before`. */
 export const isLater = (next: Standing, before: Standing | null): boolean =>
   before === null || next.term > before.term || (next.term === before.term && next.index >= before.index);
 
-/** The saved state that nobody needs any more. Only one primary's words are in a sure order: a new one may still name an older state. */
+/** The snapshot that is no longer needed. Only reports from one term are reliably ordered: a new primary may still name an older snapshot. */
 export const replacedState = (before: Standing | null, next: Standing | null): ObjectId | null =>
   before !== null && next?.term === before.term && next.index > before.index && next.state !== before.state ? before.state : null;
 
-/** Whom to ask: whoever leads, then the others. */
+/** The members in the order to try them: the primary first. */
 export const membersOf = ({ signed, standing }: KnownApp): readonly PeerId[] =>
   standing === null ? signed.history.members : [standing.primary, ...standing.members.filter((peer) => peer !== standing.primary)];
 
 export const isSameIdentity = (a: PeerId, b: PeerId): boolean => a.slice(0, 32) === b.slice(0, 32);
 
-/** Whether the person behind `peer` keeps the app, perhaps from an earlier page load. */
+/** Whether the identity of `peer` keeps the app, possibly under an earlier peer id. */
 export const isMember = (app: KnownApp, peer: PeerId): boolean => membersOf(app).some((member) => isSameIdentity(member, peer));

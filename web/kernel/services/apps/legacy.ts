@@ -1,5 +1,4 @@
-// Apps that this store last heard of under a release that kept no log on disk. Their snapshot is all that is left of them, so a restart may go
-// on from it. For any other app, a missing log means that its keepers are not back yet.
+// Tracks apps that this store last saw under a release without on-disk logs. Only their snapshot remains, so a restart may continue from it. For any other app, a missing log means that its keepers are not back yet.
 import type { ServiceContext } from '../../service.ts';
 import type { appsContract } from '../../protocol/contracts/apps.ts';
 import { isMember, type KnownApp } from './known.ts';
@@ -11,7 +10,7 @@ export class LegacyApps {
 
   constructor(private readonly context: ServiceContext<typeof appsContract>) {}
 
-  /** The first time, all stored apps are of an earlier release. */
+  /** On the first load, all stored apps come from an earlier release. */
   async load(stored: readonly KnownApp[]): Promise<void> {
     const { self, platform } = this.context;
     const key = `raft/${self.network}/legacy`;
@@ -22,7 +21,7 @@ export class LegacyApps {
       await platform.storage.write([{ table: 'meta', key, value: this.#marks }]);
   }
 
-  /** An owner who has never heard of a snapshot cannot tell that there is none. */
+  /** An owner that has never seen a snapshot cannot be sure that there is none. */
   includes(app: KnownApp): boolean {
     const state = app.standing?.state ?? app.signed.history.state;
     return this.#marks.includes(markOf(app)) && (state !== null || isMember(app, this.context.self.peer));

@@ -13,7 +13,7 @@ const ownerLookupsMax = 8;
 export class AppLocator {
   constructor(private readonly bus: Bus) {}
 
-  /** Ended apps stay findable by id, so that their links can say so. */
+  /** Ended apps stay findable by id, so that their links can report that they have ended. */
   announce(apps: readonly KnownApp[]): void {
     const live = apps.filter((app) => !hasEnded(app)).flatMap(({ id, manifest }) => [`app ${id}`, `apps ${manifest.owner}`]);
     const keys = [...live, ...apps.filter(hasEnded).map(({ id }) => `app ${id}`)];

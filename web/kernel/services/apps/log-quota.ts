@@ -1,13 +1,12 @@
-// Counts the logs against the person's storage limit, by reserving room for them in the store. The headroom beyond what they use lets the calls in
-// flight finish, and an app be handed on, after the limit has been reached.
+// Counts Raft logs against the donor's storage limit by reserving space in the store. The headroom lets calls in flight finish, and leadership be transferred, after the limit is reached.
 import type { Clock } from '../../platform.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { Bus } from '../../service.ts';
 
 const headroomBytes = 1024 * 1024;
-/** The primary starts no further call while so much is uncommitted, so that what is in flight fits in the headroom. */
+/** The primary starts no further call while this much is uncommitted, so that what is in flight fits in the headroom. */
 export const uncommittedBytesMax = headroomBytes / 4;
-/** The limit may have changed, or the store may have made room. */
+/** Reservations are refreshed because the limit may have changed, or the store may have freed space. */
 const refreshMs = 5_000;
 
 export class LogQuota {
@@ -22,7 +21,7 @@ export class LogQuota {
     private readonly clock: Clock,
   ) {}
 
-  /** Whether there is room for another log. The room stays reserved for a while, so that the log can begin. */
+  /** Whether there is space for another log. The space stays reserved for a while, so that the log can start. */
   async hasRoom(usedBytes: number): Promise<boolean> {
     this.#refreshAt = this.clock.now() + refreshMs;
     await this.#reserve(usedBytes, usedBytes + 2 * headroomBytes);
@@ -30,10 +29,7 @@ export class LogQuota {
     return !this.isFull;
   }
 
-  /**
-   * Whether logs of `usedBytes` may grow by `addedBytes`. A lowered limit takes the headroom away. Entries that `blockCommit` get it back once,
-   * because the app could not be handed on without them.
-   */
+  /** Whether logs of `usedBytes` may grow by `addedBytes`. Lowering the limit removes the headroom. Entries that `blockCommit` may overdraw by that much once, because leadership could not be transferred without them. */
   async admit(usedBytes: number, addedBytes: number, blockCommit: boolean): Promise<boolean> {
     const needed = usedBytes + addedBytes;
     if (this.isFull || needed + headroomBytes > this.#reservedBytes) await this.#reserve(usedBytes, needed + 2 * headroomBytes);
@@ -45,7 +41,7 @@ export class LogQuota {
     return true;
   }
 
-  /** Called regularly. `isGrowing`: some log is in use. */
+  /** Called periodically. `isGrowing`: some log is in use. */
   look(usedBytes: number, isGrowing: boolean): void {
     if (this.clock.now() < this.#refreshAt || usedBytes + this.#reservedBytes === 0) return;
     this.#refreshAt = this.clock.now() + refreshMs;

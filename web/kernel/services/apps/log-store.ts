@@ -1,4 +1,4 @@
-// The Raft logs of this store on disk: for each log a header, and one record for each entry. The table `meta` is written with strict durability.
+// Persists this store's Raft logs: a header per log and a row per entry. The table `meta` is written with strict durability.
 import * as v from 'valibot';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { parse } from '../../lib/parse.ts';
@@ -24,18 +24,18 @@ const headerSchema = v.strictObject({
   joining: v.boolean(),
   snapshot: snapshotSchema,
   last: positionSchema,
-  /** Of its entries. */
+  /** The total size of the entries. */
   bytes: natural,
 });
 export type LogHeader = v.InferOutput<typeof headerSchema>;
-/** Whose log it is. */
+/** Identifies a log and its member. */
 export type LogLabel = Pick<LogHeader, 'app' | 'origin' | 'member' | 'history' | 'expires'>;
 export const labelOf = ({ app, origin, member, history, expires }: LogLabel): LogLabel => ({ app, origin, member, history, expires });
 export type AppLog = PersistentState<Turn, ObjectId | null>;
 
 type LogId = string;
 const logIdOf = ({ app, origin }: LogLabel): LogId => `${app}.${origin}`;
-/** Roughly. */
+/** An estimate. */
 const headerBytes = 1_024;
 
 const decoded = <T>(schema: v.GenericSchema<unknown, T>, value: unknown): T | undefined => {
@@ -47,9 +47,9 @@ const deletion = (key: string): WriteOp => ({ table: 'meta', key, delete: true }
 export const noRoom = "A keeper's storage limit is reached.";
 
 export class LogStore {
-  /** As they are on disk. */
+  /** Mirrors the disk. */
   readonly headers = new Map<LogId, LogHeader>();
-  /** Of the entries of the logs that were read or written, by index. */
+  /** Entry sizes by index, for the logs that were read or written. */
   readonly #sizes = new Map<LogId, Map<number, number>>();
   /** The operations on one log run in order. */
   readonly #tails = new Map<LogId, Promise<unknown>>();
@@ -82,7 +82,7 @@ export class LogStore {
     return [...this.headers.values()].filter((header) => header.app === app).toSorted((a, b) => b.history - a.history);
   }
 
-  /** Undefined where there is no log, or entries are missing. */
+  /** Undefined if there is no log, or entries are missing. */
   read(label: LogLabel): Promise<Outcome<(AppLog & LogLabel) | undefined>> {
     return this.#inOrder(label, async (id) => {
       const header = this.headers.get(id);
@@ -98,10 +98,7 @@ export class LogStore {
     });
   }
 
-  /**
-   * `extra` is written atomically with the first header of a history. Only calls are refused for lack of room: the other entries are small, and
-   * are needed to make room or to hand the app on.
-   */
+  /** `extra` is written atomically with the first header of a history. Only calls are refused for lack of space: the other entries are small, and are needed to free space or to transfer leadership. */
   write(label: LogLabel, unstable: Unstable<Turn, ObjectId | null>, extra: () => WriteOp, blocksCommit = false): Promise<Outcome<void>> {
     return this.#inOrder(label, async (id) => {
       const { after, entries, snapshot, ...hardState } = unstable;

@@ -18,7 +18,7 @@ const member = (person: number, { tab = 0, workers = 1, status = 'alive' as Memb
     storage: { keeps: true, usedMiB: 0, allowedMiB: 0 },
   },
 });
-/** The voters are the people 1, 2, ..., and the first leads. */
+/** The voters are the donors 1, 2, ..., and the first is the leader. */
 const change = (
   statuses: readonly VoterStatus[],
   people: readonly Member[],
@@ -33,7 +33,7 @@ const change = (
     refused: new Set(refused),
   });
 
-test('an app is kept by different people whose machines are free', () => {
+test('recruits distinct donors that are available', () => {
   const people = [member(1), member(1, { tab: 1 }), member(2, { workers: 0 }), member(3), member(4)];
   expect(firstMembers(people, new Set([peerOf(4)]))).toEqual([peerOf(1), peerOf(3)]);
   expect(change(['fit'], people)).toEqual({ invite: peerOf(3) });
@@ -46,12 +46,12 @@ test.each(['absent', 'unfit'] as const)('a member that is %s is removed only onc
   expect(change(['fit', status, 'fit', 'fit'], [member(4)])).toEqual({ remove: peerOf(2) });
 });
 
-test('a member that wants to leave is removed at once, but those who stay must be a majority', () => {
+test('removes a leaving member immediately, provided that a majority remains', () => {
   expect(change(['fit', 'leaving', 'fit'], [])).toEqual({ remove: peerOf(2) });
   expect(change(['fit', 'leaving', 'absent'], [])).toEqual({ remove: peerOf(3) });
 });
 
-test('one store node takes the place of one donor', () => {
+test('replaces one donor with one store node', () => {
   const storeNodes = [peerOf(4), peerOf(5)];
   expect(change(['fit', 'fit', 'fit'], [], { storeNodes })).toEqual({ invite: peerOf(4) });
   expect(change(['fit', 'fit', 'fit', 'store'], [], { storeNodes })).toEqual({ remove: peerOf(3) });

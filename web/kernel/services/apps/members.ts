@@ -1,9 +1,9 @@
-// Who should keep an app: so many different people as its owner wants, whose machines are free, and a store node if there is one.
+// Plans an app's membership changes. The goal is as many distinct, available donors as the owner asked for, including a store node if there is one.
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import { isSameIdentity } from './known.ts';
 
-/** 'absent': does not answer, but may come back with its log. 'unfit': keeps the log, but cannot run the app now. 'store': never runs it. */
+/** 'absent': does not respond, but may return with its log. 'unfit': has the log, but cannot run the app now. 'store': never runs it. */
 export type VoterStatus = 'fit' | 'unfit' | 'absent' | 'leaving' | 'store';
 
 export interface Voter {
@@ -17,29 +17,26 @@ export interface Membership {
   readonly replicas: number;
   readonly people: readonly Member[];
   readonly storeNodes: readonly PeerId[];
-  /** Who has said lately that they do not keep it. */
+  /** Peers that recently refused to keep the app. */
   readonly refused: ReadonlySet<PeerId>;
 }
 
 export type Change = { readonly remove: PeerId } | { readonly invite: PeerId };
 
-/** With fewer replicas a store node would leave nobody to take over. */
+/** With fewer replicas, a store node would leave no donor to fail over to. */
 export const replicasWithStoreMin = 3;
 
-/** Work may run there. A copy that may not run the app still keeps the log. */
+/** Whether the member allows computing now. A replica that may not run the app still stores the log. */
 export const isFree = (member: Member | undefined) => member?.status === 'alive' && (member.offer?.sandbox.workersAllowed ?? 0) > 0;
 
-/**
- * The next thing that the leader should change; undefined if all is well, or nobody better is there. An absent member is removed only once it has
- * been replaced: else the last tab to close at night would be the only member, and the others could not go on without it.
- */
+/** The leader's next membership change; undefined if none is needed or no better candidate exists. An absent member is removed only once it has been replaced. Otherwise the last tab to close at night would be the only member, and the others could not continue without it. */
 export function nextChange({ self, voters, replicas, people, storeNodes, refused }: Membership): Change | undefined {
   const others = voters.filter(({ peer }) => peer !== self);
   const having = (status: VoterStatus, among: readonly Voter[] = others) =>
     among.filter((voter) => voter.status === status).map(({ peer }) => peer);
   const [absent, [leaving], stores] = [having('absent'), having('leaving'), having('store', voters)];
   const present = voters.filter(({ status }) => status !== 'absent').map(({ peer }) => peer);
-  // Those who stay must be a majority.
+  // The remaining members must be a majority.
   if (leaving !== undefined) return { remove: 2 * (present.length - 1) > voters.length - 1 ? leaving : (absent[0] ?? leaving) };
   const superseded = absent.find((peer) => present.some((one) => isSameIdentity(one, peer)));
   const spareStore = stores.length > (replicas < replicasWithStoreMin ? 0 : 1) ? stores.find((peer) => peer !== self) : undefined;
@@ -47,7 +44,7 @@ export function nextChange({ self, voters, replicas, people, storeNodes, refused
   const worst = [...absent, ...having('unfit'), ...having('unfit', voters)][0];
   if (voters.length > replicas) {
     const remove = worst ?? having('fit').at(-1);
-    // A leader that is unfit hands over first, and is then removed by the next.
+    // An unfit leader first transfers leadership, and is then removed by its successor.
     return remove === undefined || remove === self ? undefined : { remove };
   }
   const isNew = (peer: PeerId) =>
@@ -58,7 +55,7 @@ export function nextChange({ self, voters, replicas, people, storeNodes, refused
   return invite === undefined ? undefined : { invite };
 }
 
-/** Whom to ask when an app begins: one tab of each person, those who are free first asked. */
+/** Candidates for a new app's members: one available tab per identity. */
 export function firstMembers(people: readonly Member[], refused: ReadonlySet<PeerId>): PeerId[] {
   const seen = new Set<IdentityId>();
   return people

@@ -1,4 +1,4 @@
-// What an app is made of and what it has saved, as objects of the network.
+// Reads and writes an app's code, files and snapshots as objects.
 import { concatBytes } from '../../lib/bytes.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
@@ -15,7 +15,7 @@ import type { Bus } from '../../service.ts';
 import * as v from 'valibot';
 import type { Saved } from './instance.ts';
 
-/** It names the app, so that one app cannot have the state of another dropped. */
+/** Includes the app's id, so that one app cannot have another's state dropped. */
 const savedType = (app: AppId) => `application/x-lull-app-state.${app}`;
 const codeBytesMax = 16 * 1024 * 1024;
 
@@ -25,10 +25,10 @@ const referenceSchema = v.strictObject({ object: objectIdSchema, hash: hashSchem
 type StateReference = v.InferOutput<typeof referenceSchema>;
 
 const savedSchema = v.strictObject({
-  /** In place of `state`: another object of this kind that has it. */
+  /** Replaces `state`: another snapshot object that contains it. */
   reference: v.optional(referenceSchema),
   state: v.nullable(bytes(bufferBytesMax)),
-  /** The wire's codec takes no longer runs of bytes than a buffer, so a larger state goes on here. */
+  /** The wire codec limits byte strings to one buffer, so a larger state continues here. */
   rest: v.optional(bytes(bufferBytesMax)),
   answered: listOf(
     v.strictTuple([peerIdSchema, positive, listOf(v.strictObject({ ok: v.boolean(), data: bytes(answerBytesMax) }), callsTogetherMax)]),
@@ -39,7 +39,7 @@ const savedSchema = v.strictObject({
 });
 
 export class AppObjects {
-  /** Of the snapshots that were read or written here. */
+  /** The state reference of each snapshot that was read or written here. */
   readonly #references = new Map<ObjectId, StateReference | undefined>();
 
   constructor(private readonly bus: Bus) {}
@@ -47,14 +47,14 @@ export class AppObjects {
   /** @throws FaultError */
   async read(id: ObjectId, bytesMax: number): Promise<Uint8Array<ArrayBuffer>> {
     const { manifest } = await this.#manifest(id);
-    if (manifest.size > bytesMax) throw new FaultError('too-large', 'That object is larger than an app may have.');
+    if (manifest.size > bytesMax) throw new FaultError('too-large', 'The object exceeds the size limit for apps.');
     return concatBytes(await Promise.all(manifest.segments.map((_, index) => this.#segment(id, index))));
   }
 
-  /** The app's code. @throws FaultError, also where it is not what its owner has signed */
+  /** The app's code. @throws FaultError, also if it is not the code that the owner signed */
   async code({ code, codeHash }: AppManifest): Promise<Uint8Array<ArrayBuffer>> {
     const { manifest } = await this.#manifest(code);
-    if (manifest.segments[0]?.hash !== codeHash) throw new FaultError('refused', 'The code is not the one that the app names.');
+    if (manifest.segments[0]?.hash !== codeHash) throw new FaultError('refused', 'The code does not match the hash in the app manifest.');
     return this.read(code, codeBytesMax);
   }
 
@@ -70,13 +70,13 @@ export class AppObjects {
     return this.#references.has(id) ? this.#references.get(id) : (await this.envelope(id)).reference;
   }
 
-  /** Whether `id` is one of `snapshots` or the state of one, or may be. */
+  /** Whether `id` is one of `snapshots` or the state of one. True if that cannot be determined. */
   async isPartOf(id: ObjectId, snapshots: readonly (ObjectId | null)[]): Promise<boolean> {
     const references = await Promise.all(snapshots.map((snapshot) => this.referenceIn(snapshot))).catch(() => undefined);
     return references === undefined || snapshots.includes(id) || references.some((reference) => reference?.object === id);
   }
 
-  /** Keeps whole copies in this store. @throws FaultError */
+  /** Stores complete copies locally. @throws FaultError */
   async retain(files: readonly ObjectId[], snapshot: ObjectId | null): Promise<void> {
     const copy = async (id: ObjectId | null | undefined) =>
       id && unwrap(await this.bus.ask(blocksContract, 'copies', 'create', { id, retain: true }, { timeoutMs: slowLineMsMax }));
@@ -85,7 +85,7 @@ export class AppObjects {
     for (const file of files) await copy(file);
   }
 
-  /** A snapshot, without the state if it only refers to it. @throws FaultError */
+  /** Reads a snapshot without following its state reference. @throws FaultError */
   async envelope(id: ObjectId): Promise<Saved & { readonly reference?: StateReference | undefined }> {
     const parsed = parse(savedSchema, decodeWire(await this.read(id, stateBytesMax)));
     if (!parsed.success) throw new FaultError('malformed', 'The saved state of the app cannot be read.');
@@ -94,21 +94,22 @@ export class AppObjects {
     return { ...saved, state: state && rest ? concatBytes([state, rest]) : state };
   }
 
-  /** @throws FaultError, also where others keep fewer than `copiesMin` copies: the log is cut on the strength of this */
+  /** @throws FaultError, also if others store fewer than `copiesMin` copies: log compaction relies on them */
   async save(app: AppId, saved: Saved & { readonly reference?: StateReference }, expires: number, copiesMin: number): Promise<ObjectId> {
     const { state } = saved;
     const isLarge = state !== null && state.length > bufferBytesMax;
     const whole = encodeLarge(
       isLarge ? { ...saved, state: state.subarray(0, bufferBytesMax), rest: state.subarray(bufferBytesMax) } : saved,
     );
-    if (whole.length > stateBytesMax) throw new FaultError('too-large', 'With the last answer to each caller it is too large.');
+    if (whole.length > stateBytesMax)
+      throw new FaultError('too-large', 'The state is too large once the last response to each caller is included.');
     const size = Math.max(segmentBytes, Math.ceil(whole.length / buffersPerMessageMax));
     const buffers = Array.from({ length: Math.ceil(whole.length / size) }, (_, i) => whole.slice(i * size, (i + 1) * size));
     const body = { name: '', type: savedType(app), expires, segments: buffers.map((_, i) => i) };
     const { id, copies } = unwrap(
       await this.bus.ask(blocksContract, 'objects', 'insert', body, { buffers, timeoutMs: slowLineMsMax }),
     ).body;
-    if (copies < copiesMin) throw new FaultError('storage', 'Nobody else has room for it.');
+    if (copies < copiesMin) throw new FaultError('storage', 'No other peer has storage space for the snapshot.');
     this.#noteReference(id, saved.reference);
     return id;
   }
@@ -117,7 +118,7 @@ export class AppObjects {
     void this.bus.ask(blocksContract, 'objects', 'drop', { ids: [state], type: savedType(app) });
   }
 
-  /** A piece of one of the app's files. Only the segments that it touches are fetched, each checked by its hash. @throws FaultError */
+  /** Reads a byte range of one of the app's files. Only the segments that it touches are fetched, each verified by its hash. @throws FaultError */
   async range({ shared = [] }: AppManifest, { file, from, end }: FileRange): Promise<Uint8Array[]> {
     const { object, path } = shared[file]!;
     try {
@@ -127,7 +128,7 @@ export class AppObjects {
         if (at < end && at + size > from) parts.push((await this.#segment(object, index)).subarray(Math.max(0, from - at), end - at));
         at += size;
       }
-      if (at < end) throw new FaultError('malformed', 'It is shorter than the app says.');
+      if (at < end) throw new FaultError('malformed', 'The file is shorter than the app manifest declares.');
       return parts;
     } catch (error) {
       throw error instanceof FaultError ? new FaultError(error.code, `${path} cannot be read. ${error.message}`) : error;

@@ -1,4 +1,4 @@
-// What the operator's lists mean for an app. Each answer is a sentence, or undefined where the rule does not apply.
+// Applies the operator's deny list and restrictions to apps. Each method returns a message, or undefined if the rule does not apply.
 import type { DeniedState } from '../../protocol/contracts/abuse.ts';
 import { Denied, nothingDenied } from '../../protocol/deny-list.ts';
 import { noRestrictions, Restrictions } from '../../protocol/restrictions.ts';
@@ -13,7 +13,7 @@ export class OperatorRules {
     this.#restrictions = new Restrictions(state);
   }
 
-  /** Members delete their copies. */
+  /** Members delete their replicas of a denied app. */
   whyDenied({ id, manifest: { codeHash, owner } }: KnownApp): string | undefined {
     return this.#denied.whyApp({ id, codeHash, submitter: owner });
   }
@@ -27,7 +27,7 @@ export class OperatorRules {
     return this.whyDenied(app) ?? this.#restrictions.whySuspended('host', app.manifest.owner, app.manifest);
   }
 
-  /** An outdated version may still run, because an upgrade needs it to hand over its state. */
+  /** An outdated version may still run, because an upgrade needs it to export its state. */
   whyNotCalled(app: KnownApp): string | undefined {
     return this.whyNotRun(app) ?? this.#restrictions.whyOutdated(app.id, app.manifest.version ?? 1);
   }

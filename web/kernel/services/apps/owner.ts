@@ -1,4 +1,4 @@
-// What the owner of an app does from their own tab: start it, change it, move it, compare its copies, restart it and end it. All of it throws FaultError.
+// The owner's operations on an app: host, change, move, compare replicas, restart and end. All of them throw FaultError.
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/wire-codec.ts';
@@ -24,18 +24,18 @@ import type { Primaries } from './primaries.ts';
 import type { AppsContext, Registry } from './registry.ts';
 import { surveyLogs } from './restart.ts';
 
-/** How long the owner looks for people who keep a new app. */
+/** How long the owner searches for a new app's keepers. */
 const findMembersMs = 15_000;
 const findEveryMs = 500;
 const surveyMs = 8_000;
-/** For what may have to fetch a program or a state first. */
+/** The timeout for requests that may have to fetch a program or a state first. */
 const slowMs = 120_000;
 
 const noLog =
-  'Nobody who keeps this app is online, and a restart would lose its latest calls. Wait until one of them is back. If all are gone for good, restart it from its last snapshot (fromSnapshot).';
+  'No keeper of this app is online, so a restart would lose its latest calls. Wait for one to return. If all are gone for good, restart from the last snapshot (fromSnapshot).';
 
 const noSnapshot =
-  'This tab has never heard from a keeper of the app, so it knows no snapshot. Restart it from a browser that had Lull open while it ran.';
+  'This tab has never reached a keeper of the app, so it knows of no snapshot. Restart the app from a browser that had Lull open while the app ran.';
 
 export class Owner {
   /** Each change builds on the one before. */
@@ -57,12 +57,12 @@ export class Owner {
     const draft = (v: AppManifest['v']) => this.#signed(encoded({ ...manifest, nonce, v }), { number: 1, members: [], state: null });
     const latest = await draft(2);
     const isPlain = manifest.runtime === 'js' && manifest.args === undefined && manifest.access === undefined;
-    // Tabs of an older version can keep and call a plain app, if it is written as they know it.
+    // Tabs of an older version can keep and call a plain app if its manifest has version 1.
     const answers = isPlain ? await Promise.all(this.registry.people.map(({ peer }) => this.#ask(latest, peer))) : [];
     return answers.some((answer) => !answer.ok && answer.fault.code === 'malformed') ? draft(1) : latest;
   }
 
-  /** With `fromSnapshot` it also goes on where no log can be reached. With `history` it goes back to a log that a restart has fenced off. */
+  /** With `fromSnapshot`, restarts even if no log can be reached. With `history`, goes back to a log that a restart has fenced off. */
   async restart(id: AppId, { fromSnapshot, history }: Omit<RequestOf<typeof appsContract, 'apps', 'replace'>, 'app'>): Promise<void> {
     const { context, registry } = this;
     const { clock } = context.platform;
@@ -85,13 +85,16 @@ export class Owner {
       const app = this.#spread(await this.#signed(signed.manifest, { number, members: [successorOf(log)], state: log.state }, revision));
       for (const until = clock.now() + findMembersMs; registry.living(id).standing === null; await this.#pause()) {
         if (clock.now() > until)
-          throw new FaultError('unreachable', `The tab with the best log has stopped answering. Try again, with history ${log.history}.`);
+          throw new FaultError(
+            'unreachable',
+            `The tab with the most recent log stopped responding. Try again with history ${log.history}.`,
+          );
         registry.tell(app, [peer]);
         await registry.pull(id, peer);
       }
       return;
     }
-    if (history !== undefined) throw new FaultError('unreachable', `Nobody who has a log of history ${history} is online.`);
+    if (history !== undefined) throw new FaultError('unreachable', `No keeper with a log of history ${history} is online.`);
     if (survey.found === 'nothing' && fromSnapshot !== true)
       throw new FaultError('unreachable', noLog + (survey.earlier === undefined ? '' : ` Or go back to history ${survey.earlier}.`));
     const state = standing?.state ?? signed.history.state;
@@ -122,7 +125,7 @@ export class Owner {
     return done;
   }
 
-  /** Without `wanted`: to somebody who does not keep it yet, or else to another member. */
+  /** Without `target`, prefers a donor that does not keep the app yet, then another member. */
   async move(id: AppId, wanted: PeerId | null): Promise<PeerId> {
     const app = await this.#own(id);
     const members = membersOf(app);
@@ -130,13 +133,13 @@ export class Owner {
     const keepers = people.filter(({ peer }) => members.includes(peer));
     const strangers = people.filter(({ identity }) => !keepers.some((one) => one.identity === identity));
     const to = wanted ?? (await this.#willing(app, firstMembers([...strangers, ...keepers], new Set(members.slice(0, 1))), 1))[0];
-    if (to === undefined) throw new FaultError('unreachable', 'Nobody else is free to keep it now.');
+    if (to === undefined) throw new FaultError('unreachable', 'No other donor is available to keep the app.');
     const send = (peer: PeerId) => this.context.ask(appsContract, 'moves', 'submit', { app: id, to }, { peer });
     await this.primaries.ask(id, send, (reply) => reply.done, slowMs);
     return to;
   }
 
-  /** The primary is asked first, and the others wait until they are as far. */
+  /** Queries the primary first. The followers respond once they have reached the same index. */
   async copies(id: AppId): Promise<{ peer: PeerId; index: number; hash: string }[]> {
     const ask = async (peer: PeerId, from: number) => {
       const answer = await this.context.ask(appsContract, 'copies', 'get', { app: id, from }, { peer, timeoutMs: slowMs / 4 });
@@ -158,12 +161,12 @@ export class Owner {
   async #own(id: AppId): Promise<KnownApp> {
     await this.registry.find(id);
     const app = this.registry.get(id) ?? this.registry.living(id);
-    if (app.manifest.owner !== this.context.self.identity) throw new FaultError('refused', 'Only the owner of an app may do that.');
+    if (app.manifest.owner !== this.context.self.identity) throw new FaultError('refused', 'Only the owner can manage this app.');
     await this.registry.refresh(app);
     return this.registry.get(id) ?? app;
   }
 
-  /** Whether one of those who would be asked first runs a release without certificates. Others cannot weaken the app by posing as one. */
+  /** Whether one of the first candidates runs a release without certificates. Other peers cannot weaken the app by posing as one. */
   async #needsOlderKeeper({ replicas, codeHash: anyApp }: AppManifest): Promise<boolean> {
     const candidates = firstMembers(this.registry.people, new Set()).slice(0, replicas);
     return (await Promise.all(candidates.map((peer) => this.#isOlderRelease(anyApp, peer)))).includes(true);
@@ -174,7 +177,7 @@ export class Owner {
     return !reply.ok && reply.fault.code === 'unknown-uri';
   }
 
-  /** Names the first members of a draft's history. The draft may depend on who is there. */
+  /** Recruits the initial members of a draft's history. The draft may depend on who is online. */
   async #begin(drafted: () => Promise<KnownApp>): Promise<KnownApp> {
     const { clock } = this.context.platform;
     for (const until = clock.now() + findMembersMs; clock.now() < until;) {
@@ -196,7 +199,7 @@ export class Owner {
     }
     throw new FaultError(
       'unreachable',
-      'Nobody here can keep the app now. It needs at least one person who donates, in an up-to-date tab with storage to spare.',
+      'No donor is available to keep the app. It needs at least one donor with an up-to-date tab and free storage.',
     );
   }
 
@@ -246,7 +249,7 @@ function changed(manifest: AppManifest, { allow, revoke, ...settings }: AppChang
     throw new FaultError('not-found', `The app has no caller named "${revoke}".`);
   const callers = [...before.filter(({ name }) => name !== revoke && name !== allow?.name), ...(allow ? [allow] : [])];
   if (callers.length > appCallersMax)
-    throw new FaultError('too-large', `An app has at most ${appCallersMax} callers. Several people can share a credential.`);
+    throw new FaultError('too-large', `An app can have at most ${appCallersMax} callers. Several people can share a credential.`);
   return {
     ...manifest,
     ...Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)),

@@ -1,4 +1,4 @@
-// Brings a request to whoever leads an app, and repeats it until it is answered.
+// Routes a request to an app's primary, following redirects and retrying until it succeeds.
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError, type Outcome } from '../../lib/outcome.ts';
 import type { Clock } from '../../platform.ts';
@@ -9,10 +9,10 @@ import { noMajority, type Registry } from './registry.ts';
 
 const againMs = 150;
 const patienceMsDefault = 30_000;
-/** Without a majority in sight there is less to hope for. */
+/** Gives up sooner while no majority is reachable. */
 const cutOffPatienceMs = 10_000;
 
-export const olderMember = 'Somebody keeps this app in a tab with an older version of Lull, and has to reload it first.';
+export const olderMember = 'A keeper of this app runs an older version of Lull, and has to reload its tab first.';
 
 export interface Redirect {
   readonly primary: PeerId | null;
@@ -29,17 +29,17 @@ export class Primaries {
     private readonly registry: Registry,
   ) {}
 
-  /** Somebody else may lead now, or somebody has gone. */
+  /** Called when a primary may have changed or a peer has left. */
   changed(): void {
     for (const look of [...this.#watching.keys()]) look();
   }
 
-  /** The apps that somebody waits for. */
+  /** The apps with requests in flight. */
   get awaited(): ReadonlySet<AppId> {
     return new Set(this.#watching.values());
   }
 
-  /** The first reply that `isDone`. @throws FaultError 'refused' with the primary's words; 'unreachable' with why nobody answers; 'not-found' */
+  /** Returns the first reply that `isDone`. @throws FaultError 'refused' with the primary's message, 'unreachable' with the cause, or 'not-found' */
   async ask<T extends Redirect>(
     id: AppId,
     send: (peer: PeerId) => Promise<Outcome<Answer<T>>>,
@@ -48,7 +48,7 @@ export class Primaries {
   ): Promise<Answer<T>> {
     const { clock, registry } = this;
     const beganAt = clock.now();
-    let why = 'The people who keep this app do not answer in time.';
+    let why = 'The keepers of this app did not respond in time.';
     let hint: PeerId | null = null;
     for (let tries = 0; ; tries++) {
       if (!this.running) throw new FaultError('unreachable', 'This tab was rejoining the network.');
@@ -74,13 +74,13 @@ export class Primaries {
         why = body.why || why;
         if (body.primary !== null && registry.isAlive(body.primary)) hint = body.primary;
       }
-      // Two that send callers to each other will soon know better.
+      // Pausing breaks a redirect loop between two members with stale views.
       if (hint === null || wasHinted) await this.#unless(id, new Promise<void>((resolve) => void clock.after(againMs, resolve)), hasMoved);
       if (hasMoved()) [tries, hint] = [-1, null];
     }
   }
 
-  /** Undefined as soon as waiting `isPointless`. */
+  /** Resolves to undefined as soon as `isObsolete` returns true. */
   #unless<T>(id: AppId, work: Promise<T>, isPointless: () => boolean): Promise<T | undefined> {
     return new Promise((resolve) => {
       const end = (value?: T) => {

@@ -1,4 +1,4 @@
-// The entries of a Raft log in memory, with the snapshot before them and the configurations that they name.
+// The in-memory entries of a Raft log, with the snapshot that precedes them and the configurations that they contain.
 import type { Entry, MemberId, Position, Snapshot } from './raft-types.ts';
 
 export class RaftLog<T, S> {

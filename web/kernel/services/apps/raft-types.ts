@@ -1,10 +1,7 @@
-// The data of raft.ts. Messages keep the field names that older tabs know.
+// The state and messages of raft.ts. The types are named as in the Raft paper; field names and tags are fixed by the wire format.
 import type { PeerId } from '../../lib/ids.ts';
 
-/**
- * Names one log on one disk: the id of the peer that created it. It stays the same when the page is loaded again, and a store that has lost the
- * log can only come back as a new member.
- */
+/** Identifies one log on one disk by the id of the peer that created it. It survives page loads, and a store that has lost the log can only rejoin as a new member. */
 export type MemberId = PeerId;
 
 /** Two logs that have the same position have the same entries up to it. */
@@ -29,18 +26,18 @@ export interface Snapshot<S> extends Position {
   readonly state: S;
 }
 
-/** What has to be on disk before a member answers (Figure 2). */
+/** What must be on disk before a member responds (Figure 2). */
 export interface PersistentState<T, S> {
   readonly term: number;
   readonly votedFor: MemberId | undefined;
-  /** Has no vote until it has caught up: it may have been a member before in this page load, and have discarded its log. */
+  /** Does not vote until it has caught up: it may have been a member earlier in this page load, and have discarded its log. */
   readonly joining: boolean;
   readonly snapshot: Snapshot<S>;
   /** The first is at `snapshot.index + 1`. */
   readonly entries: readonly Entry<T>[];
 }
 
-/** `trial`: a pre-vote. `handed`: the leader has asked for this election. */
+/** `trial`: a pre-vote. `handed`: the election is a leadership transfer. */
 export interface RequestVote {
   readonly t: 'ask';
   readonly term: number;

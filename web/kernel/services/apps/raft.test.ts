@@ -1,5 +1,4 @@
-// Members, callers and a network that cuts, delays and loses. The app appends a call to a list and answers with its place there: so a history is
-// linearizable if no place is given twice, none that was answered is lost, and whatever began after an answer stands behind it.
+// Simulates members, callers and a network that partitions, delays and drops. The app appends each call to a list and responds with its position. A history is linearizable if no position is assigned twice, no acknowledged call is lost, and a call that began after a response comes after it.
 import { expect, test } from 'vitest';
 import { peerId, type PeerId } from '../../lib/ids.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
@@ -20,7 +19,7 @@ interface Tab {
   readonly peer: PeerId;
   readonly log: Raft<Call, List>;
   list: Call[];
-  /** Of the list: where each call is. */
+  /** The position of each call in the list. */
   places: Map<string, number>;
   readonly waiting: Map<string, (place: number) => void>;
 }
@@ -32,9 +31,9 @@ interface Done extends Call {
 }
 
 interface Faults {
-  /** A planted bug: what becomes of a message on its way. */
+  /** A planted bug: tampers with a message in flight. */
   readonly tamper?: (message: Message) => Message;
-  /** A planted bug: a call that is sent again is done again. */
+  /** A planted bug: a retried call is applied again. */
   readonly doesAgain?: boolean;
   /** A planted bug: what a member reads from its disk. */
   readonly recall?: (disk: Disk) => Disk;
@@ -45,7 +44,7 @@ const initial = <S>(snapshot: Snapshot<S>) => ({ term: 0, votedFor: undefined, j
 const same = (a: Call, b: Call) => a.caller === b.caller && a.number === b.number;
 const keyOf = ({ caller, number }: Call) => `${caller}/${number}`;
 
-/** A minute of three callers, while the members are killed, replaced, restarted and cut off from each other. */
+/** One minute with three callers, while the members are killed, replaced, restarted and partitioned. */
 async function minute(seed: string, { tamper = (message) => message, doesAgain = false, recall = (disk) => disk }: Faults = {}) {
   const clock = new VirtualClock();
   const random = seededRandom(seed);
@@ -148,7 +147,7 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
   };
   const calling = Promise.all([1, 2, 3].map(call));
 
-  /** As the service does it: a member that is gone is replaced by somebody new. */
+  /** As in the service, a member that is gone is replaced by a new one. */
   const mend = () => {
     clock.after(200, mend);
     const primary = [...tabs.values()].find(({ log, peer }) => log.leads && !cutOff.has(peer));
@@ -166,7 +165,7 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
     if (!faults) return;
     clock.after(1_500 + random.fraction() * 4_000, strike);
     const primary = [...tabs.values()].find(({ log }) => log.leads);
-    // One at a time: where more than half of a configuration is gone for good, nobody may go on.
+    // One at a time: if a majority of a configuration is gone for good, the log cannot continue.
     const named = primary?.log.members.join();
     const isWhole = primary?.log.members.length === 3 && primary.log.members.every((peer) => tabs.get(peer)?.log.members.join() === named);
     if (random.fraction() < 0.4) {
@@ -220,7 +219,7 @@ const judged = async (seed: string, faults?: Faults) => {
 };
 const seeds = Array.from({ length: Number(process.env['SEEDS'] ?? 12) }, (_, i) => `seed ${i}`);
 
-test('callers see one history, whoever is killed, cut off or late', async () => {
+test('stays linearizable under crashes, partitions and delays', async () => {
   const first = await minute('seed 0');
   expect(first.done.length).toBeGreaterThan(200);
   expect(first.made).toBeGreaterThan(3);
@@ -228,18 +227,18 @@ test('callers see one history, whoever is killed, cut off or late', async () => 
   for (const seed of seeds) expect([seed, await judged(seed)]).toEqual([seed, '']);
 });
 
-test('the history shows a member that is voted in without all that was answered', async () => {
+test('the checker catches a leader that was elected without all acknowledged entries', async () => {
   const isBlind = (message: Message): Message => (message.t === 'ask' ? { ...message, last: { term: 1e6, index: 1e6 } } : message);
   const found = await Promise.all(seeds.map((seed) => judged(seed, { tamper: isBlind })));
   expect(found.filter((what) => what !== '').length).toBeGreaterThan(0);
 });
 
-test('the history shows a call that was done twice', async () => {
+test('the checker catches a call that was applied twice', async () => {
   const found = await Promise.all(seeds.slice(0, 5).map((seed) => judged(seed, { doesAgain: true })));
   expect(found.filter((what) => what !== '').length).toBeGreaterThan(0);
 });
 
-test('the history shows members that forget their entries', async () => {
+test('the checker catches members that lose their entries', async () => {
   const found = await Promise.all(seeds.slice(0, 3).map((seed) => judged(seed, { recall: (disk) => ({ ...disk, entries: [] }) })));
   expect(found).toContainEqual(expect.stringMatching(/differ|not at its place/));
 });
@@ -265,7 +264,7 @@ test('a vote is sent only once it is on disk, and binds the member after a resta
   expect(sent).toMatchObject([{ yes: true }, { yes: false }]);
 });
 
-test('a killed primary is replaced within two seconds, and without a majority nobody answers', async () => {
+test('replaces a killed primary within two seconds, and does not respond without a majority', async () => {
   const clock = new VirtualClock();
   const tabs = new Map<PeerId, Raft<string, null>>();
   const members = [1, 2, 3].map(peerOf);

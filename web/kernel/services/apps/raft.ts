@@ -18,7 +18,7 @@ import {
 } from './raft-types.ts';
 
 const heartbeatMs = 150;
-/** The shortest; each timeout is drawn from up to twice as long. */
+/** The minimum. Each timeout is drawn at random from up to twice this. */
 export const electionTimeoutMs = 600;
 const entriesPerMessageMax = 16;
 const writeRetryMs = 1_000;
@@ -44,11 +44,11 @@ export interface RaftDeps<T, S> {
 }
 
 interface Progress {
-  match: number;
-  next: number;
-  heardAt: number;
+  matchIndex: number;
+  nextIndex: number;
+  lastContactAt: number;
   inFlight: boolean;
-  /** The last message had no entries, so none are on their way. */
+  /** The last message had no entries, so none are in flight. */
   isProbed: boolean;
 }
 
@@ -60,7 +60,7 @@ export class Raft<T, S> {
   #role: 'follower' | 'pre-candidate' | 'candidate' | 'leader' = 'follower';
   #leader: MemberId | undefined;
   #commitIndex: number;
-  #heardAt = -Infinity;
+  #lastContactAt = -Infinity;
   #votes = new Set<MemberId>();
   #followers = new Map<MemberId, Progress>();
   #learner: MemberId | undefined;
@@ -68,7 +68,7 @@ export class Raft<T, S> {
   #timer: Cancel | undefined;
   /** The log is on disk up to `index`, and will be up to `writingIndex` when the write in flight succeeds. */
   readonly #stable: { term: number; index: number; writingIndex: number };
-  /** What waits for the next write; undefined if nothing has changed since the last one began. */
+  /** Callbacks waiting for the next write; undefined if nothing has changed since the last one began. */
   #nextWrite: (() => void)[] | undefined;
   #currentWrite: (() => void)[] | undefined;
   #retry: Cancel | undefined;
@@ -98,10 +98,10 @@ export class Raft<T, S> {
 
   /** Whether this member leads, or has heard from the leader within an election timeout. */
   get hasLeader(): boolean {
-    return this.leads || this.deps.clock.now() - this.#heardAt < electionTimeoutMs;
+    return this.leads || this.deps.clock.now() - this.#lastContactAt < electionTimeoutMs;
   }
 
-  /** Whether this member leads and has committed an entry of its term, so that it knows all that was committed before. */
+  /** Whether this member leads and has committed an entry of its term, so that it knows every earlier committed entry. */
   get isSettled(): boolean {
     return this.leads && this.#log.termAt(this.#commitIndex) === this.#term;
   }
@@ -148,14 +148,14 @@ export class Raft<T, S> {
     return this.#followers.has(member);
   }
 
-  /** For how long the leader has not heard from `member`. */
+  /** The time since the leader last received a response from `member`. */
   silenceOf(member: MemberId): number {
     const now = this.deps.clock.now();
-    return now - (this.#followers.get(member)?.heardAt ?? now);
+    return now - (this.#followers.get(member)?.lastContactAt ?? now);
   }
 
   hasCaughtUp(member: MemberId): boolean {
-    return (this.#followers.get(member)?.match ?? -1) >= this.#commitIndex;
+    return (this.#followers.get(member)?.matchIndex ?? -1) >= this.#commitIndex;
   }
 
   stop(): void {
@@ -183,7 +183,7 @@ export class Raft<T, S> {
   reconfigure(members: readonly MemberId[]): boolean {
     const before = this.members;
     const differ = members.filter((one) => !before.includes(one)).length + before.filter((one) => !members.includes(one)).length;
-    // A configuration takes effect at once, so one without a responsive majority would stop the log for good.
+    // A configuration takes effect immediately, so one without a responsive majority would stop the log for good.
     const responsive = members.filter(
       (one) => one === this.deps.self || (this.hasCaughtUp(one) && this.silenceOf(one) < electionTimeoutMs),
     );
@@ -194,10 +194,10 @@ export class Raft<T, S> {
     return true;
   }
 
-  /** Has `member` campaign as soon as it has the whole log, unless more is appended before. */
+  /** Sends TimeoutNow to `member` as soon as it has the whole log. A new entry cancels the transfer. */
   transferLeadership(member: MemberId): void {
     if (!this.leads) return;
-    const hasAll = this.#followers.get(member)?.match === this.last.index;
+    const hasAll = this.#followers.get(member)?.matchIndex === this.last.index;
     this.#transferTarget = hasAll ? undefined : member;
     if (hasAll) this.deps.send(member, { t: 'lead', term: this.#term });
   }
@@ -342,7 +342,13 @@ export class Raft<T, S> {
   }
 
   #track(member: MemberId): void {
-    this.#followers.set(member, { match: -1, next: this.last.index + 1, heardAt: this.deps.clock.now(), inFlight: false, isProbed: false });
+    this.#followers.set(member, {
+      matchIndex: -1,
+      nextIndex: this.last.index + 1,
+      lastContactAt: this.deps.clock.now(),
+      inFlight: false,
+      isProbed: false,
+    });
   }
 
   /** The leader writes while its followers do, and counts itself only afterwards (thesis, §10.2.1). */
@@ -357,7 +363,7 @@ export class Raft<T, S> {
 
   #replicate(member: MemberId): void {
     const progress = this.#followers.get(member)!;
-    const previous = progress.next - 1;
+    const previous = progress.nextIndex - 1;
     progress.inFlight = true;
     progress.isProbed = previous >= this.last.index;
     if (previous < this.snapshot.index) return this.deps.send(member, { t: 'base', term: this.#term, base: this.snapshot });
@@ -370,7 +376,7 @@ export class Raft<T, S> {
     const term = this.#term;
     const respond = (yes: boolean, upTo: number) => this.deps.send(from, { t: 'appended', term, yes, upTo });
     if (message.term < term) return respond(false, 0);
-    this.#heardAt = this.deps.clock.now();
+    this.#lastContactAt = this.deps.clock.now();
     this.#role = 'follower';
     this.#resetElectionTimer();
     if (this.#leader !== from) {
@@ -384,13 +390,13 @@ export class Raft<T, S> {
     )
       return respond(false, Math.min(this.last.index, message.after.index - 1));
     const wasWriting = this.#isWriting;
-    const match = message.t === 'base' ? this.#installSnapshot(message.base) : this.#appendEntries(message);
-    // A slow disk must not look like a dead member, so what is stable already is acknowledged at once.
-    if (wasWriting && this.#stable.term === term) respond(true, Math.min(match, this.#stable.index));
-    this.#whenStable(() => this.#term === term && respond(true, match));
+    const matchIndex = message.t === 'base' ? this.#installSnapshot(message.base) : this.#appendEntries(message);
+    // A slow disk must not look like a dead member, so entries that are already stable are acknowledged immediately.
+    if (wasWriting && this.#stable.term === term) respond(true, Math.min(matchIndex, this.#stable.index));
+    this.#whenStable(() => this.#term === term && respond(true, matchIndex));
     if (message.t === 'base') return undefined;
-    this.#commitUpTo(Math.min(message.committed, match));
-    if (this.#joining && match >= message.committed) {
+    this.#commitUpTo(Math.min(message.committed, matchIndex));
+    if (this.#joining && matchIndex >= message.committed) {
       [this.#joining, this.#votedFor] = [false, from];
       this.#persist();
       this.deps.changed();
@@ -408,7 +414,7 @@ export class Raft<T, S> {
     return snapshot.index;
   }
 
-  /** The new match index. */
+  /** Returns the new match index. */
   #appendEntries({ after, entries }: AppendEntries<T>): number {
     for (const [offset, entry] of entries.entries()) {
       const index = after.index + 1 + offset;
@@ -425,21 +431,21 @@ export class Raft<T, S> {
   #onAppendResponse(from: MemberId, { term, yes, upTo }: AppendResponse): void {
     const progress = this.#followers.get(from);
     if (!this.leads || term !== this.#term || progress === undefined) return;
-    progress.heardAt = this.deps.clock.now();
-    const { next } = progress;
-    if (yes) progress.match = Math.max(progress.match, upTo);
-    progress.next = Math.max(progress.match + 1, yes ? next : upTo + 1);
+    progress.lastContactAt = this.deps.clock.now();
+    const { nextIndex } = progress;
+    if (yes) progress.matchIndex = Math.max(progress.matchIndex, upTo);
+    progress.nextIndex = Math.max(progress.matchIndex + 1, yes ? nextIndex : upTo + 1);
     if (yes) this.#advanceLeaderCommit();
-    if (progress.next > this.last.index) progress.inFlight = false;
-    // A response that brings nothing new starts nothing: else every heartbeat would add one more stream of the same entries.
-    else if (progress.next !== next || (yes && progress.isProbed)) this.#replicate(from);
+    if (progress.nextIndex > this.last.index) progress.inFlight = false;
+    // A response without progress sends nothing. Otherwise every heartbeat would add another stream of the same entries.
+    else if (progress.nextIndex !== nextIndex || (yes && progress.isProbed)) this.#replicate(from);
     if (from === this.#transferTarget) this.transferLeadership(from);
   }
 
   #advanceLeaderCommit(): void {
     const { members } = this;
     const matches = members
-      .map((member) => (member === this.deps.self ? this.#stable.index : this.#followers.get(member)!.match))
+      .map((member) => (member === this.deps.self ? this.#stable.index : this.#followers.get(member)!.matchIndex))
       .toSorted((a, b) => b - a);
     const byMajority = matches[Math.floor(members.length / 2)]!;
     // Entries of earlier terms are committed only with one of this term (§5.4.2).
@@ -469,7 +475,7 @@ export class Raft<T, S> {
     const { clock, random } = this.deps;
     this.#timer?.();
     this.#timer = clock.after(electionTimeoutMs * (1 + random.fraction()), () =>
-      // A slow disk must not end this member's own election, nor a failing one disturb the others.
+      // A slow disk must not abort this member's own election, and a failing one must not disrupt the others.
       this.#mayCampaign() && !this.#isWriting ? this.#campaign('pre-candidate') : this.#resetElectionTimer(),
     );
   }

@@ -1,5 +1,4 @@
-// Which apps there are and who leads each, as the tabs of a group tell each other. Owners and members also write it down, so that an app
-// is still known after all tabs were closed.
+// The known apps and the primary of each, gossiped among the tabs of a group. Owners and keepers also persist them, so that an app survives the closing of all tabs.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -17,7 +16,7 @@ import { AppLocator, askedPerGroup } from './locator.ts';
 
 export type AppsContext = ServiceContext<typeof appsContract>;
 
-/** A page that has just been loaded needs a moment to meet the others. */
+/** A freshly loaded page needs a moment to connect to its peers. */
 const findMs = 6_000;
 const reachablePeersMax = 8 * appsMax;
 const findEveryMs = 250;
@@ -29,7 +28,7 @@ export class Registry {
   /** The members of each neighbouring group. Bridges report who is alive there, which saves probing them. */
   abroad: readonly (readonly PeerId[])[] = [];
   readonly #apps = new Map<AppId, KnownApp>();
-  /** Those that this person owns or has kept. */
+  /** Apps that this identity owns or has kept. */
   readonly #written = new Set<AppId>();
   /** For peers beyond the neighbouring groups: whether the last request reached them. */
   readonly #reachable = new Map<PeerId, boolean>();
@@ -43,7 +42,7 @@ export class Registry {
     private readonly context: AppsContext,
     private readonly changed: (app: KnownApp, before: KnownApp | undefined) => void,
     private readonly reachabilityChanged: () => void,
-    /** The leader that this tab's own copy of an app follows. */
+    /** The leader that this tab's own replica of an app follows. */
     private readonly leaderOf: (id: AppId) => PeerId | undefined,
   ) {
     this.#locator = new AppLocator(context);
@@ -62,12 +61,12 @@ export class Registry {
   /** @throws FaultError 'not-found' */
   living(id: AppId): KnownApp {
     const app = this.#apps.get(id);
-    if (app === undefined) throw new FaultError('not-found', 'Nobody online knows that app. It may have expired.');
-    if (hasEnded(app)) throw new FaultError('not-found', 'Its owner has ended that app.');
+    if (app === undefined) throw new FaultError('not-found', 'The app was not found on any online peer. It may have expired.');
+    if (hasEnded(app)) throw new FaultError('not-found', 'The owner has ended this app.');
     return app;
   }
 
-  /** Asks around for a while if this tab has not heard of it. */
+  /** Searches for the app for a while if it is unknown here. */
   async find(id: AppId): Promise<void> {
     const { clock } = this.context.platform;
     for (const until = clock.now() + findMs; !this.#apps.has(id) && clock.now() < until;) {
@@ -77,7 +76,7 @@ export class Registry {
     }
   }
 
-  /** Learns this identity's apps in all groups, and brings the known ones up to date. `members` may not have told a new tab yet. */
+  /** Finds this identity's apps in all groups, and refreshes the known ones. `members` are queried too, because their gossip may not have reached a new tab yet. */
   async findOwn(members: readonly PeerId[] = []): Promise<void> {
     const own = () => this.all.filter((app) => app.manifest.owner === this.context.self.identity && !hasEnded(app));
     const known = own();
@@ -113,7 +112,7 @@ export class Registry {
     return warningOf(app) === '' ? (app.standing?.problem ?? '') : '';
   }
 
-  /** Tells those who have just come, or come back. Answers whether anybody has come or gone. */
+  /** Gossips to members that have just joined or returned. Returns whether any member joined or left. */
   meet(people: readonly Member[]): boolean {
     const before = this.people;
     const fresh = people.filter(({ peer, status }) => status === 'alive' && !isAliveIn(before, peer)).map(({ peer }) => peer);
@@ -132,7 +131,7 @@ export class Registry {
   async hear(told: ToldApp, { from, identity }: Pick<Call, 'from' | 'identity'>): Promise<void> {
     const app = { ...(await opened(this.context.platform, told)), source: from };
     if (isCertified(app)) return this.#learnVerified(app, from, true);
-    // Without certificates, a stranger's word can only be checked with the members known so far, as long as any of them is there.
+    // Without certificates, an unverified report can only be checked against the known members, if any of them is online.
     const known = this.learn(this.#apps.has(app.id) ? { ...app, standing: null } : app);
     const witnesses = membersOf(known).filter((peer) => peer !== this.context.self.peer && this.isAlive(peer));
     const isOrphan = witnesses.length === 0 && !membersOf(known).includes(this.context.self.peer);
@@ -141,7 +140,7 @@ export class Registry {
       await Promise.all(witnesses.map((peer) => this.pull(app.id, peer)));
   }
 
-  /** Learns what `peer` knows of it. False if that is nothing. */
+  /** Fetches and merges what `peer` knows of the app. Returns false if it knows nothing. */
   async pull(id: AppId, peer: PeerId, followsHints = true): Promise<boolean> {
     const told = await this.context.ask(appsContract, 'apps', 'get', { app: id }, { peer });
     this.#setReachable(peer, told.ok || told.fault.code === 'not-found');
@@ -154,7 +153,7 @@ export class Registry {
     return true;
   }
 
-  /** Who leads is believed only from the owner or a keeper. What anybody else says is a hint at whom to ask. */
+  /** A status is trusted only from the owner or a keeper. From any other peer it is only a hint about whom to query. */
   async #learnVerified(told: KnownApp, from: PeerId, followsHints: boolean): Promise<void> {
     const bare = { ...told, standing: null };
     const before = this.#apps.get(told.id);
@@ -165,11 +164,11 @@ export class Registry {
       void this.#poll(told.id, membersOf(told), false);
   }
 
-  /** Keeps the later of what is known and what is told. */
+  /** Merges a received app with the known one. The more recent data wins. */
   learn(told: KnownApp): KnownApp {
     const { self, platform } = this.context;
     const before = this.#apps.get(told.id);
-    // A member knows who leads, whatever term a stranger has claimed.
+    // A member knows its leader, whatever term another peer has claimed.
     const isFirstHand = told.standing !== null && told.source === told.standing.primary && told.source === this.leaderOf(told.id);
     const isRefuted =
       isFirstHand && before?.standing?.primary !== told.source && before?.signed.history.number === told.signed.history.number;
@@ -184,12 +183,12 @@ export class Registry {
     return app;
   }
 
-  /** The write that stores what is known of an app. */
+  /** The write that persists an app. */
   record(app: KnownApp): WriteOp {
     return { table: 'meta', key: this.#key(app.id), value: encodeWire(toldOf(app)) };
   }
 
-  /** Writes down what is learned of it from now on. */
+  /** Persists all future updates of the app. */
   remember(id: AppId): void {
     this.#written.add(id);
     this.#announce();
@@ -212,7 +211,7 @@ export class Registry {
     }
   }
 
-  /** Whether there were any. */
+  /** Returns whether any app had expired. */
   forgetExpired(): boolean {
     const expired = this.all.filter(({ manifest }) => manifest.expires < this.context.platform.clock.wall());
     for (const app of expired) this.#forget(app);
@@ -221,7 +220,7 @@ export class Registry {
 
   async #search(id: AppId): Promise<void> {
     const announcers = await this.#locator.peersKnowing(id);
-    // Older tabs announce nothing, but can still be found next door.
+    // Older tabs announce nothing, but can still be found in neighbouring groups.
     await this.#poll(id, announcers.length > 0 ? announcers : this.abroad.flatMap((peers) => peers.slice(0, askedPerGroup)));
   }
 
@@ -262,7 +261,7 @@ export class Registry {
     return this.abroad.some((peers) => peers.includes(peer));
   }
 
-  /** A flood of new apps must not push out those that run here. */
+  /** A flood of new apps must not evict those that run here. */
   #leastNeeded(): KnownApp {
     const { all } = this;
     const { peer } = this.context.self;
@@ -284,7 +283,7 @@ export class Registry {
 
 const isAliveIn = (people: readonly Member[], peer: PeerId) => people.some((one) => one.peer === peer && one.status === 'alive');
 
-/** `before` itself where nothing is new. */
+/** Returns `before` itself if nothing is new. */
 function merged(before: KnownApp, told: KnownApp): KnownApp {
   const ahead = told.signed.history.number - before.signed.history.number;
   const placed = ahead > 0 || (ahead === 0 && told.standing !== null && isLater(told.standing, before.standing)) ? told : before;

@@ -1,9 +1,9 @@
-// This tab's copy of one app: it applies the log to an instance, in the log's order.
+// This tab's replica of one app: applies the Raft log to an instance, in order.
 //
-//   primary   does new calls and revisions first, then appends them, and answers once a majority has them. So what takes the sandbox down is never in the log.
-//   others    do what is committed
+//   primary     applies new calls and revisions first, then appends them, and responds once they commit
+//   followers   apply committed entries
 //
-// What the primary has done and not committed is undone with its instance when another takes over.
+// So a call that crashes the sandbox is never applied from the log. When leadership changes, the old primary discards its instance, and with it any uncommitted effects.
 import { equalBytes, hexOf } from '../../lib/bytes.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -27,25 +27,25 @@ import { Users, withTurns } from './usage.ts';
 const sleepAfterMs = 60_000;
 const queuedMax = 1_024;
 const turnsTogetherMax = 64;
-/** After so many failures in a row a copy counts as broken, and tries only now and then. */
+/** After this many consecutive failures a replica counts as broken, and retries only occasionally. */
 const failuresMax = 3;
 const againMs = 500;
 const brokenAgainMs = 10_000;
-/** Calls are held back for at most so long while another member takes over. */
+/** The longest that calls are held back during a leadership transfer. */
 const handOverMsMax = 1_000;
 
 export type AppMessage = RaftMessage<Turn, ObjectId | null>;
 
 export interface ReplicaNeeds extends SnapshotDeps, Pick<RaftDeps<Turn, ObjectId | null>, 'self' | 'persist' | 'send' | 'changed'> {
-  /** The latest that this tab has heard of the app. */
+  /** The latest known version of the app. */
   app(): KnownApp;
   /** Whether the members can store more calls. */
-  hasRoom(): boolean;
-  /** The leader is saving its state at the entry `index`. Resolves with whether a replica differs, and so waits for that snapshot. */
+  hasCapacity(): boolean;
+  /** Called when the leader takes a snapshot at `index`. Resolves to whether a replica differs, and so needs that snapshot. */
   compareReplicas(index: number, hash: Promise<string | undefined>): Promise<boolean>;
 }
 
-/** Undefined where this member cannot answer: another may, or the same later. */
+/** Undefined if this member cannot respond now: the caller should retry, here or elsewhere. */
 type Reply<T> = T | FaultError | undefined;
 
 interface QueuedCalls {
@@ -66,13 +66,13 @@ export class Replica {
   answeredHere = 0;
   readonly #calls: QueuedCalls[] = [];
   readonly #revisions: QueuedRevision[] = [];
-  #inspections: { readonly from: number; readonly look: (instance: Instance | undefined) => Promise<void> }[] = [];
-  /** Everybody who waits for this primary. */
+  #inspections: { readonly from: number; readonly inspect: (instance: Instance | undefined) => Promise<void> }[] = [];
+  /** The reply callbacks of all pending requests. */
   readonly #waiting = new Set<(nothing: undefined) => void>();
-  /** Replies that leave once the entry `index` is committed, in order. */
+  /** Replies that are sent, in order, once the entry `index` is committed. */
   readonly #held: { readonly index: number; readonly release: () => void }[] = [];
   readonly #users = new Users();
-  /** The usage in a saved state, so that it is read at most once. */
+  /** Caches the usage in a snapshot, so that it is read at most once. */
   #savedUsage: { readonly state: ObjectId | null; readonly lines: readonly UsageLine[] } = { state: null, lines: [] };
   #instance: Instance | undefined;
   readonly #trials: Trials;
@@ -80,14 +80,14 @@ export class Replica {
   readonly #hiddenState: HiddenStateCheck;
   /** The instance has diverged, and is replaced once there is a snapshot of this entry. */
   #resetAt = Infinity;
-  /** The last entry that the instance has done. On the primary it may not be committed yet. */
+  /** The last entry applied to the instance. On the primary it may not be committed yet. */
   #applied = 0;
-  /** The instance has made up for its start when it has done this entry. */
+  /** The instance has caught up after its start once it has applied this entry. */
   #warmAt = Infinity;
   #awake: boolean;
   #working = false;
   #allowed = false;
-  #failures = { count: 0, why: '', againAt: 0 };
+  #failures = { count: 0, why: '', retryAt: 0 };
   #heir: { readonly peer: MemberId; readonly until: number } | undefined;
   #at = 0;
   #usedAt: number;
@@ -123,12 +123,12 @@ export class Replica {
     );
   }
 
-  /** Whether it has no sandbox because nobody calls. */
+  /** Whether the sandbox was closed for lack of calls. */
   get asleep(): boolean {
     return !this.#awake;
   }
 
-  /** Whether it could take over without making callers wait longer than they would anyway. */
+  /** Whether this replica could become primary without delaying callers. */
   get isReady(): boolean {
     return (
       !this.raft.joining &&
@@ -146,7 +146,7 @@ export class Replica {
     return this.#hiddenState.warningFor(this.needs.app());
   }
 
-  /** While the person does not let work run here, the copy only keeps the log. The sandbox is dead when this returns. */
+  /** While the donor does not allow computing, the replica only stores the log. The sandbox is dead when `setAllowed(false)` returns. */
   allow(may: boolean): void {
     this.#allowed = may;
     if (may) return void this.#work();
@@ -159,7 +159,7 @@ export class Replica {
     this.allow(false);
   }
 
-  /** Called regularly, for what depends on time: sleeping, saving, trying again. */
+  /** Called periodically, to sleep, take snapshots and retry. */
   tick(): void {
     const isIdle = !this.#working && this.#waiting.size === 0 && this.#now() - this.#usedAt >= sleepAfterMs;
     if (isIdle && (!this.saves.isPending || this.broken !== undefined || !this.raft.leads)) {
@@ -173,12 +173,12 @@ export class Replica {
     return this.#enqueue((reply) => this.#calls.push({ calls, credential, failed: [], reply }));
   }
 
-  /** A revision whose signature has been checked. */
+  /** The revision's signature must have been verified. */
   revise(revision: Revision): Promise<Reply<true>> {
     return this.#enqueue((reply) => this.#revisions.push({ revision, reply }));
   }
 
-  /** The hash of the state at the entry `from`, or soon after. Undefined where it does not run here, or sleeps and is not to `wake`. */
+  /** The hash of the state at the entry `from`, or soon after. Undefined if the app does not run here, or is asleep and `wake` is false. */
   stateHash(from: number, wake: boolean): Promise<{ index: number; hash: string } | undefined> {
     const runs = this.#allowed && this.broken === undefined && (wake || this.#instance !== undefined);
     if (!runs || this.#inspections.length >= queuedMax) return Promise.resolve(undefined);
@@ -187,7 +187,7 @@ export class Replica {
       hash: await this.#snapshots.hash((await instance.save()).state),
     });
     return new Promise((resolve) => {
-      this.#inspections.push({ from, look: async (instance) => resolve(instance && (await hashOf(instance).catch(() => undefined))) });
+      this.#inspections.push({ from, inspect: async (instance) => resolve(instance && (await hashOf(instance).catch(() => undefined))) });
       if (wake) this.#wake();
       else void this.#work();
     });
@@ -199,7 +199,7 @@ export class Replica {
     void this.#work();
   }
 
-  /** What the calls up to the entry `index` have used. */
+  /** The usage of the calls up to the entry `index`. */
   async usage(index = this.raft.commitIndex): Promise<UsageLine[]> {
     const { state } = this.raft.snapshot;
     const turns = this.#turnsUpTo(index);
@@ -208,7 +208,7 @@ export class Replica {
     return withTurns(this.#savedUsage.lines, turns, this.needs.app().manifest.owner);
   }
 
-  /** Finishes the calls that run, holds back the rest, and lets `peer` lead. Their callers then send them there. */
+  /** Finishes the running calls, holds back the rest, and transfers leadership to `peer`. Callers then retry there. */
   handOver(peer: MemberId): void {
     if (this.#instance === undefined) return this.raft.transferLeadership(peer);
     this.#heir = { peer, until: this.#now() + handOverMsMax };
@@ -229,7 +229,7 @@ export class Replica {
     });
   }
 
-  /** Those after the snapshot. */
+  /** The turns after the snapshot. */
   #turnsUpTo(index: number): (Turn | null)[] {
     const { snapshot, uncommitted } = this.raft;
     return [...this.raft.committedAfter(snapshot.index), ...uncommitted].slice(0, index - snapshot.index).map(({ body }) => body);
@@ -267,13 +267,13 @@ export class Replica {
     else void this.#work();
   }
 
-  /** Nobody hears of a state before a majority could reproduce it. */
+  /** No caller sees a state before a majority could reproduce it. */
   #whenCommitted(release: () => void): void {
     if (this.#applied <= this.raft.commitIndex) release();
     else this.#held.push({ index: this.#applied, release });
   }
 
-  /** This member cannot answer any more. */
+  /** Called when this member can no longer respond. */
   #yield(): void {
     this.#calls.length = this.#revisions.length = this.#held.length = 0;
     this.#heir = undefined;
@@ -288,51 +288,51 @@ export class Replica {
     this.#instance = undefined;
     this.#applied = 0;
     this.#warmAt = this.#resetAt = Infinity;
-    for (const { look } of this.#inspections.splice(0)) void look(undefined);
+    for (const { inspect } of this.#inspections.splice(0)) void inspect(undefined);
   }
 
-  /** One thing at a time, until nothing is left to do. */
+  /** Runs one step at a time until nothing is left to do. */
   async #work(): Promise<void> {
     if (this.#working) return;
     this.#working = true;
-    // Not from inside the log's own callbacks.
+    // Steps must not run inside Raft's callbacks.
     await Promise.resolve();
     for (let step = this.#next(); step !== undefined; step = this.#next()) await step.catch((error: unknown) => this.#failed(error));
     this.#working = false;
   }
 
   #failed(error: unknown): void {
-    // It was stopped from here.
+    // The instance was killed on purpose.
     if (this.#instance === undefined) return;
     this.#drop();
     const count = this.#failures.count + 1;
-    this.#failures = { count, why: messageOf(error), againAt: this.#now() + (count < failuresMax ? againMs : brokenAgainMs) };
+    this.#failures = { count, why: messageOf(error), retryAt: this.#now() + (count < failuresMax ? againMs : brokenAgainMs) };
     if (count >= failuresMax) this.#yield();
   }
 
   #next(): Promise<void> | undefined {
     const { raft } = this;
-    if (!this.#allowed || !this.#awake || raft.joining || this.#now() < this.#failures.againAt) return undefined;
-    // Whoever is slower than a save, or has diverged, goes on from the saved state.
+    if (!this.#allowed || !this.#awake || raft.joining || this.#now() < this.#failures.retryAt) return undefined;
+    // An instance that has diverged or fallen behind the snapshot restarts from the snapshot.
     if (this.#instance !== undefined && (this.#applied < raft.snapshot.index || this.#resetAt <= raft.snapshot.index)) this.#drop();
     const instance = this.#instance;
     if (instance === undefined) return this.#start();
     if (this.#applied >= this.#warmAt) this.#failures.count = 0;
     const inspection = this.#inspections.findIndex(({ from }) => Math.max(from, this.#warmAt) <= this.#applied);
-    if (inspection >= 0) return this.#inspections.splice(inspection, 1)[0]!.look(instance);
+    if (inspection >= 0) return this.#inspections.splice(inspection, 1)[0]!.inspect(instance);
     if (this.#applied < raft.commitIndex) return this.#follow(instance);
-    // Entries that an earlier instance made are done here once they are committed.
+    // Entries proposed by an earlier instance are applied here once they are committed.
     if (!raft.isSettled || raft.uncommitted.slice(this.#applied - raft.commitIndex).some(({ body }) => changesState(body)))
       return undefined;
     if (this.#heir !== undefined && this.#now() < this.#heir.until) {
       raft.transferLeadership(this.#heir.peer);
       return undefined;
     }
-    // After a restart the saved state may be older than the owner's last change, such as a revoked credential.
+    // After a restart the snapshot may predate the owner's last change, such as a revoked credential.
     const { manifest, revision } = this.needs.app();
     if (revision !== undefined && revisionOf(manifest) > revisionOf(instance.app.manifest)) return this.#adopt(instance, revision);
     if (this.#revisions.length > 0) return this.#leadRevision(instance, this.#revisions.shift()!);
-    if (this.saves.isDue(!this.needs.hasRoom())) return this.#save(instance);
+    if (this.saves.isDue(!this.needs.hasCapacity())) return this.#save(instance);
     return this.#calls.length > 0 && this.#uncommittedBytes() < uncommittedBytesMax ? this.#leadCalls(instance) : undefined;
   }
 
@@ -345,17 +345,17 @@ export class Replica {
 
   async #follow(instance: Instance): Promise<void> {
     const from = this.#applied;
-    // It stops where somebody wants to look.
+    // The batch ends at the next entry with a pending inspection.
     const count = Math.min(turnsTogetherMax, ...this.#inspections.map((one) => one.from - from).filter((ahead) => ahead > 0));
     const turns = this.raft
       .committedAfter(from)
       .slice(0, count)
       .map(({ body }) => body);
-    // A revision goes alone.
+    // A revision is applied on its own.
     const revision = turns.findIndex((turn) => turn?.kind === 'revised');
     if (revision >= 0) turns.length = Math.max(1, revision);
     if (turns[0]?.kind === 'revised') await instance.revise(turns[0]);
-    // The primary has blamed and metered these already. A careful run is slower, but has more patience with a busy machine.
+    // The primary has already blamed and metered these calls. A careful run is slower, but tolerates a busy machine better.
     else
       await instance.call(
         turns.filter((turn) => turn?.kind === 'calls'),
@@ -371,7 +371,7 @@ export class Replica {
     return { at: this.#at, chance: hexOf(random.bytes(32)) };
   }
 
-  /** Appends what the instance has done in `term`. False, and it is undone, where that is over. */
+  /** Appends a turn that the instance applied in `term`. If that leadership has ended, kills the instance and returns false. */
   #append(instance: Instance, term: number, turn: Turn): boolean {
     if (this.#instance !== instance || !this.raft.leads || this.raft.term !== term) {
       this.#drop();
@@ -381,7 +381,7 @@ export class Replica {
     return true;
   }
 
-  /** The waiting calls that have to be done, at most one batch of each caller. Replies to those that do not. */
+  /** Takes the queued calls to apply next, at most one batch per caller. Replies to duplicates and refused calls. */
   #take({ answered, app }: Instance): QueuedCalls[] {
     const taken = new Map<PeerId, QueuedCalls>();
     let bytes = this.#uncommittedBytes();
@@ -395,7 +395,7 @@ export class Replica {
       else if (refusal !== undefined) reply(new FaultError('refused', refusal));
       else if (this.saves.isFull(calls.identity === app.manifest.owner))
         reply(this.saves.problem === '' ? undefined : new FaultError('refused', `The app's log is full. ${this.saves.problem}`));
-      else if (!this.needs.hasRoom()) reply(undefined);
+      else if (!this.needs.hasCapacity()) reply(undefined);
       else {
         taken.set(calls.caller, queued);
         bytes += lengthOf(calls.calls);
@@ -435,7 +435,7 @@ export class Replica {
       return reply(new FaultError('refused', 'The app has just been changed from another tab. Try again.'));
     try {
       const next = manifestIn(revision);
-      // New settings need a new sandbox, which gets only the state.
+      // New settings need a new sandbox, which receives only the saved state.
       if (next.version === manifest.version && !runsAlike(manifest, next)) {
         const captured = await capture(instance);
         if (captured.variables.kind === 'changed') await this.#hiddenState.run(captured, this.#logUpTo(this.#applied));
@@ -444,7 +444,7 @@ export class Replica {
       if (this.#instance === instance) this.#whenCommitted(() => reply(true));
     } catch (error) {
       this.#drop();
-      reply(new FaultError('refused', `${messageOf(error).slice(0, 240)} The app goes on as it was.`));
+      reply(new FaultError('refused', `${messageOf(error).slice(0, 240)} The app was left unchanged.`));
     }
   }
 
@@ -465,13 +465,13 @@ export class Replica {
       index,
       hashing.catch(() => undefined),
     );
-    // Calls wait while the state is taken, but not while it is checked and stored.
+    // Calls wait while the state is captured, but not while it is checked and stored.
     void Promise.all([capturing, hashing, instance.app.manifest.v > 1 ? this.usage(index) : undefined])
       .then(async ([captured, hash, usage]): Promise<SaveOutcome | undefined> => {
         const { app, saved, variables } = captured;
         if (this.#instance !== instance) return undefined;
         await this.#hiddenState.run(captured, log);
-        if (this.saves.mayPostpone && this.needs.hasRoom() && isWorthRetaining(variables, log) && !(await diverges))
+        if (this.saves.mayPostpone && this.needs.hasCapacity() && isWorthRetaining(variables, log) && !(await diverges))
           return { postponed: true };
         const object = await this.#snapshots.store(app, { ...saved, usage }, hash, raft);
         if (this.#instance !== instance) return undefined;
@@ -487,7 +487,7 @@ export class Replica {
 
 const changesState = (turn: Turn | null): turn is Exclude<Turn, { kind: 'saved' }> => turn !== null && turn.kind !== 'saved';
 
-/** The same again, but for the call that has taken the sandbox down. */
+/** Returns the calls for a retry, with the one that crashed the sandbox marked as failed. */
 function withoutCulprit(taken: readonly QueuedCalls[], { done, message }: StageLost): QueuedCalls[] {
   let left = done;
   return taken.map((queued) => {

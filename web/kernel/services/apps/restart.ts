@@ -1,4 +1,4 @@
-// Chooses where a forced restart goes on from: the most up-to-date log that can be reached.
+// Chooses what a forced restart continues from: the most up-to-date log that can be reached.
 import type { PeerId } from '../../lib/ids.ts';
 import { appsContract, type LogStatus } from '../../protocol/contracts/apps.ts';
 import { isCertified, isMember, membersOf, type KnownApp } from './known.ts';
@@ -6,11 +6,11 @@ import { comparePositions } from './raft-types.ts';
 import type { AppsContext, Registry } from './registry.ts';
 
 export type Survey =
-  /** It has a leader, so a restart could only lose calls. */
+  /** The app has a leader, so a restart could only lose calls. */
   | { readonly found: 'leader' }
-  /** `isMajority`: the members that answered can elect a leader by themselves. */
+  /** `isMajority`: the members that responded can elect a leader by themselves. */
   | { readonly found: 'log'; readonly peer: PeerId; readonly log: LogStatus; readonly isMajority: boolean }
-  /** It was last kept by a release without logs on disk, so its snapshot is all there is. */
+  /** The app was last kept by a release without on-disk logs, so only its snapshot remains. */
   | { readonly found: 'snapshot' }
   /** `earlier`: the latest history of which a fenced log is online. */
   | { readonly found: 'nothing'; readonly earlier: number | undefined };
@@ -32,7 +32,7 @@ export async function surveyLogs(context: AppsContext, registry: Registry, app: 
   );
   const latest = registry.get(id) ?? app;
   const { number } = latest.signed.history;
-  // Without certificates, a log of the current history counts only from those known as members.
+  // Without certificates, a log of the current history counts only from known members.
   const logs = replies
     .flatMap(({ peer, log }) =>
       log !== null && (isCertified(app) || isMember(app, peer) || isMember(latest, peer) || log.history < number) ? [{ peer, log }] : [],

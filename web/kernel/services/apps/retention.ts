@@ -1,5 +1,4 @@
-// Keeps whole copies of what a member needs to wake an app: its code, its programs and its snapshot. The group's coded slices are not enough,
-// because a majority of the members may be back long before their holders.
+// Stores complete copies of what a member needs to wake an app: its code, programs and snapshot. The group's erasure-coded slices are not enough, because a majority of the members may return long before their holders.
 import type { ObjectId } from '../../lib/ids.ts';
 import type { Platform } from '../../platform.ts';
 import type { AppManifest } from '../../protocol/app.ts';
@@ -16,7 +15,7 @@ export class Retention {
     private readonly platform: Pick<Platform, 'clock' | 'profileRole'>,
   ) {}
 
-  /** Called regularly. */
+  /** Called periodically. */
   retain({ code, shared = [] }: AppManifest, snapshot: ObjectId | null): void {
     const { clock, profileRole } = this.platform;
     // A tab fetches data files as they are read.

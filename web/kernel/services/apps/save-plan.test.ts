@@ -5,7 +5,7 @@ import { SavePlan } from './save-plan.ts';
 
 const turnOf = (mebibytes: number) => ({ kind: 'calls', calls: { calls: [{ length: mebibytes * 2 ** 20 }] } }) as unknown as Turn;
 
-test('a postponed snapshot lets the app sleep, and is due at once before the log can fill', () => {
+test('a postponed snapshot lets the app sleep, and becomes due before the log can fill', () => {
   const plan = new SavePlan(new VirtualClock());
   plan.committed(turnOf(5));
   plan.begin()({ postponed: true });

@@ -1,24 +1,24 @@
-// When the primary saves an app's state. Saving compacts the log, but calls wait while the state is copied.
+// Decides when the primary takes a snapshot. A snapshot compacts the log, but calls wait while the state is copied.
 import type { Clock } from '../../platform.ts';
 import type { Turn } from '../../protocol/app.ts';
 
 const saveAfterMs = 30_000;
 const saveAfterBytes = 4 * 1024 * 1024;
-/** A snapshot that might lose data is postponed until the log has so much. */
+/** A snapshot that might lose data is postponed until the log reaches this size. */
 const postponedBytesMax = 32 * 1024 * 1024;
-/** With so much in the log, calls are refused until a state is saved. */
+/** Above this log size, calls are refused until a snapshot succeeds. */
 const logBytesMax = 64 * 1024 * 1024;
-/** The owner may go on, to read the data out or to mend the state. */
+/** The owner gets a higher limit, to export the data or repair the state. */
 const ownerLogBytesMax = 80 * 1024 * 1024;
-/** Roughly what an entry takes in memory beside its calls. */
+/** The approximate memory overhead of an entry, beyond its calls. */
 const entryBytes = 1_024;
-/** Saving takes at most a tenth of the time. */
+/** Snapshots take at most a tenth of the time. */
 const restFactor = 9;
 
 export type SaveOutcome = { readonly failure: string } | { readonly postponed: true };
 
 export class SavePlan {
-  /** Why the last try failed; '' if it did not. */
+  /** Why the last attempt failed; '' if it did not. */
   problem = '';
   #isPostponed = false;
   #bytes = 0;
@@ -40,7 +40,7 @@ export class SavePlan {
     return this.#bytes > (forOwner ? ownerLogBytesMax : logBytesMax);
   }
 
-  /** `needsRoom`: the log may not grow. */
+  /** `isLogFull`: the log may not grow. */
   isDue(needsRoom: boolean): boolean {
     const isOverdue = this.#isPostponed && !this.mayPostpone;
     return isOverdue || this.clock.now() >= Math.max(needsRoom && this.#bytes > 0 ? 0 : this.#dueAt, this.#notBefore);
@@ -52,7 +52,7 @@ export class SavePlan {
     this.#dueAt = Math.min(this.#dueAt, this.clock.now() + (this.#bytes > saveAfterBytes && !this.#isPostponed ? 0 : saveAfterMs));
   }
 
-  /** The log has been cut, and these turns are left. */
+  /** The log has been compacted, and these turns remain. */
   cut(left: readonly (Turn | null)[]): void {
     [this.#bytes, this.#dueAt, this.problem, this.#isPostponed] = [0, Infinity, '', false];
     for (const turn of left) this.committed(turn);

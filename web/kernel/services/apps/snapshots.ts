@@ -1,4 +1,4 @@
-// How the leader stores snapshots. A large state is an object of its own, so that the next snapshot can refer to it if it has not changed.
+// Stores and verifies the leader's snapshots. A large state is a separate object, so that the next snapshot can refer to it if it has not changed.
 import { hexOf } from '../../lib/bytes.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import type { InstanceNeeds, Saved } from './instance.ts';
@@ -11,7 +11,7 @@ const inlineBytesMax = 64 * 1024;
 export interface SnapshotDeps extends InstanceNeeds {
   /** Whether a member could not read a snapshot that refers to its state. */
   hasOlderRelease(): Promise<boolean>;
-  /** Has the group drop a state object. */
+  /** Tells the group to drop a state object. */
   dropState(state: ObjectId): void;
 }
 
@@ -21,7 +21,7 @@ interface LogView {
 }
 
 export class Snapshots {
-  /** The code that has been seen to restore what it saves, and from how many bytes. */
+  /** The code that was verified to restore its own snapshot, and the size of that state. */
   #verified: { readonly code: ObjectId; readonly bytes: number } | undefined;
 
   constructor(
@@ -46,7 +46,7 @@ export class Snapshots {
     return put({ ...saved, state: null, reference });
   }
 
-  /** Once the log is compacted, a `restore` that fails would cost all the app's data. So it is tried for new code, and as the state grows. */
+  /** Once the log is compacted, a failing `restore` would lose all of the app's data. So a restore is tested for new code, and as the state grows. */
   async verify(app: KnownApp, snapshot: ObjectId, saved: Saved): Promise<void> {
     const [{ code }, bytes] = [app.manifest, saved.state?.length ?? 0];
     if (this.#verified?.code === code && bytes <= Math.max(inlineBytesMax, 1.25 * this.#verified.bytes)) return;

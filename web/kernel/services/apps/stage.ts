@@ -1,4 +1,4 @@
-// The sandbox of one member, which lives on between the calls: what a call leaves behind is there for the next.
+// A replica's sandbox. It stays open between calls, so that the app's state carries over.
 import { concatBytes } from '../../lib/bytes.ts';
 import { failure, success } from '../../lib/outcome.ts';
 import type { Used } from '../../lib/used.ts';
@@ -8,7 +8,7 @@ import { answerBytesMax, unsaveableStateError, type AppItem } from '../../protoc
 import type { FileRange, SandboxEvent, SandboxJob } from '../../protocol/sandbox.ts';
 import type { Cores } from './cores.ts';
 
-/** The sandbox is gone, and its state with it. `done`: how many items had been answered before. */
+/** The sandbox and its state are gone. `done`: how many items had completed. */
 export class StageLost extends Error {
   constructor(
     readonly done: number,
@@ -19,11 +19,11 @@ export class StageLost extends Error {
 }
 
 export const stopped = 'The sandbox was stopped.';
-/** Whether this tab has stopped it, which says nothing about the app. */
+/** Whether this tab stopped the sandbox, which says nothing about the app. */
 export const wasStopped = (error: unknown): boolean => error instanceof StageLost && error.message === stopped;
 
 export interface ItemResult {
-  /** An encoded value; empty where there is an `error`. */
+  /** An encoded value; empty if there is an `error`. */
   readonly data: Uint8Array;
   readonly error: string | undefined;
   readonly used: Used;
@@ -41,9 +41,9 @@ export class Stage {
 
   constructor(private readonly cores: Cores) {}
 
-  /** @throws StageLost where the code cannot be loaded, or no sandbox can be had */
+  /** @throws SandboxLostError if the code cannot be loaded or no sandbox can be opened */
   open(sandbox: Sandbox, job: SandboxJob, read: (range: FileRange) => Promise<readonly Uint8Array[]>): Promise<void> {
-    // The program must not see a read fail: on another member it may work, and their states would differ.
+    // The program must not see a read fail: it may succeed on another member, and their states would diverge.
     const readOrDie = (range: FileRange) =>
       read(range).then(success, (error: unknown) => {
         this.kill(messageOf(error));
@@ -58,7 +58,7 @@ export class Stage {
     return this.cores.use(() => this.#until(load));
   }
 
-  /** One item after the other. `careful`: each is reported by itself, so that it can be blamed and metered. @throws StageLost */
+  /** Runs the items in order. `careful`: each is reported separately, so that it can be blamed and metered. @throws SandboxLostError */
   async run(items: readonly AppItem[], careful = true): Promise<ItemResult[]> {
     if (items.length === 0) return [];
     const first = this.#next;
@@ -73,7 +73,7 @@ export class Stage {
     return this.#results.splice(0);
   }
 
-  /** @throws Error with what the program has thrown; StageLost */
+  /** @throws Error with what the program threw, or SandboxLostError */
   async ask(item: AppItem): Promise<Uint8Array> {
     const { data, error } = (await this.run([item]))[0]!;
     if (error !== undefined) throw new Error(error);

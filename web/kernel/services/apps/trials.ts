@@ -1,4 +1,4 @@
-// Second instances of an app, for as long as it takes to try something that must not touch the one that answers.
+// Short-lived instances of an app, for checks that must not touch the instance that serves calls.
 import { Instance, type InstanceNeeds } from './instance.ts';
 import type { KnownApp } from './known.ts';
 import { StageLost, stopped } from './stage.ts';
@@ -25,7 +25,7 @@ export class Trials {
     this.#aborts++;
   }
 
-  /** Returns a function that throws if the trials have been aborted since now. */
+  /** Returns a function that throws if `abort` has been called in the meantime. */
   guard(): () => void {
     const aborts = this.#aborts;
     return () => {

@@ -1,15 +1,15 @@
-// What an app's calls have used. The primary writes its readings into the log, so every member adds up the same lines and a take-over loses none.
+// Sums the usage of an app's calls. The primary writes its measurements into the log, so every member computes the same lines and a failover loses none.
 import type { IdentityId } from '../../lib/ids.ts';
 import { addUsed, monthOf } from '../../lib/used.ts';
 import type { Turn } from '../../protocol/app.ts';
 import { usageLinesMax, type UsageLine } from '../../protocol/usage.ts';
 
-/** People count as using the app at the same time if they call within so long. */
+/** Callers count as concurrent users if they call within this time. */
 const togetherMs = 10_000;
 
 const keyOf = ({ month, giver, taker }: Omit<UsageLine, 'used'>) => `${month} ${giver} ${taker}`;
 
-/** Identities are free, so once half of the lines are taken, new callers are put down to the `owner`. */
+/** Identities are free, so once half of the lines are taken, new callers are attributed to the `owner`. */
 export function withTurns(before: readonly UsageLine[], turns: readonly (Turn | null)[], owner: IdentityId): UsageLine[] {
   const lines = new Map(before.map((line) => [keyOf(line), line]));
   for (const turn of turns) {
@@ -22,10 +22,10 @@ export function withTurns(before: readonly UsageLine[], turns: readonly (Turn | 
 }
 
 export class Users {
-  /** The earliest first. */
+  /** Oldest first. */
   readonly #calledAt = new Map<IdentityId, number>();
 
-  /** How many use the app, with this caller. */
+  /** Records a call, and returns the number of active users including this caller. */
   count(caller: IdentityId, now: number): number {
     this.#calledAt.delete(caller);
     this.#calledAt.set(caller, now);

@@ -1,5 +1,4 @@
-// Gets ready for an item that is moving here while it still runs elsewhere: its programs and its state are in a sandbox before it
-// stops. One item at a time, which bounds the memory that another member can make this tab use.
+// Prepares for an item that is migrating here: loads its programs and state into a sandbox while it still runs elsewhere. Handles one item at a time, which bounds the memory that another member can make this tab use.
 import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { isIsolated } from '../../lib/runtimes.ts';
@@ -8,9 +7,9 @@ import type { Cancel } from '../../platform.ts';
 import { loadableOf, type RunNeeds } from './run.ts';
 import { Taking } from './sandbox-pool.ts';
 
-/** If the item has not come by then, the move was given up. */
+/** If the item has not arrived by then, the migration was abandoned. */
 const keptMs = 60_000;
-/** Increments add up to the size of their whole state before there is a new one, and the last may be as large again. */
+/** Increments add up to the size of a full state before the next full one is saved, and the last may be as large again. */
 const keptBytesMax = 3 * stateBytesMax;
 
 export class Arrival {
@@ -22,7 +21,7 @@ export class Arrival {
 
   /** @throws FaultError */
   async expect(job: JobId, objects: readonly ObjectId[]): Promise<void> {
-    if (this.#taking !== undefined) throw new FaultError('overloaded', 'Another item is on its way here.');
+    if (this.#taking !== undefined) throw new FaultError('overloaded', 'Another item is already moving to this tab.');
     const { needs } = this;
     const taking = (this.#taking = new Taking());
     this.#expiry?.();
@@ -46,7 +45,7 @@ export class Arrival {
     }
   }
 
-  /** A piece that was fetched ahead. It is given once. */
+  /** Removes and returns a prefetched chunk. */
   take(object: ObjectId): Uint8Array | undefined {
     const piece = this.#pieces.get(object);
     this.#pieces.delete(object);
@@ -65,8 +64,8 @@ export class Arrival {
     let bytes = 0;
     for (const object of objects) {
       const piece = this.#pieces.get(object) ?? (await this.needs.state(object));
-      if (taking.killed) throw new FaultError('refused', 'No worker may run here now.');
-      if ((bytes += piece.length) > keptBytesMax) throw new FaultError('too-large', 'No item saves so much.');
+      if (taking.killed) throw new FaultError('refused', 'This tab does not allow computing now.');
+      if ((bytes += piece.length) > keptBytesMax) throw new FaultError('too-large', 'The saved state exceeds the size limit.');
       this.#pieces.set(object, piece);
     }
   }

@@ -1,8 +1,8 @@
-// After a sandbox died: is its first item without a result to blame, or is the rest run again under closer watch?
+// Decides, after a sandbox dies, whether its first unfinished item is to blame or the rest must be rerun under closer supervision.
 import type { ItemError } from '../../lib/result-blob.ts';
 import type { SandboxEvent } from '../../protocol/sandbox.ts';
 
-/** How the rest of a run is watched. */
+/** How the rest of a run is supervised. */
 export interface Watch {
   /** Every result is reported before the next item begins. */
   readonly careful: boolean;
@@ -13,14 +13,10 @@ export type Cause = Extract<SandboxEvent, { type: 'dead' }>['cause'];
 
 export type Verdict =
   | { readonly blamed: true; readonly watch: Watch }
-  /** Not proven: run again from the same item, watched so. */
+  /** Not proven: rerun from the same item with this supervision. */
   | { readonly blamed: false; readonly watch: Watch };
 
-/**
- * Unwatched, results that were finished and not yet sent are lost with the sandbox, so the first missing item need not be the
- * one that did it, unless it is the only one: `missing`, at least 1, are the items it had no result of. A frame that just stops answering
- * may also have died of a sibling.
- */
+/** Unless the run is careful, finished but unsent results are lost with the sandbox. So the first missing item need not be the culprit, unless it is the only one (`missing`, at least 1, counts the items without a result). An unresponsive frame may also have been killed by a sibling. */
 export function verdictOn(cause: Cause, watch: Watch, missing: number): Verdict {
   const known = watch.careful || missing === 1;
   if (cause === 'unresponsive')
@@ -28,7 +24,7 @@ export function verdictOn(cause: Cause, watch: Watch, missing: number): Verdict 
   return known ? { blamed: true, watch } : { blamed: false, watch: { ...watch, careful: true } };
 }
 
-/** What the submitter reads about an item that took its sandbox down. */
+/** The error that the submitter sees for an item that crashed its sandbox. */
 export function blameError(cause: Cause, index: number, itemMs: number, detail: string): ItemError {
   switch (cause) {
     case 'item-time':
@@ -38,6 +34,6 @@ export function blameError(cause: Cause, index: number, itemMs: number, detail: 
     case 'garbled':
       return { index, name: 'ProtocolError', message: `The item was stopped: ${detail}`, stack: '' };
     case 'unresponsive':
-      return { index, name: 'SandboxDied', message: 'The item took its sandbox down; most likely it used up the memory.', stack: '' };
+      return { index, name: 'SandboxDied', message: 'The item crashed its sandbox, most likely by running out of memory.', stack: '' };
   }
 }

@@ -1,4 +1,4 @@
-// What was fetched lately, bounded by weight; two who want the same thing at once fetch it once.
+// An LRU cache bounded by weight. Concurrent requests for one key share a fetch.
 export class BoundedCache<K, V> {
   readonly #kept = new Map<K, { readonly value: V; readonly weight: number }>();
   readonly #coming = new Map<K, Promise<V>>();
@@ -9,7 +9,7 @@ export class BoundedCache<K, V> {
     private readonly weigh: (value: V) => number,
   ) {}
 
-  /** The kept value, or what `fetch` gives. A fetch that rejects is not remembered. */
+  /** Returns the cached value, or the result of `fetch`. A rejected fetch is not cached. */
   get(key: K, fetch: () => Promise<V>): Promise<V> {
     const kept = this.#kept.get(key);
     if (kept !== undefined) {

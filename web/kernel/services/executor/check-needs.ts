@@ -1,4 +1,4 @@
-// A check is a run like any other: it needs the donor's consent and a worker, and stops with them. Only what its sandbox is given differs.
+// Adapts a run's dependencies for a check. A check is an ordinary run: it needs the donor's consent and a worker, and stops with them. Only the input of its sandbox differs.
 import { concatBytes, equalBytes } from '../../lib/bytes.ts';
 import { pack, slicePacked, unpack, type Packed } from '../../lib/packed.ts';
 import { announcedIn } from '../../lib/packed-hash.ts';
@@ -11,10 +11,10 @@ import type { Range } from '../../protocol/schemas.ts';
 import type { RunNeeds } from './run.ts';
 import type { SandboxPool } from './sandbox-pool.ts';
 
-/** MessagePack's head of an array of two. */
+/** The MessagePack header of a two-element array. */
 const pairHead = Uint8Array.of(0x92);
 
-/** `comparators`: a pool of their own, so that the job's sandbox stays loaded between its parts. */
+/** `comparators` is a separate pool, so that the job's sandbox stays loaded between its parts. */
 export const needsOfCheck = (check: Check, range: Range, needs: RunNeeds, comparators: SandboxPool): RunNeeds =>
   check.kind === 'interval' ? needsOfInterval(check, needs) : needsOfComparison(check, range, { ...needs, pool: comparators });
 

@@ -1,4 +1,4 @@
-// Calls code once with a list of values, for the person's own tab: the reduce step over collected results, or what a job runs over.
+// Calls the user's own code once with a list of values: to reduce collected results, or to generate a job's input.
 import { concatBytes } from '../../lib/bytes.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/packed.ts';
@@ -15,7 +15,7 @@ export interface EvaluationRequest {
   readonly own: OwnCode;
   /** Encoded: the code sees them as `task.args`. */
   readonly args: Uint8Array;
-  /** Encoded: what the code is called with. */
+  /** Encoded: the argument that the code is called with. */
   readonly list: Uint8Array;
   readonly itemMs: number;
 }
@@ -26,14 +26,14 @@ export interface Evaluated {
   readonly data: Uint8Array | null;
 }
 
-/** The encoded list of all values of the packs, without decoding one. @throws FaultError 'malformed', 'too-large' */
+/** Joins the values of all packs into one encoded list, without decoding them. @throws FaultError 'malformed', 'too-large' */
 export function listOfPacks(packs: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   let count = 0;
   let size = 0;
   const parts: Uint8Array[] = [];
   for (const pack of packs) {
     const run = unpack(pack);
-    if (run === undefined) throw new FaultError('malformed', 'The values come as packed runs.');
+    if (run === undefined) throw new FaultError('malformed', 'The values are not in the packed format.');
     count += run.ends.length;
     size += run.bytes.length;
     parts.push(run.bytes);
@@ -41,19 +41,19 @@ export function listOfPacks(packs: readonly Uint8Array[]): Uint8Array<ArrayBuffe
   if (size > evaluationBytesMax)
     throw new FaultError(
       'too-large',
-      `The values have ${Math.ceil(size / 2 ** 20)} MiB; one run takes at most ${evaluationBytesMax / 2 ** 20} MiB.`,
+      `The values total ${Math.ceil(size / 2 ** 20)} MiB, but the limit for one run is ${evaluationBytesMax / 2 ** 20} MiB.`,
     );
   return concatBytes([arrayHead(count), ...parts]);
 }
 
-/** MessagePack's head of an array of `count` values. */
+/** The MessagePack header of an array of `count` values. */
 function arrayHead(count: number): Uint8Array {
   if (count < 16) return Uint8Array.of(0x90 | count);
   if (count < 65_536) return Uint8Array.of(0xdc, count >> 8, count & 255);
   return Uint8Array.of(0xdd, count >>> 24, (count >> 16) & 255, (count >> 8) & 255, count & 255);
 }
 
-/** Never rejects; ends by itself, for every wait inside the sandbox has a limit. `taking` kills it. */
+/** Never rejects, and always ends, because every wait inside the sandbox has a timeout. `handle` can kill it. */
 export async function evaluate(platform: Platform, request: EvaluationRequest, taking: Taking): Promise<Evaluated> {
   const { own, args, list, itemMs } = request;
   const failed = (message: string): Evaluated => ({ ok: false, message: message.slice(0, 2_000), data: null });
@@ -73,14 +73,14 @@ export async function evaluate(platform: Platform, request: EvaluationRequest, t
         case 'failed':
           return end(failed(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`));
         case 'dead':
-          return end(failed(event.cause === 'item-time' ? `It took longer than ${itemMs / 1000} s.` : event.message));
+          return end(failed(event.cause === 'item-time' ? `The code took longer than ${itemMs / 1000} s.` : event.message));
         case 'results': {
           const error = event.results.errors[0];
           result = error === undefined ? { ok: true, message: '', data: event.results.bytes } : failed(`${error.name}: ${error.message}`);
           return undefined;
         }
         case 'finished':
-          return end(result ?? failed('It ended without a result.'));
+          return end(result ?? failed('The code ended without a result.'));
         case 'progress':
         case 'log':
         case 'checkpoint':

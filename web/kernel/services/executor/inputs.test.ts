@@ -44,7 +44,7 @@ async function itemsOf(input: JobInput, range: readonly [number, number], reader
 const cut = (bytes: Uint8Array, size: number) =>
   Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) => bytes.slice(i * size, (i + 1) * size));
 
-/** As the submitter counts: lines that begin in each segment. */
+/** Counts as the submitter does: the lines that start in each segment. */
 function linesBegun(segments: readonly Uint8Array[]): number[] {
   let atStart = true;
   return segments.map((segment) => {
@@ -57,7 +57,7 @@ function linesBegun(segments: readonly Uint8Array[]): number[] {
   });
 }
 
-test('every run of lines is found whatever the segments cut through', async () => {
+test('reads any range of lines, wherever the segment boundaries fall', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(
@@ -88,7 +88,7 @@ test('every run of lines is found whatever the segments cut through', async () =
   );
 });
 
-test('every run of chunks is found whatever the segments cut through', async () => {
+test('reads any range of chunks, wherever the segment boundaries fall', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.uint8Array({ minLength: 1, maxLength: 200 }),
@@ -126,7 +126,7 @@ test('only the pages that hold the range are fetched', async () => {
   expect(asked).toEqual([1, 2]);
 });
 
-test('a long run comes in bounded spans', async () => {
+test('splits a long range into bounded spans', async () => {
   const chunk = spanBytesMax / 4;
   const segments = Array.from({ length: 10 }, () => new Uint8Array(chunk));
   const { spans } = await itemsOf({ kind: 'chunks', object, items: 10, bytes: chunk }, [0, 10], readerOf(segments).reader);
@@ -162,11 +162,11 @@ test('a run over numbers needs no input', async () => {
 });
 
 test.each<[string, JobInput, Uint8Array[]]>([
-  ['a page that is none', { kind: 'items', object, items: 2, perSegment: [2] }, [Uint8Array.of(1, 2, 3)]],
-  ['a page with another count', { kind: 'items', object, items: 2, perSegment: [2] }, [pack([Uint8Array.of(1)])]],
-  ['a text with other lines', { kind: 'lines', object, items: 2, perSegment: [2] }, [utf8.encode('a\nb\nc\nd')]],
-  ['a file shorter than said', { kind: 'chunks', object, items: 2, bytes: 4 }, [Uint8Array.of(1, 2)]],
+  ['a malformed page', { kind: 'items', object, items: 2, perSegment: [2] }, [Uint8Array.of(1, 2, 3)]],
+  ['a page with the wrong item count', { kind: 'items', object, items: 2, perSegment: [2] }, [pack([Uint8Array.of(1)])]],
+  ['a text with the wrong line count', { kind: 'lines', object, items: 2, perSegment: [2] }, [utf8.encode('a\nb\nc\nd')]],
+  ['a file that is shorter than declared', { kind: 'chunks', object, items: 2, bytes: 4 }, [Uint8Array.of(1, 2)]],
   ['an item past the end', { kind: 'range', items: 1, offset: 0 }, []],
-])('%s is refused in words', async (_, input, segments) => {
+])('rejects %s with a FaultError', async (_, input, segments) => {
   await expect(itemsOf(input, [0, 2], readerOf(segments).reader)).rejects.toThrow(FaultError);
 });

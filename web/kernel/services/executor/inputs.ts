@@ -1,5 +1,4 @@
-// From a range of items to the bytes the sandbox gets, span by span: fetches only the segments that hold the range, one at a
-// time, and keeps no more than a span and the segment in hand.
+// Turns a range of items into the spans of bytes that a sandbox receives. Fetches only the segments that hold the range, one at a time, and retains only one span and one segment.
 import { concatBytes } from '../../lib/bytes.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/packed.ts';
@@ -15,10 +14,10 @@ const lineBytesMax = segmentBytesMax;
 const newline = 0x0a;
 const carriageReturn = 0x0d;
 
-/** The object that holds the input. Both reject with FaultError. */
+/** Reads the object that holds the input. Both methods reject with FaultError. */
 export interface SegmentReader {
   segment(index: number): Promise<Uint8Array>;
-  /** Bytes of each segment, in order. */
+  /** The size of each segment, in order. */
   sizes(): Promise<readonly number[]>;
 }
 
@@ -29,7 +28,7 @@ export interface InputSpan {
   readonly inputs: SandboxInputs;
 }
 
-/** A span and the batch of input it is of. */
+/** A span and the input batch that it belongs to. */
 export interface BatchSpan extends InputSpan {
   readonly batch: EventId | null;
 }
@@ -49,7 +48,7 @@ export async function* batchSpans(
   }
 }
 
-/** The spans of `range`, ascending. @throws FaultError where the input cannot be had or is not what the manifest says */
+/** The spans of `range`, ascending. @throws FaultError if the input is unavailable or does not match the manifest */
 export async function* inputSpans(input: JobInput, range: Range, reader: SegmentReader): AsyncGenerator<InputSpan, void, void> {
   if (range[1] > input.items) throw new FaultError('malformed', `The job has ${input.items} items; there is no item ${range[1] - 1}.`);
   switch (input.kind) {
@@ -69,7 +68,7 @@ export async function* inputSpans(input: JobInput, range: Range, reader: Segment
   }
 }
 
-/** Items put together to spans: as many as fit, at least one. The bytes are owned, not views of a segment. */
+/** Groups items into spans: as many as fit, at least one. The bytes are copies, not views of a segment. */
 async function* collected(
   encoding: 'value' | 'text' | 'bytes',
   first: number,
@@ -149,10 +148,7 @@ async function* lineItems(
   }
 }
 
-/**
- * Where the first line that begins in this segment begins: at 0 where the segment before ended with a line end. Told by the
- * count of lines alone, without that segment: every line end but a last byte begins a line here, and 0 may begin one more.
- */
+/** The offset of the first line that starts in this segment: 0 if the previous segment ended with a newline. The line count decides this without that segment: every newline except a final byte starts a line here, and offset 0 may start one more. */
 function firstLineStart(bytes: Uint8Array, count: number): number {
   let begun = 0;
   for (let at = bytes.indexOf(newline); at >= 0 && at + 1 < bytes.length; at = bytes.indexOf(newline, at + 1)) begun++;
@@ -161,7 +157,7 @@ function firstLineStart(bytes: Uint8Array, count: number): number {
   throw notAsSaid();
 }
 
-/** A line that begins with `head` at the end of its segment and goes on in the next ones. */
+/** Reads a line that starts with `head` at the end of its segment and continues in the next ones. */
 async function longLine(head: Uint8Array, segment: number, segments: number, reader: SegmentReader): Promise<Uint8Array> {
   const parts = [head];
   let size = head.length;
@@ -178,7 +174,8 @@ async function longLine(head: Uint8Array, segment: number, segments: number, rea
 }
 
 async function* chunkItems(chunkBytes: number, [first, end]: Range, reader: SegmentReader): AsyncGenerator<Uint8Array, void, void> {
-  if (chunkBytes > segmentBytesMax) throw new FaultError('too-large', `A chunk may have at most ${segmentBytesMax / 2 ** 20} MiB.`);
+  if (chunkBytes > segmentBytesMax)
+    throw new FaultError('too-large', `The chunk size exceeds the limit of ${segmentBytesMax / 2 ** 20} MiB.`);
   const sizes = await reader.sizes();
   const size = sizes.reduce((sum, bytes) => sum + bytes, 0);
   let segment = 0;
@@ -200,4 +197,4 @@ async function* chunkItems(chunkBytes: number, [first, end]: Range, reader: Segm
   }
 }
 
-const notAsSaid = () => new FaultError('malformed', 'The input is not what the manifest of the job says.');
+const notAsSaid = () => new FaultError('malformed', 'The input does not match the job manifest.');

@@ -1,4 +1,4 @@
-// Opens a sandbox for code of the person's own tab that no job runs: a trial, or the last step over collected results.
+// Opens a sandbox for the user's own code outside any job: a trial run or an evaluation.
 import { FaultError, type Outcome } from '../../lib/outcome.ts';
 import { defaultRuntime } from '../../lib/runtimes.ts';
 import type { Platform, SandboxInstance } from '../../platform.ts';
@@ -9,7 +9,7 @@ import type { ObjectId } from '../../lib/ids.ts';
 
 export interface OwnCode {
   readonly program: OwnProgram;
-  /** What the files that are no objects are read from. */
+  /** The contents of shared files that are not stored as objects. */
   readonly buffers: readonly Uint8Array[];
   readonly objectOf: (object: ObjectId) => SharedObject;
 }

@@ -47,7 +47,7 @@ test('results of two batches of input are two blobs, each with its batch', () =>
   ]);
 });
 
-test('what an item wrote travels with its result, within a bound, and is no reason to be without', () => {
+test('stores logs with the results up to a limit, and never drops a result for them', () => {
   const collector = new ResultCollector();
   collector.log(3, 'begun');
   collector.log(5, 'of a later blob');
@@ -64,7 +64,7 @@ test('what an item wrote travels with its result, within a bound, and is no reas
   ]);
 });
 
-test('an item blamed from outside stands among the others', () => {
+test('includes an item that was failed from outside among the others', () => {
   const collector = new ResultCollector();
   collector.add(results(0, [1]));
   collector.fail({ index: 1, name: 'TimeoutError', message: 'The item took longer than 1 s.', stack: '' }, 1_000);
@@ -87,7 +87,7 @@ test('no blob grows past its bound unless a single item does', () => {
   ]);
 });
 
-test('whatever the batches, every item comes out once with its own bytes', () => {
+test('returns every item once with its own bytes, however the results are batched', () => {
   fc.assert(
     fc.property(
       fc.array(fc.record({ gap: fc.nat({ max: 2 }), sizes: fc.array(fc.nat({ max: 5 }), { minLength: 1, maxLength: 5 }) }), {

@@ -1,5 +1,4 @@
-// Puts the results of a run together: one blob for each run of consecutive items of one batch of input, cut where it grows too
-// large to travel well.
+// Collects a run's results into blobs: one per sequence of consecutive items from one input batch, split where it would grow too large to transfer.
 import { concatBytes } from '../../lib/bytes.ts';
 import type { EventId } from '../../lib/ids.ts';
 import { encodeResultBlob, type ItemError, type ItemLog } from '../../lib/result-blob.ts';
@@ -11,7 +10,7 @@ import type { Range } from '../../protocol/schemas.ts';
 import { FileUses } from '../../lib/metered.ts';
 import { addUsed, type Used } from '../../lib/used.ts';
 
-/** With one more item (resultItemBytes) and the head it still fits a segment. */
+/** A blob of this size still fits a segment with one more item (resultItemBytes) and the header. */
 export const blobBytesMax = 4 * 1024 * 1024;
 const blobErrorsMax = 2_048;
 const logsMax = 1_000;
@@ -19,7 +18,7 @@ const logsDropped = '(Log limit reached: some lines of this item and of others i
 
 export interface CollectedBlob {
   readonly range: Range;
-  /** Of the input that the items were read from. */
+  /** The input batch that the items were read from. */
   readonly batch: EventId | null;
   readonly failed: readonly Range[];
   readonly tookMs: number;
@@ -38,24 +37,24 @@ export class ResultCollector {
   #used: Used = {};
   readonly #files = new FileUses();
   #errors: ItemError[] = [];
-  /** Of items whose blob is not cut yet; those of an item that is run again stay, for they may say why. */
+  /** The logs of items whose blob is still open. Those of a rerun item are retained, because they may explain the rerun. */
   #logs: ItemLog[] = [];
   #hasDroppedLogs = false;
   #logsLeft = { lines: logsMax, chars: logBytesPerPartMax };
-  /** Items that have an outcome. */
+  /** The number of items that have an outcome. */
   items = 0;
   /** Bytes of all results so far. */
   bytes = 0;
 
   constructor(private readonly receipts: () => ReadonlyMap<number, readonly Checkpoint[]> = () => new Map()) {}
 
-  /** What is added from now on was read from this batch. */
+  /** Sets the input batch of the results that follow. */
   begin(batch: EventId | null): void {
     if (batch !== this.#batch) this.#cut();
     this.#batch = batch;
   }
 
-  /** `span`: what the sandbox was given. */
+  /** `span`: the input that the sandbox received. */
   add(results: SandboxResults, span?: SandboxSpan): void {
     let at = 0;
     let end = 0;
@@ -90,12 +89,12 @@ export class ResultCollector {
     close();
   }
 
-  /** An item that gets no result, for a reason found outside the code. */
+  /** Records an item that failed for a reason detected outside its code. */
   fail(error: ItemError, tookMs: number): void {
     this.add({ first: error.index, bytes: new Uint8Array(0), ends: Uint32Array.of(0), tookMs: Float32Array.of(tookMs), errors: [error] });
   }
 
-  /** A line of an item in hand. What is too much is left out: chatter never costs results. */
+  /** Adds a log line of a running item. Lines beyond the limit are dropped, so that logging never costs results. */
   log(index: number, text: string): void {
     const left = this.#logsLeft;
     if (left.lines <= 0 || left.chars < text.length) {

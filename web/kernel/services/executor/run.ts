@@ -1,7 +1,4 @@
-// One run of items: its ranges one after the other, span by span, through as many sandboxes as it takes (seat.ts).
-//
-//   a sandbox that dies without proof of whose fault it is: the rest is run again, watched more closely
-//   shorten(): what lies behind is not begun, and what the sandbox began of it is killed with it
+// Runs a set of items: range by range, span by span, in as many sandboxes as it takes (worker-slot.ts). If a sandbox dies and the culprit is not certain, the rest is rerun under closer supervision. After `shorten`, later items are not started, and any that the sandbox has started die with it.
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId, ObjectId, RecordId } from '../../lib/ids.ts';
 import { resultItemBytesMax, segmentBytesMax, takedownsMax } from '../../limits.ts';
@@ -26,11 +23,11 @@ import type { Loadable, LoadedSandbox } from './sandbox-pool.ts';
 import { RunEnd, Seat, type SeatNeeds } from './seat.ts';
 import { States, type SavedElsewhere, type SavedHere } from './states.ts';
 
-/** A result and the head of its blob fit one segment. */
+/** One result and its blob's header must fit one segment. */
 export const itemResultBytesMax = Math.min(resultItemBytesMax, segmentBytesMax - 128 * 1024);
-/** A run that has gathered so much, or lost so many sandboxes, hands in what it has. */
+/** A run that has collected this much, or lost too many sandboxes, ends early with what it has. */
 export const runResultBytesMax = 48 * 1024 * 1024;
-/** Below what one answer lists: the last results may open two more. */
+/** Below the limit of one reply, because the last results may open two more blobs. */
 export const runBlobsMax = 1_000;
 export const deathsPerRunMax = 8;
 
@@ -42,21 +39,21 @@ export interface RunNeeds extends Pick<SeatNeeds, 'clock' | 'pool'> {
   reader(input: JobInput): SegmentReader;
   /** Fetches the shared files that are needed before the first item. */
   fetchAhead(manifest: JobManifest): Promise<void>;
-  /** Answers what a sandbox asks of the job's shared files. */
+  /** Serves a sandbox's reads of the job's shared files. */
   shared(manifest: JobManifest): Loadable['read'];
-  /** What stands between the job's programs and their machine now. Undefined for a job that cannot have anything there. */
+  /** The job's current system call layers. Undefined for a job that cannot have any. */
   layers(job: JobId): readonly Layer[] | undefined;
-  /** The state of an item that somebody has saved. */
+  /** Fetches a saved state of an item. */
   state(object: ObjectId): Promise<Uint8Array>;
-  /** Changes what the sandbox is given (check-needs.ts). */
+  /** Modifies the span that the sandbox receives (check-deps.ts). */
   amend?(span: SandboxSpan): SandboxSpan;
-  /** Resolves when the run may use a worker; the slot is given back by `leave`. Never settles once the run was stopped. */
+  /** Resolves when the run may use a worker; `leave` releases the slot. Never settles once the run was stopped. */
   enter(run: Run, alone: boolean): Promise<void>;
   leave(run: Run): void;
-  /** The job's code, alone in its process, took a sandbox down; answers how often it has done so here. */
-  tookDown(job: JobId): number;
-  /** Something to show has changed; `atOnce` where it began or ended. */
-  changed(atOnce: boolean): void;
+  /** Records that the job's code crashed a sandbox while alone in its process. Returns how often it has done so here. */
+  recordCrash(job: JobId): number;
+  /** The published status has changed. `immediately` is set when a phase began or ended. */
+  changed(immediately: boolean): void;
   log(job: JobId, index: number, text: string): void;
 }
 
@@ -79,7 +76,7 @@ export interface RunResult {
 type SpanEnd =
   | { readonly type: 'finished' }
   | { readonly type: 'full' }
-  /** The run was shortened, and all that is left of it has its outcome; the sandbox goes on with what is not wanted. */
+  /** The run was shortened and all its remaining items have an outcome, but the sandbox is still running later ones. */
   | { readonly type: 'shortened' }
   | { readonly type: 'dead'; readonly cause: Cause; readonly message: string };
 
@@ -88,15 +85,15 @@ export class Run {
   readonly #startedAt: number;
   /** The first item that is not run. */
   #end: number;
-  /** The first item of the span in hand that has no outcome yet; before there is one, of the run. */
+  /** The first item without an outcome in the current span, or in the run before its first span. */
   #next: number;
   readonly #seat: Seat;
   #progress: number | null = null;
-  /** When the item that runs began at the earliest: with its span, or when the last result came. */
+  /** The earliest time that the current item can have started: with its span, or at the last result. */
   #itemSince: number | undefined;
   #interrupted: RunOutcome['interrupted'] = null;
   readonly #states: States;
-  /** Why it is to stop once nothing is lost by that; '' while it may go on. */
+  /** Why the run should stop as soon as that loses no work; '' while it may continue. */
   #leaves = '';
   /** The sandbox whose item can be stopped between two instructions. */
   #stoppable: LoadedSandbox | undefined;
@@ -128,7 +125,7 @@ export class Run {
     });
   }
 
-  /** Never rejects for the world's faults. */
+  /** Rejects only for bugs, never for external faults. */
   async result(): Promise<RunResult> {
     let ended: RunOutcome['ended'] = 'finished';
     let message = '';
@@ -153,43 +150,37 @@ export class Run {
     };
   }
 
-  /**
-   * Leaves the items from `end` on to others, but for one that has begun and at least one in all; answers with the first that is left.
-   * Undefined once the run is over.
-   */
+  /** Gives up the items from `end` on, but retains the one in progress and at least one in all. Returns the first item given up, or undefined once the run is over. */
   shorten(end: number): number | undefined {
     if (this.#seat.stopped || this.#next >= this.#end) return undefined;
     this.#end = Math.min(this.#end, Math.max(end, this.#next + 1));
     return this.#end;
   }
 
-  /** What has an outcome and was not taken before; `result` has what comes after. Undefined once the run is over. */
+  /** Removes and returns the results so far; `result` returns the later ones. Undefined once the run is over. */
   take(): readonly CollectedBlob[] | undefined {
     return this.#seat.stopped || this.#next >= this.#end ? undefined : this.#collector.finish();
   }
 
-  /** Whether stopping it keeps any of its work. */
+  /** Whether any of its work would survive a stop. */
   get hasProgressed(): boolean {
     return this.#collector.items > 0 || this.#states.savedAt >= this.#startedAt;
   }
 
-  /** How long it has held a core since this was last asked, and how much of that it computed. */
+  /** How long the run has held a core since the last call, and how much of that it computed. */
   takeTimes(): { readonly computedMs: number; readonly heldMs: number } {
     const times = { computedMs: this.#computedMs, heldMs: this.#seat.workerMs - this.#accountedMs };
     [this.#computedMs, this.#accountedMs] = [0, this.#seat.workerMs];
     return times;
   }
 
-  /** The latest state of the item that runs; where it can be had at any time, that of now. */
+  /** The latest state of the current item. A stoppable program is saved on the spot. */
   async save(): Promise<SavedHere | undefined> {
     await this.#save(this.#stoppable, false);
     return this.#states.latest;
   }
 
-  /**
-   * Kills its sandbox before it returns. Only an item that can be stopped at any time has a moment to stand still, and then gives its state:
-   * so nothing of it is lost.
-   */
+  /** Kills the sandbox before returning. The exception is a stoppable item, which gets a moment to suspend and save its state, so that no work is lost. */
   stop(why: string): void {
     if (this.#standsStill) return;
     const sandbox = this.#stoppable;
@@ -209,12 +200,12 @@ export class Run {
     this.#seat.stop(why);
   }
 
-  /** The submitter has changed what stands between the job's programs and their machine. */
+  /** The submitter has changed the job's layers. */
   setLayers(layers: readonly Layer[]): void {
     this.#stoppable?.setLayers(layers);
   }
 
-  /** Stops as soon as the state of its item is there, because others can go on from it. */
+  /** Stops as soon as the current item has a saved state that others can resume from. */
   leave(why: string): void {
     this.#leaves = why;
     if (why !== '' && this.#stoppable !== undefined) this.stop(why);
@@ -251,7 +242,7 @@ export class Run {
     const code = await this.#seat.unlessStopped(this.needs.code(manifest));
     await this.#seat.unlessStopped(this.needs.fetchAhead(manifest));
     const spans = ahead(this.#spans(manifest, ranges));
-    // Fetched before there is a worker: a core does not wait for the network.
+    // Fetched before taking a worker, so that no core waits for the network.
     await this.#seat.unlessStopped(Promise.all([spans.peek(), this.#states.ready(this.#next)]));
     await this.#seat.enter();
     const loadable = loadableOf(this.request.job, manifest, code, this.needs);
@@ -271,7 +262,7 @@ export class Run {
     }
   }
 
-  /** All items of the span get an outcome, in this sandbox or the next ones. */
+  /** Runs until every item of the span has an outcome, in this sandbox or its replacements. */
   async #span(input: BatchSpan, code: Loadable, stoppable: boolean): Promise<void> {
     this.#collector.begin(input.batch);
     this.#next = input.first;
@@ -297,24 +288,24 @@ export class Run {
         new Promise<SpanEnd>((resolve) => sandbox.run(this.needs.amend?.(span) ?? span, (event) => this.#on(event, span, resolve))),
       );
       this.#itemSince = this.#stoppable = undefined;
-      // What it had to give comes, and then it is killed.
+      // `stop` is saving the state, and kills the sandbox afterwards.
       if (this.#standsStill) await this.#seat.unlessStopped(new Promise(() => undefined));
       if (end.type === 'shortened') {
         this.#seat.drop();
         return;
       }
-      if (end.type === 'full') throw new RunEnd('stopped', 'The results so far are all that one part may hold; the rest is released.');
+      if (end.type === 'full') throw new RunEnd('stopped', 'The part reached its result size limit. The remaining items were released.');
       if (end.type === 'finished') continue;
       this.#seat.drop();
       const verdict = verdictOn(end.cause, this.#seat.watch, span.end - this.#next);
       if (verdict.blamed && !this.#states.blames(this.#next)) {
         this.#collector.fail(blameError(end.cause, this.#next, itemMs, end.message), end.cause === 'item-time' ? itemMs : 0);
         this.#next++;
-        if (end.cause === 'unresponsive' && this.needs.tookDown(this.request.job) >= takedownsMax)
-          throw new RunEnd('unloadable', `The code takes its sandbox down again and again: ${takedownsMax} times here.`);
+        if (end.cause === 'unresponsive' && this.needs.recordCrash(this.request.job) >= takedownsMax)
+          throw new RunEnd('unloadable', `The code crashed its sandbox ${takedownsMax} times on this donor.`);
       }
       if (this.#seat.died() >= deathsPerRunMax && verdict.blamed)
-        throw new RunEnd('stopped', 'Too many items took their sandbox down; the rest is released.');
+        throw new RunEnd('stopped', 'Too many items crashed their sandbox. The remaining items were released.');
       await this.#seat.watchAs(verdict.watch);
     }
   }
@@ -328,10 +319,13 @@ export class Run {
     switch (event.type) {
       case 'results': {
         const { results } = event;
-        // It begins again with the next span.
+        // An item that fails after resuming is retried with the next span.
         const [error] = results.errors;
         if (error !== undefined && this.#states.blames(this.#next))
-          return this.#tell(this.#next, `It failed after it had gone on from a saved state, so it begins before that: ${error.message}`);
+          return this.#tell(
+            this.#next,
+            `The item failed after resuming from a checkpoint, so it restarts from an earlier point: ${error.message}`,
+          );
         this.#collector.add(results, span);
         this.#computedMs += results.tookMs.reduce((sum, ms) => sum + ms, 0);
         this.#next += results.ends.length;
@@ -382,7 +376,7 @@ export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | 
   return { job, read: needs.shared(manifest) };
 }
 
-/** Items [next, end) of a span, as far as it goes. The bytes are owned: what crosses to the sandbox is the whole buffer. */
+/** Items [next, end) of a span, clipped to it. The bytes are copied, because the whole buffer is sent to the sandbox. */
 export function spanOf({ first, end: last, offset, inputs }: InputSpan, next: number, end: number, careful: boolean): SandboxSpan {
   const until = Math.min(end, last);
   if (inputs.kind === 'range' || (next === first && until === last)) return { first: next, end: until, offset, inputs, careful };
@@ -391,7 +385,7 @@ export function spanOf({ first, end: last, offset, inputs }: InputSpan, next: nu
   return { first: next, end: until, offset, inputs: { ...inputs, bytes: inputs.bytes.slice(base, base + ends.at(-1)!), ends }, careful };
 }
 
-/** Keeps one span fetched ahead of the one in use. */
+/** Prefetches one value beyond the one in use. */
 function ahead<T>(source: AsyncGenerator<T, void, void>): { peek(): Promise<void>; next(): Promise<T | undefined> } {
   const fetch = () => {
     const coming = source.next();

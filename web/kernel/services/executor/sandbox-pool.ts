@@ -1,5 +1,4 @@
-// Sandboxes of this tab. One that has finished a run of a job waits a while for the next run of the same job; for another job
-// it is never used again.
+// Pools this tab's sandboxes. One that has finished a run stays open for a while for the next run of the same job. It is never reused for another job.
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { hasTrait } from '../../lib/runtimes.ts';
 import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
@@ -15,7 +14,7 @@ export interface LoadedSandbox {
   preload(pieces: readonly Uint8Array[]): void;
   save: SandboxInstance['save'];
   setLayers: SandboxInstance['setLayers'];
-  /** Keeps it for the next run of the same job. It must have finished its span. */
+  /** Returns it to the pool for the next run of the same job. It must have finished its span. */
   release(): void;
   kill(): void;
 }
@@ -33,13 +32,13 @@ interface Kept {
   readonly sandbox: LoadedSandbox;
 }
 
-/** A job's code with what its sandbox may ask for. */
+/** A job's code, and the reader for its shared files. */
 export interface Loadable {
   readonly job: SandboxJob;
   readonly read: NonNullable<SandboxHost['read']>;
 }
 
-/** Lets whoever waits for `take` give up: `kill` works at once, also while the sandbox is still loading. */
+/** Lets the caller of `acquire` abort: `kill` works immediately, even while the sandbox is still loading. */
 export class Taking {
   #instance: SandboxInstance | undefined;
   killed = false;
@@ -58,7 +57,7 @@ export class SandboxPool {
   readonly #idle: Kept[] = [];
   #latest: EngineKind | undefined;
 
-  /** `pace` is asked at the beginning of every span. */
+  /** `pace` is read at the start of every span. */
   constructor(
     private readonly sandbox: Sandbox,
     private readonly clock: Clock,
@@ -66,7 +65,7 @@ export class SandboxPool {
     private readonly onProbe: (reading: ProbeReading) => void,
   ) {}
 
-  /** One that waits under `key`, or a new one. A killed `taking` may leave the promise unsettled. */
+  /** Returns an idle sandbox for `key`, or opens a new one. Killing `handle` may leave the promise unsettled. */
   async take(key: string, code: Loadable, taking: Taking): Promise<Outcome<Loaded>> {
     const at = this.#idle.findIndex((kept) => kept.key === key);
     const kept = at >= 0 ? this.#idle.splice(at, 1)[0] : undefined;
@@ -75,7 +74,7 @@ export class SandboxPool {
       taking.hold(kept.instance);
       return success({ state: 'ready', sandbox: kept.sandbox });
     }
-    // Those that wait for other jobs make room.
+    // Frees the memory of sandboxes that are idle for other jobs.
     this.killIdle();
     return this.#open(key, code, taking);
   }
@@ -114,7 +113,7 @@ export class SandboxPool {
         release: () => {
           const opened = instance;
           if (opened === undefined) return;
-          // It may die while it waits: then it is not used again.
+          // A sandbox that dies while idle must not be reused.
           listen = (event) => {
             if (event.type === 'dead') this.#drop(opened);
           };

@@ -1,5 +1,4 @@
-// A run's place at a worker: it waits until the person allows one, keeps a sandbox with the job's code loaded, and gives up both when it is
-// stopped. What happens in the sandbox is the run's business (run.ts), so another kind of run needs no other way to get and lose a worker.
+// A run's hold on a worker: waits until the donor allows one, keeps a sandbox with the job's code loaded, and releases both when stopped. It knows nothing of what happens in the sandbox (run.ts), so any kind of run can use it.
 //
 //   fetching --enter--> waiting --a worker is free--> running --leave--> over
 //      stop() in any state: the sandbox is dead when it returns
@@ -22,7 +21,7 @@ export class RunEnd extends Error {
 export interface SeatNeeds {
   readonly clock: Clock;
   readonly pool: SandboxPool;
-  /** Resolves when a worker may be used; `leave` gives it back. Never settles once the run was stopped. */
+  /** Resolves when a worker may be used; `leave` releases it. Never settles once the run was stopped. */
   enter(alone: boolean): Promise<void>;
   leave(): void;
   /** The run has begun another phase. */
@@ -57,7 +56,7 @@ export class Seat {
     return this.#watch;
   }
 
-  /** How long it had a worker. */
+  /** How long the run has held a worker. */
   get workerMs(): number {
     return this.#workerMs;
   }
@@ -66,7 +65,7 @@ export class Seat {
     return this.#stopped;
   }
 
-  /** `work`, or a RunEnd as soon as the run is stopped. */
+  /** Settles with `work`, or rejects with a RunEndError as soon as the run is stopped. */
   unlessStopped<T>(work: Promise<T>): Promise<T> {
     return Promise.race([this.#whenStopped, work]);
   }
@@ -94,7 +93,7 @@ export class Seat {
     this.needs.leave();
   }
 
-  /** The sandbox in use, or another one with the code loaded. @throws RunEnd where the code cannot be loaded, or no sandbox can be had */
+  /** The current sandbox, or a new one with the code loaded. @throws RunEndError if the code cannot be loaded or no sandbox can be opened */
   async sandbox(code: Loadable): Promise<LoadedSandbox> {
     while (this.#sandbox === undefined) {
       const taking = new Taking();
@@ -107,24 +106,24 @@ export class Seat {
           this.#sandbox = loaded.sandbox;
           break;
         case 'unloadable':
-          // What it says alone: `unloadable` says the rest, and so does the job's reason.
+          // No prefix: the job's reason already says that the code cannot be loaded.
           throw new RunEnd('unloadable', `${loaded.error.name}: ${loaded.error.message}`);
         case 'died':
           taking.kill();
           if (this.died() >= 2 && this.#watch.alone)
-            throw new RunEnd('unloadable', `The code takes its sandbox down while it loads. ${loaded.message}`);
+            throw new RunEnd('unloadable', `The code crashes its sandbox while loading. ${loaded.message}`);
           await this.watchAs({ careful: true, alone: true });
       }
     }
     return this.#sandbox;
   }
 
-  /** A sandbox of this run has died; answers how many have. */
+  /** Returns how many sandboxes of this run have died, including this one. */
   died(): number {
     return ++this.#deaths;
   }
 
-  /** Watched so from now on; alone means in a process that no other sandbox of this tab is in, so it waits for a place again. */
+  /** `alone` means in a process without this tab's other sandboxes, so the run has to queue for a worker again. */
   async watchAs(watch: Watch): Promise<void> {
     const moves = watch.alone && !this.#watch.alone;
     this.#watch = watch;
@@ -133,7 +132,7 @@ export class Seat {
     await this.enter(true);
   }
 
-  /** Kills the sandbox; the next one is loaded when it is asked for. */
+  /** The next sandbox is loaded on demand. */
   drop(): void {
     this.#taking?.kill();
     this.#taking = undefined;
@@ -141,7 +140,7 @@ export class Seat {
     this.#sandbox = undefined;
   }
 
-  /** Keeps the sandbox for the next run of the job: it has finished its span. */
+  /** Returns the sandbox to the pool. It must have finished its span. */
   release(): void {
     const sandbox = this.#sandbox;
     this.#sandbox = undefined;

@@ -63,13 +63,13 @@ interface World extends ScriptedOptions {
   readonly runtime?: JobManifest['runtime'];
   readonly shareOfTime?: number;
   readonly segments?: Record<string, Uint8Array[]>;
-  /** Its hash, where that is not the one in the manifest. */
+  /** The code's hash, if it differs from the manifest's. */
   readonly codeIs?: string;
-  /** What was appended: the job is an open one. */
+  /** Appended batches, which make the job an open one. */
   readonly appended?: readonly InputBatch[];
 }
 
-/** The executor with stand-ins for what it asks: a ledger, blocks, resources and the sandbox. */
+/** The executor with fake ledger, blocks, resources and sandbox. */
 async function setUp(world: World = {}) {
   const clock = new VirtualClock();
   const random = seededRandom('executor');
@@ -170,7 +170,7 @@ async function setUp(world: World = {}) {
   return { clock, sandbox, bus, allow, submit, run, fetched, bugs, published, service };
 }
 
-/** Registers a stand-in that serves a few operations of a contract. */
+/** Registers a fake service for a few operations of a contract. */
 function register(
   dispatcher: Dispatcher,
   name: string,
@@ -201,7 +201,7 @@ function answerOf(outcome: Outcome<Answer<RunOutcome>>) {
   return { ...body, values, errors };
 }
 
-test('a run gives a blob for each of its ranges, with the value of every item', async () => {
+test('returns one blob per range, with the value of every item', async () => {
   const { run, sandbox } = await setUp();
   const { ended, blobs, values } = await run([
     [3, 5],
@@ -220,7 +220,7 @@ test('a run gives a blob for each of its ranges, with the value of every item', 
   expect(sandbox.opened).toMatchObject([{ code: Uint8Array.of(1, 2, 3), seed: jobs.one, itemMs: 1_000 }]);
 });
 
-test('an item that throws is a failed item, and the others go on', async () => {
+test('fails an item that throws, and continues with the others', async () => {
   const { run } = await setUp({ script: (index) => (index === 4 ? { ms: 1, error: 'no luck' } : { ms: 1, value: index }) });
   const { ended, blobs, errors } = await run([[3, 6]]);
   expect(ended).toBe('finished');
@@ -228,7 +228,7 @@ test('an item that throws is a failed item, and the others go on', async () => {
   expect([...errors]).toEqual([[4, 'no luck']]);
 });
 
-test('items of what was appended are read from there, and their results name it', async () => {
+test('reads appended items from their batch, and names the batch in their results', async () => {
   const batch = eventId(id('7'));
   const { run, sandbox } = await setUp({
     input: { kind: 'range', items: 4, offset: 0 },
@@ -247,7 +247,7 @@ test('items of what was appended are read from there, and their results name it'
     [2, 4, 'range'],
     [4, 6, 'packed'],
   ]);
-  expect(await run([[5, 7]])).toMatchObject({ ended: 'no-data', message: "Some of the job's input is not known here yet." });
+  expect(await run([[5, 7]])).toMatchObject({ ended: 'no-data', message: "Some of the job's input has not reached this tab yet." });
 });
 
 test('the input is fetched before a worker is free', async () => {
@@ -267,7 +267,7 @@ test('the input is fetched before a worker is free', async () => {
   expect([...values.keys()]).toEqual([2]);
 });
 
-test('no more run than are allowed, and a sandbox is used again for the same job', async () => {
+test('respects the worker limit, and reuses a sandbox for the same job', async () => {
   const { clock, submit, sandbox } = await setUp({ script: () => ({ ms: 100, value: 0 }) });
   let most = 0;
   const runs = ['1', '2', '3', '4', '5'].map((digit) => submit([[0, 3]], jobs.one, digit));
@@ -288,7 +288,7 @@ test('two jobs never share a sandbox', async () => {
   expect(sandbox.alive()).toBe(1);
 });
 
-test('a sandbox without work is closed after a while', async () => {
+test('closes an idle sandbox after a while', async () => {
   const { clock, run, sandbox } = await setUp();
   await run([[0, 1]]);
   expect(sandbox.alive()).toBe(1);
@@ -316,7 +316,7 @@ test.each<[string, World]>([
   expect(sandbox.prestarted).toEqual([]);
 });
 
-test('when the person comes back every sandbox is dead before time passes, and finished items are kept', async () => {
+test('kills every sandbox immediately when the donor returns, and retains finished items', async () => {
   const { clock, submit, sandbox, allow } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
   const run = submit([[0, 50]]);
   const waiting = [submit([[50, 60]], jobs.one, '2'), submit([[60, 70]], jobs.one, '3')];
@@ -334,7 +334,7 @@ test('when the person comes back every sandbox is dead before time passes, and f
   expect(answerOf(await clock.finish(submit([[0, 1]]), 1)).ended).toBe('stopped');
 });
 
-test('when fewer may run only the latest stops', async () => {
+test('stops only the youngest run when the worker limit drops', async () => {
   const { clock, submit, sandbox, allow } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
   const first = submit([[0, 10]], jobs.one, '1');
   await clock.advance(1);
@@ -347,7 +347,7 @@ test('when fewer may run only the latest stops', async () => {
   expect(answerOf(await clock.finish(first)).ended).toBe('finished');
 });
 
-test('who finishes lets what runs end, and begins nothing else', async () => {
+test('lets running parts end while finishing, and starts no others', async () => {
   const { clock, sandbox, allow, submit } = await setUp();
   allow(1);
   await clock.advance(0);
@@ -361,13 +361,13 @@ test('who finishes lets what runs end, and begins nothing else', async () => {
   expect(sandbox.opened.length).toBe(1);
 });
 
-test('each span is told the pace that the person chose', async () => {
+test('passes the pace that the donor chose to each span', async () => {
   const { sandbox, run } = await setUp();
   await run([[0, 3]]);
   expect(sandbox.spans.map(({ pace }) => pace)).toEqual([{ shareOfTime: 100, probe: false }]);
 });
 
-test('a run hands out what is finished while it goes on, each result once', async () => {
+test('returns finished results of a running part, each only once', async () => {
   const { clock, submit, bus } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
   const run = submit([[0, 6]]);
   const taken = async () => bus.ask(executorContract, 'finished', 'delete', { record: record('1') });
@@ -386,7 +386,7 @@ test('a run hands out what is finished while it goes on, each result once', asyn
   expect(await taken()).toMatchObject({ ok: false, fault: { code: 'not-found' } });
 });
 
-test('a run that is called off answers with what was finished', async () => {
+test('returns the finished results of a cancelled run', async () => {
   const { clock, submit, bus, sandbox } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
   const kept = submit([[0, 4]], jobs.one, '1');
   const off = submit([[10, 20]], jobs.one, '2');
@@ -397,7 +397,7 @@ test('a run that is called off answers with what was finished', async () => {
   expect(answerOf(await clock.finish(kept)).ended).toBe('finished');
 });
 
-test('a run that is shortened finishes at the item it is told, or after the one it has begun, and tells which', async () => {
+test('ends a shortened run at the requested item or after the current one, and reports which', async () => {
   const { clock, submit, bus, sandbox, published } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
   const shorten = async (digit: string, end: number) => {
     const reply = await clock.finish(bus.ask(executorContract, 'runs', 'update', { record: record(digit), end }), 1);
@@ -419,7 +419,7 @@ test('a run that is shortened finishes at the item it is told, or after the one 
   expect(await shorten('1', 10)).toBe(10);
   expect(await shorten('2', 5)).toBe(31);
   expect(await shorten('3', 60)).toBe(61);
-  expect(await shorten('3', 80)).toBe(61); // never longer again
+  expect(await shorten('3', 80)).toBe(61); // never extended again
   expect(await shorten('9', 5)).toBe('not-found');
   expect(published.at(-1)!.map(({ items }) => items)).toEqual([10, 5, 1]);
   const began = clock.now();
@@ -435,7 +435,7 @@ test('a run that is shortened finishes at the item it is told, or after the one 
   expect(await shorten('1', 5)).toBe('not-found');
 });
 
-test('a run over values is shortened in the middle of its bytes', async () => {
+test('shortens a run over packed values in mid-buffer', async () => {
   const { clock, submit, bus, sandbox } = await setUp({
     input: { kind: 'items', object: inputObject, items: 8, perSegment: [8] },
     segments: { [inputObject]: [pack(['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((text) => encodeValue(text)))] },
@@ -449,13 +449,13 @@ test('a run over values is shortened in the middle of its bytes', async () => {
   expect(span!.inputs.kind === 'packed' && [...span!.inputs.ends]).toEqual([2, 4, 6]);
 });
 
-test('an item that never ends fails by itself, and the run goes on in a fresh sandbox', async () => {
+test('times out an endless item, and continues in a fresh sandbox', async () => {
   const { run, sandbox } = await setUp({ script: (index) => (index === 2 ? 'hang' : { ms: 1, value: index }), itemMs: 3_000 });
   const { ended, values, errors } = await run([[0, 5]]);
   expect(ended).toBe('finished');
   expect([...values.keys()]).toEqual([0, 1, 3, 4]);
   expect([...errors]).toEqual([[2, 'The item took longer than 3 s.']]);
-  // Once to notice, once to be sure whose fault it is, once for the rest.
+  // One to notice, one to confirm the culprit, one for the rest.
   expect(sandbox.spans.map(({ first, careful }) => ({ first, careful }))).toEqual([
     { first: 0, careful: false },
     { first: 0, careful: true },
@@ -463,7 +463,7 @@ test('an item that never ends fails by itself, and the run goes on in a fresh sa
   ]);
 });
 
-test('an item that floods is blamed when it does so under watch', async () => {
+test('blames an item that floods under supervision', async () => {
   const { run } = await setUp({ script: (index) => (index === 1 ? 'flood' : { ms: 1, value: index }) });
   const { ended, errors, values } = await run([[0, 3]]);
   expect(ended).toBe('finished');
@@ -471,7 +471,7 @@ test('an item that floods is blamed when it does so under watch', async () => {
   expect([...values.keys()]).toEqual([0, 2]);
 });
 
-test('an item that takes the process down is blamed, and its neighbours are not', async () => {
+test('blames an item that crashes the process, but not its neighbours', async () => {
   const { clock, submit } = await setUp({ script: (index) => (index === 1 ? 'die' : { ms: 1_000, value: index }), itemMs: 60_000 });
   const bomb = submit([[0, 3]], jobs.one, '1');
   const innocent = submit([[10, 20]], jobs.one, '2');
@@ -481,7 +481,7 @@ test('an item that takes the process down is blamed, and its neighbours are not'
   expect(answerOf(other).values.size).toBe(10);
 });
 
-test('what is stopped in the middle of an item says which, and how long it had run', async () => {
+test('reports which item a stop interrupted, and how long it had run', async () => {
   const { clock, bus, submit } = await setUp({ script: (index) => ({ ms: index === 2 ? 60_000 : 100, value: index }), itemMs: 120_000 });
   const running = submit([[0, 5]], jobs.one, '1');
   await clock.advance(10_000);
@@ -493,25 +493,25 @@ test('what is stopped in the middle of an item says which, and how long it had r
   expect(ranMs).toBeLessThan(10_000);
 });
 
-test('code that takes down one process after another is given up, with what was finished', async () => {
+test('gives up on code that crashes repeatedly, and returns the finished results', async () => {
   const { run } = await setUp({ script: (index) => (index % 2 === 1 ? 'die' : { ms: 10, value: index }), itemMs: 60_000 });
   const { ended, message, values, errors } = await run([[0, 40]]);
   expect(ended).toBe('unloadable');
-  expect(message).toBe('The code takes its sandbox down again and again: 3 times here.');
+  expect(message).toBe('The code crashed its sandbox 3 times on this donor.');
   expect([...errors.keys()]).toEqual([1, 3, 5]);
   expect([...values.keys()]).toEqual([0, 2, 4]);
-  // It is known by then: the next part ends with the first that goes down.
+  // The crashes are remembered, so the next part ends at its first one.
   expect([...(await run([[40, 60]])).errors.keys()]).toEqual([41]);
 });
 
-test('a run of items that all hang hands in what it has', async () => {
+test('ends a run early with its results so far if all items hang', async () => {
   const { run } = await setUp({ script: () => 'hang', itemMs: 1_000 });
   const { ended, errors } = await run([[0, 100]]);
   expect(ended).toBe('stopped');
   expect(errors.size).toBe(deathsPerRunMax - 1);
 });
 
-test('code that cannot be loaded ends the run with its own words', async () => {
+test('ends the run with the load error if the code cannot be loaded', async () => {
   const { run } = await setUp({ load: () => ({ index: 0, name: 'SyntaxError', message: 'Unexpected token', stack: '' }) });
   expect(await run([[0, 3]])).toMatchObject({
     ended: 'unloadable',
@@ -520,32 +520,32 @@ test('code that cannot be loaded ends the run with its own words', async () => {
   });
 });
 
-test('code that takes its sandbox down while loading is unloadable', async () => {
+test('reports code that crashes its sandbox while loading as unloadable', async () => {
   const { run } = await setUp({ load: () => 'die' });
   expect((await run([[0, 3]])).ended).toBe('unloadable');
 });
 
-test('a tab that cannot open a sandbox says so', async () => {
+test('reports a sandbox that cannot be opened', async () => {
   const { run } = await setUp({ openFault: 'This tab already runs 64 sandboxes.' });
   expect(await run([[0, 3]])).toMatchObject({ ended: 'died', message: 'This tab already runs 64 sandboxes.' });
 });
 
-test('a tab whose site has nothing that runs such code says so, and fails no item', async () => {
+test('reports a missing engine without failing any item', async () => {
   const { run } = await setUp({ noEngine: true });
   expect(await run([[0, 3]])).toMatchObject({ ended: 'no-engine', message: 'Reload the page.', blobs: [] });
 });
 
-test('code that is not the one the job names is not run', async () => {
+test('refuses code that does not match the hash in the manifest', async () => {
   const { run, sandbox } = await setUp({ codeIs: id('f') });
   expect(await run([[0, 2]])).toMatchObject({
     ended: 'no-data',
-    message: 'The code is not the one that the job names, so it is not run.',
+    message: 'The code does not match the hash in the job manifest, so it was not run.',
     blobs: [],
   });
   expect(sandbox.spans).toEqual([]);
 });
 
-test('input that cannot be fetched is told, with what was finished', async () => {
+test('reports unavailable input, and returns the finished results', async () => {
   const page = pack([encodeValue(1), encodeValue(2)]);
   const { run } = await setUp({
     input: { kind: 'items', object: inputObject, items: 4, perSegment: [2, 2] },
@@ -560,7 +560,7 @@ test('input that cannot be fetched is told, with what was finished', async () =>
   expect([...both.values.keys()]).toEqual([0, 1]);
 });
 
-test('what runs is told at most five times a second, and at once when it begins and ends', async () => {
+test('publishes progress at most five times a second, and immediately when a run starts or ends', async () => {
   const { clock, submit, published } = await setUp({ script: (index) => ({ ms: 5, value: index }) });
   published.length = 0;
   await clock.finish(submit([[0, 400]]));
@@ -570,7 +570,7 @@ test('what runs is told at most five times a second, and at once when it begins 
   expect(published.at(-1)).toEqual([]);
 });
 
-test('a trial calls the code once with the list of all values, without consent', async () => {
+test('an evaluation calls the code once with all values, without consent to donate', async () => {
   const { clock, bus, allow, sandbox } = await setUp({ script: () => ({ ms: 5, value: 'sum' }) });
   allow(0);
   const buffers = [pack([encodeValue(1), encodeValue('two')]), pack([]), pack([encodeValue([3])])];
@@ -585,13 +585,13 @@ test('a trial calls the code once with the list of all values, without consent',
 
 test.each<[string, World, string]>([
   ['throws', { script: () => ({ ms: 1, error: 'no luck' }) }, 'Error: no luck'],
-  ['hangs', { script: () => 'hang' }, 'It took longer than 1 s.'],
+  ['hangs', { script: () => 'hang' }, 'The code took longer than 1 s.'],
   [
     'cannot be loaded',
     { load: () => ({ index: 0, name: 'SyntaxError', message: 'oh', stack: '' }) },
     'The code cannot be loaded. SyntaxError: oh',
   ],
-])('a trial whose code %s says so', async (_, world, message) => {
+])('an evaluation reports code that %s', async (_, world, message) => {
   const { clock, bus, sandbox } = await setUp(world);
   const outcome = await clock.finish(bus.ask(executorContract, 'evaluations', 'submit', { code: '', values: [], itemMs: 1_000 }));
   expect(outcome).toMatchObject({ ok: true, value: { body: { ok: false, message, data: null } } });
@@ -607,7 +607,7 @@ const tryOf = (bus: Awaited<ReturnType<typeof setUp>>['bus'], values: readonly u
     { buffers: [pack(values.map(encodeValue))] },
   );
 
-test('a try-out runs a few items by their indices, without consent, and says how each went', async () => {
+test('a trial runs a few items by index without consent to donate, and reports each outcome', async () => {
   const { clock, bus, allow, sandbox } = await setUp({
     script: (index) => (index === 7 ? { ms: 5, error: 'no luck' } : { ms: 20 + index, value: `of ${index}` }),
   });
@@ -650,25 +650,25 @@ test.each<[string, World, object]>([
     { script: (index) => (index === 1 ? 'hang' : { ms: 1, value: index }) },
     {
       loaded: true,
-      message: 'The items after it were not run.',
+      message: 'The remaining items were not run.',
       items: [
         { index: 0, error: null },
-        { index: 1, error: { name: 'TimeoutError', message: 'It took longer than 1 s.' } },
+        { index: 1, error: { name: 'TimeoutError', message: 'The item took longer than 1 s.' } },
       ],
     },
   ],
-])('a try-out whose code %s says so', async (_, world, body) => {
+])('a trial reports code that %s', async (_, world, body) => {
   const { clock, bus, sandbox } = await setUp(world);
   expect(await clock.finish(tryOf(bus, [0, 1, 2], [0, 1, 2]))).toMatchObject({ ok: true, value: { body } });
   expect(sandbox.alive()).toBe(0);
 });
 
-test('a try-out whose values and indices do not fit each other is refused', async () => {
+test('refuses a trial whose values and indices do not match', async () => {
   const { clock, bus } = await setUp();
   expect(await clock.finish(tryOf(bus, [1], [0, 1]))).toMatchObject({ ok: false, fault: { code: 'malformed' } });
 });
 
-test('a stopped service leaves no sandbox, and nothing was a bug', async () => {
+test('leaves no sandbox and reports no bug when the service stops', async () => {
   const { clock, submit, service, sandbox, bugs } = await setUp();
   const run = submit([[0, 900]]);
   await clock.advance(500);

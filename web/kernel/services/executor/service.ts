@@ -1,33 +1,25 @@
-// Runs claimed parts in sandboxes: waits for a worker the person allows, fetches ahead, and stops the moment they come back.
-import type { JobId, ObjectId, RecordId } from '../../lib/ids.ts';
+// The executor service: runs claimed parts in sandboxes. It prefetches their input, waits for a worker that the donor allows, and stops them the moment the donor returns.
+import type { JobId, RecordId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { unpack } from '../../lib/packed.ts';
-import { hasTrait } from '../../lib/runtimes.ts';
-import { encodeValue } from '../../lib/value-codec.ts';
 import type { Cancel } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { preloadedModulesOf } from '../../protocol/layer-modules.ts';
 import type { Layer } from '../../lib/layer.ts';
-import { isStoppable, sharedFilesOf } from '../../protocol/job-manifest.ts';
 import type { Pace } from '../../protocol/sandbox.ts';
-import type { Range } from '../../protocol/schemas.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { Arrival } from './arrival.ts';
 import { needsOfCheck } from './check-needs.ts';
-import type { CollectedBlob } from './result-collector.ts';
+import { jobDataDepsOf } from './job-data-deps.ts';
+import { createLocalRuns } from './local-runs.ts';
+import { blobBuffersOf, describeBlobs, describeItemState } from './run-replies.ts';
 import { Run, type RunNeeds } from './run.ts';
-import { SandboxPool, Taking } from './sandbox-pool.ts';
+import { SandboxPool } from './sandbox-pool.ts';
 import { SharedCores } from './shared-cores.ts';
-import { sharedReader } from './shared-reader.ts';
 import { admitted, evicted, type Ticket } from './slots.ts';
 import { Source } from './source.ts';
-import type { SavedHere } from './states.ts';
-import { atOnceMax, evaluate, listOfPacks } from './evaluation.ts';
-import { runTrial } from './trial.ts';
 
-/** Waiting and running together: what a tab claims ahead is far below. */
+/** Waiting and running together. A tab claims far fewer ahead. */
 export const runsMax = 256;
 const publishEveryMs = 200;
 const takedownJobsMax = 256;
@@ -52,17 +44,15 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const [pool, comparators] = [newPool(), newPool()];
   const source = new Source(context);
   const entries = new Map<number, Entry>();
-  /** Sandboxes that run the person's own code outside of the queue. */
-  const ownCode = new Set<Taking>();
-  const objectOf = (object: ObjectId) => source.shared(object);
-  /** What stands between a job's programs and their machine. */
+  const localRuns = createLocalRuns(platform, (object) => source.shared(object));
+  /** The current system call layers of each job. */
   const layers = new Map<JobId, readonly Layer[]>();
-  /** How often a job's code took down a sandbox that it had for itself; the latest last. */
+  /** How often each job's code crashed a sandbox while running alone; most recent last. */
   const takedowns = new Map<JobId, number>();
   let nextId = 1;
   let allowed = 0;
   let finishes = false;
-  /** In order of starting, and of asking. */
+  /** In order of starting and of arrival, respectively. */
   let running: readonly Ticket[] = [];
   let waiting: readonly Ticket[] = [];
   let unwatch: Cancel | undefined;
@@ -104,7 +94,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       running = [...running, ticket];
       entries.get(ticket.id)?.admit?.();
     }
-    // An app that has let a run go first now waits for that run.
+    // An app that let a run go first now has to wait for that run.
     cores.schedule();
   };
   const leave = (run: Run) => {
@@ -116,28 +106,28 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     waiting = waiting.filter((ticket) => ticket.id !== id);
     admit();
   };
-  /** Runs inside the publication of a change: what must stop is dead when it returns. */
+  /** Runs synchronously when the resource state is published: whatever must stop is dead when it returns. */
   const allow = (count: number, why: string) => {
     const less = count < allowed;
     allowed = count;
     cores.limit(allowed, pace.shareOfTime);
-    // Apps return the leases that are too many.
+    // Apps release their surplus leases themselves.
     const kept = Math.min(allowed, Math.max(1, allowed - cores.leased));
     for (const ticket of evicted({ allowed: kept, running, waiting })) entries.get(ticket.id)?.run.stop(why);
-    // Those that still fetch would only wait.
+    // Runs that are still fetching would only end up waiting.
     if (allowed === 0) for (const { run } of entries.values()) run.stop(why);
     if (less) {
       arrival.drop();
       pool.killIdle();
       comparators.killIdle();
     }
-    // The warm frame goes with the others: as long as one lives, their common process may go on computing.
+    // The warm frame is closed too: while any frame lives, their shared process may keep computing.
     platform.sandbox.warm(allowed > 0);
     if (allowed === 0) source.forget();
     admit();
   };
 
-  /** What has no worker yet has begun nothing. */
+  /** Runs without a worker have not started, so stopping them loses nothing. */
   const stopWaiting = (why: string) => {
     const begun = new Set(running.map(({ id }) => id));
     for (const { run } of entries.values()) if (!begun.has(run.id)) run.stop(why);
@@ -158,26 +148,9 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const needs: RunNeeds = {
     clock,
     pool,
-    manifest: (job) => source.job(job),
-    code: (manifest) => source.code(manifest),
-    batches: (job, manifest, range) => source.batches(job, manifest, range),
-    reader: (input) => (input.kind === 'range' ? { segment: noInput, sizes: noInput } : source.reader(input.object)),
-    // JavaScript and programs that can be stopped read what they want of them, when they want it.
-    fetchAhead: (manifest) => {
-      const needed = hasTrait(manifest.runtime, 'readsOnDemand')
-        ? []
-        : sharedFilesOf(manifest).filter(
-            ({ role, path }) => role !== 'data' || !isStoppable(manifest) || preloadedModulesOf(manifest).includes(path),
-          );
-      return source.fetchAhead(needed.map(({ object }) => object));
-    },
+    ...jobDataDepsOf(source),
     layers: (job) => layers.get(job),
     state: async (object) => arrival.take(object) ?? source.state(object),
-    shared: (manifest) =>
-      sharedReader(
-        sharedFilesOf(manifest).map(({ object }) => object),
-        objectOf,
-      ),
     enter: (run, alone) =>
       new Promise((resolve) => {
         const entry = entries.get(run.id)!;
@@ -185,7 +158,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         waiting = [...waiting, { id: run.id, alone }];
         admit();
       }),
-    tookDown: (job) => {
+    recordCrash: (job) => {
       const times = (takedowns.get(job) ?? 0) + 1;
       takedowns.delete(job);
       takedowns.set(job, times);
@@ -205,7 +178,14 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         submit: async ({ job, record, ranges, saved, check }) => {
           if (entries.size >= runsMax) throw new FaultError('overloaded', `This tab already has ${runsMax} parts to run.`);
           if (allowed === 0 || finishes)
-            return { ended: 'stopped', message: 'No worker may run here now.', workerMs: 0, interrupted: null, blobs: [], saved: null };
+            return {
+              ended: 'stopped',
+              message: 'This tab does not allow computing now.',
+              workerMs: 0,
+              interrupted: null,
+              blobs: [],
+              saved: null,
+            };
           const run = new Run(
             nextId++,
             { job, record, ranges, ...(saved && { saved }) },
@@ -215,15 +195,15 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           changed(true);
           try {
             const { blobs, saved: left, ...result } = await run.result();
-            const buffers = bytesOf(blobs);
-            return new WithBuffers({ ...result, blobs: named(blobs), saved: namedState(left, buffers.length) }, [
+            const buffers = blobBuffersOf(blobs);
+            return new WithBuffers({ ...result, blobs: describeBlobs(blobs), saved: describeItemState(left, buffers.length) }, [
               ...buffers,
               ...(left?.pieces ?? []),
             ]);
           } finally {
             entries.delete(run.id);
             changed(true);
-            // This uses a core that is not accounted for, so only one that the donor offers in full and that has no work.
+            // Prestarting uses a core that is not accounted for, so it needs one that is idle and donated in full.
             if (entries.size < cores.forJobs && pace.shareOfTime === 100 && !finishes) pool.prestart();
           }
         },
@@ -236,7 +216,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         },
         delete: ({ records }) => {
           for (const { run } of entries.values()) {
-            if (records === null || records.includes(run.request.record)) run.stop('The run was called off.');
+            if (records === null || records.includes(run.request.record)) run.stop('The run was cancelled.');
           }
           return {};
         },
@@ -252,12 +232,12 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         delete: ({ record }) => {
           const blobs = runOf(record)?.take();
           if (blobs === undefined) throw notRunning();
-          return new WithBuffers({ blobs: named(blobs) }, bytesOf(blobs));
+          return new WithBuffers({ blobs: describeBlobs(blobs) }, blobBuffersOf(blobs));
         },
       },
       states: {
         create: async ({ job, objects }) => {
-          if (running.length >= allowed) throw new FaultError('refused', 'No worker is free here.');
+          if (running.length >= allowed) throw new FaultError('refused', 'This tab has no free worker.');
           await arrival.expect(job, objects);
           return {};
         },
@@ -265,58 +245,10 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           const run = runOf(record);
           if (run === undefined) throw notRunning();
           const saved = await run.save();
-          return new WithBuffers({ saved: namedState(saved, 0) }, saved?.pieces ?? []);
+          return new WithBuffers({ saved: describeItemState(saved, 0) }, saved?.pieces ?? []);
         },
       },
-      evaluations: {
-        submit: async ({ args, values, itemMs, ...program }, call) => {
-          if (ownCode.size >= atOnceMax)
-            throw new FaultError('overloaded', 'This tab already tries out two things: wait until one has ended.');
-          const packs = values.map((index) => {
-            const buffer = call.buffers[index];
-            if (buffer === undefined) throw new FaultError('malformed', 'A buffer of values is missing.');
-            return buffer;
-          });
-          const taking = new Taking();
-          ownCode.add(taking);
-          try {
-            const { ok, message, data } = await evaluate(
-              platform,
-              { own: { program, buffers: call.buffers, objectOf }, args: args ?? encodeValue(undefined), list: listOfPacks(packs), itemMs },
-              taking,
-            );
-            return data === null ? { ok, message, data } : new WithBuffers({ ok, message, data: 0 }, [data]);
-          } finally {
-            ownCode.delete(taking);
-          }
-        },
-      },
-      trials: {
-        submit: async ({ args, values, indices, itemMs, ...program }, call) => {
-          if (ownCode.size >= atOnceMax)
-            throw new FaultError('overloaded', 'This tab already tries out two things: wait until one has ended.');
-          const packed = unpack(call.buffers[values] ?? noBytes);
-          if (packed === undefined || packed.ends.length !== indices.length)
-            throw new FaultError('malformed', 'The items to try come as one packed run, a value an index.');
-          const taking = new Taking();
-          ownCode.add(taking);
-          try {
-            const { items, logs, ...rest } = await runTrial(
-              platform,
-              { own: { program, buffers: call.buffers, objectOf }, args, indices, packed, itemMs },
-              taking,
-            );
-            const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
-            let next = 0;
-            return new WithBuffers(
-              { ...rest, logs: [...logs], items: items.map((item) => ({ ...item, data: item.data === null ? null : next++ })) },
-              buffers,
-            );
-          } finally {
-            ownCode.delete(taking);
-          }
-        },
-      },
+      ...localRuns.handlers,
     },
     start() {
       unwatch ??= context.watch(resourcesContract, 'state', ({ workersAllowed, finishing, reason, limits }) => {
@@ -334,9 +266,9 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       unwatchJobs?.();
       unwatch = unwatchJobs = undefined;
       allow(0, 'The tab is closing.');
-      // It waits for nothing.
+      // Unlike `stop`, this does not wait for stoppable items to save their state.
       for (const { run } of entries.values()) run.kill('The tab is closing.');
-      for (const taking of ownCode) taking.kill();
+      localRuns.killAll();
       cores.stop();
       publishing?.();
       publishing = undefined;
@@ -344,34 +276,4 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   };
 };
 
-const noBytes = new Uint8Array(0);
-const noInput = () => Promise.reject(new FaultError('malformed', 'A job over a range has no input object.'));
-
-const notRunning = () => new FaultError('not-found', 'That part does not run here.');
-
-const bytesOf = (blobs: readonly CollectedBlob[]) => blobs.map(({ bytes }) => bytes);
-
-const pair = ([first, end]: Range): [number, number] => [first, end];
-
-const namedState = (saved: SavedHere | undefined, first: number) =>
-  saved === undefined
-    ? null
-    : {
-        item: saved.item,
-        step: saved.step,
-        before: saved.before,
-        inherited: [...saved.inherited],
-        data: saved.pieces.map((_, place) => first + place),
-      };
-
-/** As they are told beside their bytes. */
-const named = (blobs: readonly CollectedBlob[]) =>
-  blobs.map(({ range, batch, failed, tookMs, used, hasReceipts }, data) => ({
-    used,
-    hasReceipts,
-    range: pair(range),
-    batch: batch,
-    failed: failed.map(pair),
-    data,
-    tookMs,
-  }));
+const notRunning = () => new FaultError('not-found', 'The part is not running in this tab.');

@@ -1,11 +1,11 @@
-// The donor's cores that no job's run may take: those leased to apps, and those that rest to keep the share of time.
+// Shares the donor's cores between jobs and apps. Runs may not use cores that are leased to apps, or that are cooling down to respect the donor's share of time.
 //
 // An app gets the next free core, and after a grace period takes one from the youngest run. Apps and jobs alternate on the last core.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Cancel, Clock } from '../../platform.ts';
 
-/** Most parts end sooner, so that nothing is wasted. */
+/** Most parts end sooner than this, so preemption rarely wastes work. */
 const graceMs = 2_000;
 const backoffJobsMax = 256;
 
@@ -29,11 +29,11 @@ export class SharedCores {
   #allowed = 0;
   #shareOfTime = 100;
   #requests: Request[] = [];
-  /** For each lease, the rest that its core still owes. */
+  /** For each lease, the cooldown that its core still owes. */
   readonly #leases = new Map<number, number>();
-  /** When each resting core is free again. */
+  /** When each core in cooldown is free again. */
   #rests: number[] = [];
-  /** How often each job was preempted before it had anything to show. */
+  /** How often each job was preempted before it had made any progress. */
   readonly #backoff = new Map<JobId, number>();
   #isJobsTurn = false;
   #timer: Cancel | undefined;
@@ -79,13 +79,13 @@ export class SharedCores {
     this.#rest((Math.min(computedMs, heldMs) * 100) / this.#shareOfTime - heldMs);
   }
 
-  /** Doubles the job's grace period, so that an item of any length ends in time. */
+  /** Doubles the job's grace period, so that an item of any length eventually finishes. */
   backOff(job: JobId): void {
     this.#backoff.set(job, (this.#backoff.get(job) ?? 0) + 1);
     forgetOldest(this.#backoff, backoffJobsMax);
   }
 
-  /** Serves the apps that wait. */
+  /** Grants leases to waiting apps. */
   schedule(): void {
     const now = this.clock.now();
     this.#timer?.();
@@ -95,7 +95,7 @@ export class SharedCores {
       const request = this.#requests[0]!;
       const running = this.runs.running();
       const isJobsTurn = this.#isJobsTurn && running.length === 0 && this.runs.isWaiting();
-      // With no core allowed an app's sandbox is dead, and it needs a turn only to find that out.
+      // With no core allowed an app's sandbox is dead, and it needs a lease only to notice that.
       if (this.#allowed === 0 || (running.length < this.forJobs && !isJobsTurn)) {
         this.#grant(0);
         continue;

@@ -20,7 +20,7 @@ function reader(missing = -1) {
   return { fetched, read };
 }
 
-test('only the segments that hold the piece are fetched', async () => {
+test('fetches only the segments that hold the range', async () => {
   const { fetched, read } = reader();
   expect(await read({ file: 0, from: 2, end: 5 })).toEqual({ ok: true, value: [Uint8Array.of(2), Uint8Array.of(3), Uint8Array.of(4)] });
   expect(fetched).toEqual([0, 1]);
@@ -28,7 +28,7 @@ test('only the segments that hold the piece are fetched', async () => {
   expect(await read({ file: 1, from: 1, end: 3 })).toEqual({ ok: true, value: [Uint8Array.of(8, 7)] });
 });
 
-test('what cannot be had is a fault, not a crash', async () => {
+test('returns a fault for an unavailable file instead of throwing', async () => {
   expect(await reader(1).read({ file: 0, from: 0, end: 7 })).toMatchObject({ ok: false, fault: { code: 'not-found' } });
   expect(await reader().read({ file: 0, from: 0, end: 8 })).toMatchObject({ ok: false, fault: { code: 'malformed' } });
   expect(await reader().read({ file: 2, from: 0, end: 1 })).toMatchObject({ ok: false, fault: { code: 'not-found' } });

@@ -1,20 +1,20 @@
-// Answers what a sandbox asks for: pieces of the files that its job shares with all items. Nothing else can be asked for here.
+// Serves a sandbox's reads of its job's shared files. A sandbox can read nothing else through it.
 import type { ObjectId } from '../../lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from '../../lib/outcome.ts';
 import type { SandboxHost } from '../../platform.ts';
 
-/** A stored file. Others read the same bytes, so nobody may change them. Both reject with FaultError. */
+/** A stored file. Its bytes are shared between readers and must not be modified. Both methods reject with FaultError. */
 export interface SharedObject {
-  /** Bytes of each segment, in order. */
+  /** The size of each segment, in order. */
   sizes(): Promise<readonly number[]>;
   /** A segment, in parts. */
   parts(segment: number): Promise<readonly Uint8Array[]>;
 }
 
-/** An object of the network, or the bytes themselves where there is no job yet. */
+/** An object id, or the bytes themselves if there is no job yet. */
 export type SharedSource = ObjectId | Uint8Array;
 
-/** `sources` has one for each file of the job, in its order. */
+/** `sources` has one entry per shared file, in manifest order. */
 export const sharedReader =
   (sources: readonly SharedSource[], objectOf: (object: ObjectId) => SharedObject): NonNullable<SandboxHost['read']> =>
   async ({ file, from, end }): Promise<Outcome<readonly Uint8Array[]>> => {
@@ -24,7 +24,7 @@ export const sharedReader =
     try {
       return success(await partsOf(objectOf(source), from, end));
     } catch (error) {
-      if (error instanceof FaultError) return failure(error.code, `A shared file of the job cannot be had now. ${error.message}`);
+      if (error instanceof FaultError) return failure(error.code, `A shared file of the job is unavailable. ${error.message}`);
       throw error;
     }
   };
@@ -44,6 +44,6 @@ async function partsOf(object: SharedObject, from: number, end: number): Promise
     }
     at += size;
   }
-  if (at < end) throw new FaultError('malformed', 'It is shorter than the job says.');
+  if (at < end) throw new FaultError('malformed', 'The file is shorter than the job manifest declares.');
   return found;
 }

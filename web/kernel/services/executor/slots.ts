@@ -1,5 +1,4 @@
-// Who may run now: as many as the person allows, in order of asking. A run under suspicion of taking its frame's process down
-// runs alone, because the frames of a site share one and die together: so nobody is blamed for another's memory.
+// Decides which runs get a worker: as many as the donor allows, first come first served. A run suspected of crashing its process runs alone, because a site's frames share one process and die together. That way no run is blamed for another's memory use.
 
 export interface Ticket {
   readonly id: number;
@@ -10,11 +9,11 @@ export interface Slots {
   readonly allowed: number;
   /** In order of starting. */
   readonly running: readonly Ticket[];
-  /** In order of asking. */
+  /** In order of arrival. */
   readonly waiting: readonly Ticket[];
 }
 
-/** Those of `waiting` that start now. */
+/** The waiting runs that may start now. */
 export function admitted({ allowed, running, waiting }: Slots): readonly Ticket[] {
   const started: Ticket[] = [];
   if (running.some((ticket) => ticket.alone)) return started;
@@ -27,7 +26,7 @@ export function admitted({ allowed, running, waiting }: Slots): readonly Ticket[
   return started;
 }
 
-/** Those that must end now: all, waiting ones too, when nothing may run; the latest beyond what is allowed otherwise. */
+/** The runs that must stop now: the youngest beyond the limit, or all of them, including waiting ones, if the limit is 0. */
 export function evicted({ allowed, running, waiting }: Slots): readonly Ticket[] {
   return allowed === 0 ? [...running, ...waiting] : running.slice(allowed);
 }

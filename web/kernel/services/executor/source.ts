@@ -1,4 +1,4 @@
-// Where a run's manifest, code and input come from: the ledger and the blocks, with what was fetched lately kept.
+// Fetches and caches a run's manifest, code and input from the ledger and blocks services.
 import { concatBytes } from '../../lib/bytes.ts';
 import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
@@ -27,11 +27,10 @@ const segmentBytesKeptMax = 32 * 1024 * 1024;
 export class Source {
   readonly #jobs = new BoundedCache<JobId, JobManifest>(jobsKeptMax, () => 1);
   readonly #objects = new BoundedCache<ObjectId, ObjectManifest>(objectsKeptMax, () => 1);
-  /** By object and hash. */
+  /** Keyed by object and hash. */
   readonly #codes = new BoundedCache<string, Uint8Array>(codeBytesKeptMax, (code) => code.length);
   readonly #segments = new BoundedCache<string, Uint8Array>(segmentBytesKeptMax, (segment) => segment.length);
 
-  /** Shared files that were fetched ahead. */
   readonly #ahead = new BoundedCache<ObjectId, true>(1_000, () => 1);
 
   constructor(private readonly context: Bus) {}
@@ -46,22 +45,20 @@ export class Source {
     });
   }
 
-  /**
-   * The batches of input that `range` lies in, as the ledger here knows them now. Asked anew for each run: an open job grows, and of
-   * two appends at once another may count tomorrow. @throws FaultError, 'not-found' where some of the input has not come yet
-   */
+  /** The input batches that `range` lies in, according to the local ledger. Not cached: an open job grows, and the winner of two concurrent appends may change. @throws FaultError, 'not-found' if some of the input has not arrived yet */
   async batches(job: JobId, manifest: JobManifest, [from, end]: Range): Promise<readonly InputBatch[]> {
     if (manifest.open !== true) return [{ batch: null, first: 0, input: manifest.input }];
     const { batches, items } = unwrap(await this.context.ask(ledgerContract, 'batches', 'query', { job, from, end })).body;
-    if (end > items) throw new FaultError('not-found', "Some of the job's input is not known here yet.");
+    if (end > items) throw new FaultError('not-found', "Some of the job's input has not reached this tab yet.");
     return batches;
   }
 
-  /** The UTF-8 of a module. @throws FaultError, also where it is not the one that the job names: that is what receipts, reports and the deny list go by */
+  /** The module's UTF-8 source. @throws FaultError, also if it does not match the job's hash, on which receipts, reports and the deny list rely */
   code({ code: object, codeHash }: Pick<JobManifest, 'code' | 'codeHash'>): Promise<Uint8Array> {
     return this.#codes.get(`${object} ${codeHash}`, async () => {
       const { size, segments } = await this.#object(object, true);
-      if (segments[0]?.hash !== codeHash) throw new FaultError('refused', 'The code is not the one that the job names, so it is not run.');
+      if (segments[0]?.hash !== codeHash)
+        throw new FaultError('refused', 'The code does not match the hash in the job manifest, so it was not run.');
       if (size > codeBytesMax) throw new FaultError('too-large', `The code is larger than ${codeBytesMax / 2 ** 20} MiB.`);
       const parts: Uint8Array[] = [];
       for (let i = 0; i < segments.length; i++) parts.push(await this.#fetchSegment(object, i, true));
@@ -69,7 +66,7 @@ export class Source {
     });
   }
 
-  /** @throws FaultError, also of what is returned */
+  /** The reader's methods throw FaultError. */
   reader(object: ObjectId): SegmentReader {
     return {
       segment: (index) => this.#segments.get(`${object}/${index}`, () => this.#fetchSegment(object, index)),
@@ -77,14 +74,14 @@ export class Source {
     };
   }
 
-  /** What an item has saved. @throws FaultError */
+  /** An item's saved state. @throws FaultError */
   async state(object: ObjectId): Promise<Uint8Array> {
     const { size, segments } = await this.#object(object);
-    if (size > stateBytesMax) throw new FaultError('too-large', 'No item saves so much.');
+    if (size > stateBytesMax) throw new FaultError('too-large', 'The saved state exceeds the size limit.');
     return concatBytes(await Promise.all(segments.map((_, index) => this.#fetchSegment(object, index))));
   }
 
-  /** A shared file: every sandbox of the job reads it, so a copy stays in this browser while there is room. */
+  /** Every sandbox of the job reads a shared file, so a copy is pinned in this browser while there is space. */
   shared(object: ObjectId): SharedObject {
     const body = { object, pin: true, lent: true, shared: true };
     return {
@@ -94,7 +91,7 @@ export class Source {
     };
   }
 
-  /** Brings whole shared files into this browser: a core does not wait for the network. @throws FaultError */
+  /** Downloads whole shared files, so that no core waits for the network. @throws FaultError */
   async fetchAhead(objects: readonly ObjectId[]): Promise<void> {
     for (const object of objects)
       await this.#ahead.get(object, async () => {
@@ -126,7 +123,7 @@ export class Source {
       await this.context.ask(blocksContract, 'segments', 'get', { object, segment, shared }, { timeoutMs: slowLineMsMax }),
     );
     const bytes = answer.buffers[answer.body.data];
-    if (bytes === undefined) throw new FaultError('malformed', 'The segment came without its bytes.');
+    if (bytes === undefined) throw new FaultError('malformed', 'The segment reply contains no data.');
     return bytes;
   }
 }

@@ -13,7 +13,7 @@ const elsewhere = (item: number, step: number, of: number): SavedElsewhere => ({
 });
 const silent = () => undefined;
 const whole = (index: number, value: number): SavedPiece => ({ index, state: bytes(value), follows: false });
-/** An object is one byte, its first digit; nobody has those that begin with 9. */
+/** An object is one byte: the first digit of its id. Ids that start with 9 are unavailable. */
 const fetch = async (object: string) => {
   if (object.startsWith('9')) throw new FaultError('not-found', 'Nobody has it.');
   return bytes(Number(object[0]));
@@ -27,7 +27,7 @@ const span = (first: number, restored: Uint8Array | undefined): SandboxSpan => (
   ...(restored !== undefined && { restored: [restored] }),
 });
 
-test('an item goes on from the furthest state that can be had, then from the next, and at last begins anew', async () => {
+test('resumes from the furthest available state, then from the next, then from scratch', async () => {
   const states = new States([elsewhere(4, 300, 9), elsewhere(4, 200, 2), elsewhere(4, 100, 1)], fetch, () => 0, silent);
   for (const [step, state] of [
     [200, 2],
@@ -43,7 +43,7 @@ test('an item goes on from the furthest state that can be had, then from the nex
   expect(states.blames(4), 'now it is the code').toBe(false);
 });
 
-test('a step is for how long an item was computed, here and before', async () => {
+test('counts the step as the total compute time, here and on earlier donors', async () => {
   let now = 1_000;
   const states = new States([elsewhere(0, 60_000, 3)], fetch, () => now, silent);
   states.begin(span(0, (await states.ready(0))!.pieces[0]));
@@ -56,14 +56,14 @@ test('a step is for how long an item was computed, here and before', async () =>
   expect(states.latest).toBeUndefined();
 });
 
-test('an item with a state begins a span of its own', async () => {
+test('starts a separate span for an item with a state', async () => {
   const states = new States([elsewhere(5, 1, 1), elsewhere(7, 1, 1)], fetch, () => 0, silent);
   expect(states.endFrom(2, 10)).toBe(5);
   await states.ready(5);
   expect(states.endFrom(5, 10)).toBe(6);
 });
 
-test('what has changed is kept with the whole state before it, until a piece is missed or the next whole one comes', () => {
+test('appends increments to their full state until one is missed or a new full state arrives', () => {
   const states = new States([], fetch, () => 0, silent);
   const changed = (index: number, value: number): SavedPiece => ({ ...whole(index, value), follows: true });
   states.begin(span(0, undefined));

@@ -1,8 +1,6 @@
-// What the items of a run go on from: the states that others have saved, and the latest one that the item which runs has saved here. A state
-// is bytes, whatever made them: a whole one, and then perhaps what has changed since, piece by piece.
+// Tracks the states that a run's items resume from: those saved by other donors, and the latest one saved here by the current item. A state is opaque bytes: a full state, then any increments.
 //
-//   an item begins --> its own latest state, else the furthest of others that can be had, else anew
-//   it fails after it has gone on from a state --> the next one of these: no item fails because of a checkpoint
+// An item resumes from its own latest state, else from the furthest available remote one, else from scratch. If it fails after resuming, it falls back to the next of these, so no item fails because of a checkpoint.
 import type { ObjectId } from '../../lib/ids.ts';
 import type { Checkpoint } from '../../protocol/checkpoint.ts';
 import type { SandboxSpan, SavedPiece } from '../../protocol/sandbox.ts';
@@ -11,9 +9,9 @@ export interface SavedElsewhere {
   readonly item: number;
   /** How many milliseconds the item had been computed for. */
   readonly step: number;
-  /** A whole state, and what has changed since, in order. */
+  /** A full state, then its increments, in order. */
   readonly objects: readonly ObjectId[];
-  /** Who has computed it so far, for its log. */
+  /** Which donors have computed the item so far, for its log. */
   readonly journey: string;
   readonly receipts?: readonly Checkpoint[] | undefined;
 }
@@ -21,34 +19,34 @@ export interface SavedElsewhere {
 export interface SavedHere {
   readonly item: number;
   readonly step: number;
-  /** A whole state, and what has changed since, in order. */
+  /** A full state, then its increments, in order. */
   readonly pieces: readonly Uint8Array[];
-  /** How many pieces this run had before these: so whoever has seen some of them knows which are new. */
+  /** How many chunks this run had before these, so that a reader can tell which are new. */
   readonly before: number;
-  /** The objects that the first pieces were read from. They need not be stored again. */
+  /** The objects that the first chunks were read from. They need not be stored again. */
   readonly inherited: readonly ObjectId[];
 }
 
 export class States {
-  /** By item: the receipts of the work that it went on from. */
+  /** By item: the receipts for the work that it resumed from. */
   readonly receipts = new Map<number, readonly Checkpoint[]>();
   readonly #elsewhere: SavedElsewhere[];
   #latest: SavedHere | undefined;
-  /** What the item that runs has gone on from. */
+  /** The state that the current item resumed from. */
   #from: SavedHere | undefined;
-  /** When that item began here, or went on. */
+  /** When that item started or resumed here. */
   #since = 0;
   #savedAt = -Infinity;
   #count = 0;
-  /** What comes next may be only what has changed: this sandbox has given the latest state, or began with it. */
+  /** Whether this sandbox produced or restored the latest state, so that increments apply to it. */
   #grows = false;
 
   constructor(
-    /** Of each item the furthest first. */
+    /** For each item, the furthest first. */
     elsewhere: readonly SavedElsewhere[],
     private readonly fetch: (object: ObjectId) => Promise<Uint8Array>,
     private readonly now: () => number,
-    /** What happens to an item is told in its log. */
+    /** Writes to an item's log. */
     private readonly tell: (item: number, text: string) => void,
   ) {
     this.#elsewhere = [...elsewhere];
@@ -63,7 +61,7 @@ export class States {
     return this.#savedAt;
   }
 
-  /** Brings the state that `item` can go on from. Never rejects: what cannot be had is left out. */
+  /** Fetches the state that `item` can resume from. Never rejects: unavailable states are skipped. */
   async ready(item: number): Promise<SavedHere | undefined> {
     while (this.#latest?.item !== item) {
       const place = this.#elsewhere.findIndex((one) => one.item === item);
@@ -73,12 +71,12 @@ export class States {
       if (pieces === undefined) continue;
       this.#set({ item, step, pieces, inherited: objects });
       this.receipts.set(item, receipts);
-      this.tell(item, `It goes on from here, after ${journey}.`);
+      this.tell(item, `Resumed from a checkpoint after ${journey}.`);
     }
     return this.#latest;
   }
 
-  /** Where a span that begins at `item` has to end, so that the next one with a state begins a span of its own. */
+  /** Where a span that starts at `item` must end, so that every item with a state starts its own span. */
   endFrom(item: number, end: number): number {
     const own = this.#latest?.item;
     if (own === item) return item + 1;
@@ -91,12 +89,12 @@ export class States {
     this.#grows = this.#from !== undefined;
   }
 
-  /** A state that was asked for has not come. The increments after it would be applied to the wrong one. */
+  /** A requested state did not arrive, so later increments would be applied to the wrong base. */
   missed(): void {
     this.#grows = false;
   }
 
-  /** An item has saved its state. What follows a state that never came is of no use. */
+  /** Records a state saved by an item. An increment whose base never arrived is ignored. */
   save({ index: item, state, follows }: SavedPiece): void {
     if (follows && !(this.#grows && this.#latest?.item === item)) return;
     const now = this.now();
@@ -118,7 +116,7 @@ export class States {
     this.#since = this.now();
   }
 
-  /** The item has failed. True if it had gone on from a state, which is not used again. */
+  /** Called when the item has failed. Returns true if it had resumed from a state, which is not used again. */
   blames(item: number): boolean {
     const blamed = this.#from?.item === item;
     if (blamed) this.receipts.delete(item);

@@ -1,4 +1,4 @@
-// Runs a few items of code that is no job yet, for the person's own tab: what came, how long it took, what was logged.
+// Runs a few items of the user's own code before it is submitted, and reports their results, timings and logs.
 import { FaultError } from '../../lib/outcome.ts';
 import type { Packed } from '../../lib/packed.ts';
 import type { Platform } from '../../platform.ts';
@@ -26,9 +26,9 @@ export interface TriedItem {
 }
 
 export interface Tried {
-  /** False: the code could not be loaded, `message` says why. */
+  /** False if the code could not be loaded; `message` says why. */
   readonly loaded: boolean;
-  /** Why it ended early; '' where every item was run. */
+  /** Why the trial ended early; '' if every item ran. */
   readonly message: string;
   readonly loadMs: number;
   readonly items: readonly TriedItem[];
@@ -36,8 +36,8 @@ export interface Tried {
 }
 
 /**
- * One item after the other, in one sandbox. Ends by itself: every wait inside the sandbox has a limit; `taking` kills it.
- * @throws FaultError where no sandbox can be had
+ * Runs the items in order in one sandbox. Always ends, because every wait inside the sandbox has a timeout. `handle` can kill it.
+ * @throws FaultError if no sandbox can be opened
  */
 export function runTrial(platform: Platform, request: TrialRequest, taking: Taking): Promise<Tried> {
   const { clock } = platform;
@@ -64,10 +64,10 @@ export function runTrial(platform: Platform, request: TrialRequest, taking: Taki
         case 'dead': {
           if (!ready) return end(false, event.message);
           const [name, message] =
-            event.cause === 'item-time' ? ['TimeoutError', `It took longer than ${itemMs / 1000} s.`] : ['Error', event.message];
+            event.cause === 'item-time' ? ['TimeoutError', `The item took longer than ${itemMs / 1000} s.`] : ['Error', event.message];
           const index = indices[items.length];
           if (index !== undefined) items.push({ index, tookMs: itemMs, error: { name, message, stack: '' }, data: null });
-          return end(true, items.length < indices.length ? 'The items after it were not run.' : '');
+          return end(true, items.length < indices.length ? 'The remaining items were not run.' : '');
         }
         case 'results': {
           const { results } = event;
@@ -100,7 +100,7 @@ export function runTrial(platform: Platform, request: TrialRequest, taking: Taki
       runNext = () => {
         const place = items.length;
         const { bytes, ends } = request.packed;
-        // Owned: what crosses to the sandbox is the whole buffer.
+        // Copied, because the whole buffer is sent to the sandbox.
         const value = bytes.slice(place === 0 ? 0 : ends[place - 1]!, ends[place]!);
         opened.value.run({
           first: indices[place]!,

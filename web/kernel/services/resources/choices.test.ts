@@ -7,13 +7,13 @@ const id = (n: number) => identityId(n.toString(16).padStart(64, '0'));
 const ids = (from: number, until: number) => Array.from({ length: until - from }, (_, i) => id(from + i));
 const schedule = [{ days: [6], from: 0, until: 0 }];
 
-test('one limit said meanwhile leaves the others', () => {
+test('merging one limit preserves the others', () => {
   const before = { schedule, cores: 1, storageMiB: 128, never: [id(1)] };
   expect(mergedChoices(before, { cores: 3 })).toEqual({ ...before, cores: 3 });
   expect(mergedChoices({ schedule, cores: 1 }, { cores: undefined, onBattery: true })).toEqual({ schedule, cores: 1, onBattery: true });
 });
 
-test('who is followed or never run stays so, and the latest are kept where not all fit', () => {
+test('joins the follow and never lists, and retains the newest entries on overflow', () => {
   expect(mergedChoices({ never: [id(1), id(2)] }, { never: [id(3), id(1)], follow: [id(4)] })).toEqual({
     never: [id(2), id(3), id(1)],
     follow: [id(4)],
@@ -25,7 +25,7 @@ test('who is followed or never run stays so, and the latest are kept where not a
   });
 });
 
-test('joined twice it is the same, and what a store holds that is no choice counts as none', () => {
+test('merging is idempotent, and ignores invalid stored values', () => {
   const since = { cores: 2, never: [id(3)] };
   const once = mergedChoices({ never: [id(1)], schedule }, since);
   expect(mergedChoices(once, since)).toEqual(once);

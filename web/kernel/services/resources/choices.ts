@@ -1,21 +1,18 @@
-// Which limits a person has chosen, as the store keeps them. Pure.
+// The limits that the donor has set explicitly, as they are stored. Pure.
 import * as v from 'valibot';
 import { followMax, limitsSchema, neverMax, type Limits } from '../../protocol/contracts/resources.ts';
 
 export const limitsKey = 'resources/limits';
-/** Only what the person has chosen, because a default may grow with the machine. */
+/** Only explicit choices are stored, because a default may grow with the machine. */
 export const chosenSchema = v.partial(limitsSchema);
 export type Chosen = v.InferOutput<typeof chosenSchema>;
 
-/** Without entries that are undefined: spreading them would undo a choice. */
+/** Spreading an undefined entry would undo a choice. */
 export function defined(chosen: Chosen): Partial<Limits> {
   return Object.fromEntries(Object.entries(chosen).filter(([, value]) => value !== undefined));
 }
 
-/**
- * Merges what a store holds under `limitsKey` with the choices made while the store was not open yet (`since`). For each limit the last
- * choice counts, and the lists of whom to follow and what never to run are joined. Stored values that do not fit count as no choice.
- */
+/** Merges the value stored under `limitsKey` with the choices made before the store opened (`since`). The last choice of each limit wins, and the `follow` and `never` lists are joined. Invalid stored values are ignored. */
 export function mergedChoices(before: unknown, since: unknown): Chosen {
   const [old, late] = [before, since].map((kept) => {
     const parsed = v.safeParse(chosenSchema, kept);

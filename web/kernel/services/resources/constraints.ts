@@ -1,10 +1,9 @@
-// What holds back all work even while nobody uses the tab. Each look at the facts has hysteresis, so that a wavering signal does not start
-// and stop workers. Pure.
+// Evaluates the constraints that block all work even while the tab is idle. Each has hysteresis, so that a flapping signal does not start and stop workers. Pure.
 //
 //   free --raised--> held --not raised any more--> clearing --clear time over--> free
 //                      ^------- raised -------------+
 //
-// A constraint takes hold at once, and lets go after its clear time. If it comes back soon after that, it holds for twice as long.
+// A constraint applies immediately, and is lifted after its clear time. If it returns soon after that, its clear time doubles.
 import { workerMiB, type Limits, type MachineSignals } from '../../protocol/contracts/resources.ts';
 import type { ReasonCode } from '../../protocol/reasons.ts';
 import { openingAt } from './schedule.ts';
@@ -15,13 +14,13 @@ const heapHigh = 0.9;
 const heapLow = 0.8;
 /** How long the whole machine must be under pressure before it counts: the reports come once a second, and late. */
 export const pressedMs = 3_000;
-/** Above this share of the cores, our own workers explain the pressure. Whether there is another program too, their probes show. */
+/** Above this share of the cores, our own workers explain the pressure. Their probes show whether another program runs too. */
 const ownExplains = 0.85;
 
 export const clearMsMin = 1_000;
 const clearMsUsual = 30_000;
 export const clearMsMax = 600_000;
-/** After this long without trouble, a constraint starts again with its usual clear time. */
+/** After this long without being raised, a constraint returns to the default clear time. */
 const calmMs = 60_000;
 
 export interface ConstraintFacts {
@@ -43,14 +42,14 @@ interface Hold {
 }
 export interface Holds {
   readonly by: Readonly<Partial<Record<ReasonCode, Hold>>>;
-  /** Since when somebody else has put the machine under pressure. */
+  /** Since when another program has put the machine under pressure. */
   readonly pressedAtMs: number | null;
 }
 export const noHolds: Holds = { by: {}, pressedAtMs: null };
 
 export interface Held {
   readonly code: ReasonCode;
-  /** How long until it lets go; null if only an event can tell. */
+  /** How long until it is lifted; null if that depends on an event. */
   readonly leftMs: number | null;
 }
 
@@ -142,6 +141,6 @@ function next(hold: Hold | undefined, raised: boolean, nowMs: number, usualMs: n
   return nowMs - clearedAtMs < clearMs + calmMs ? hold : undefined;
 }
 
-/** null while it is raised, 0 once it has let go. */
+/** null while the constraint is raised, 0 once it has been lifted. */
 const leftOf = ({ clearedAtMs, clearMs }: Hold, nowMs: number) =>
   clearedAtMs === null ? null : Math.max(0, clearedAtMs + clearMs - nowMs);

@@ -36,14 +36,14 @@ const short = (change: Partial<Facts> = {}) => {
 };
 const signals = (change: Partial<MachineSignals>): Partial<Facts> => ({ signals: { ...silentMachine, ...change } });
 
-describe('a job of one’s own that is wanted anyway', () => {
+describe('a forced job', () => {
   const job = jobId('d'.repeat(64));
   const anyway = (change: Partial<Facts>) => {
     const { state } = of({ anyway: job, ...change });
     return [state.state, state.workersAllowed, state.anyway?.alone];
   };
 
-  test('has the machine alone while somebody uses it, or it is busy', () => {
+  test('runs alone while the machine is in use or busy', () => {
     expect(anyway({ quietMs: 0 })).toEqual(['in use', 3, true]);
     expect(anyway({ quietMs: 5_000 })).toEqual(['in use', 3, true]);
     expect(anyway({ window: 1, windowWhy: 'yielding' })).toEqual(['in use', 3, true]);
@@ -52,9 +52,9 @@ describe('a job of one’s own that is wanted anyway', () => {
     expect([state.reason.code, state.workersAllowed, state.anyway?.alone]).toEqual(['pressure', 3, true]);
   });
 
-  test('shares it with others while nobody is there', () => expect(anyway({})).toEqual(['idle', 3, false]));
+  test('shares the machine with other jobs while the user is away', () => expect(anyway({})).toEqual(['idle', 3, false]));
 
-  test('waits as ever for what its person chose, and for a battery that is low', () => {
+  test('still respects the chosen limits and a low battery', () => {
     for (const change of [
       signals({ battery: { charging: false, level: 0.9 } }),
       { limits: { ...limits, schedule: [{ days: [1], from: 0, until: 1 }] } },
@@ -65,13 +65,13 @@ describe('a job of one’s own that is wanted anyway', () => {
   });
 });
 
-describe('consent and the person', () => {
-  test('nothing runs without consent, in words that say which', () => {
+describe('consent and user presence', () => {
+  test('runs nothing without consent, and gives the reason', () => {
     expect(short({ consent: null })).toEqual(['off', 'not-asked', 0, null, null]);
     expect(short({ consent: false })).toEqual(['off', 'not-donating', 0, null, null]);
   });
 
-  test('the second tab of a profile does not donate, whatever was agreed', () => {
+  test('the second tab of a profile does not donate, even with consent', () => {
     expect(short({ secondTab: true })).toEqual(['off', 'other-tab', 0, null, null]);
     expect(of({ secondTab: true }).state.donating).toBe(false);
   });
@@ -84,46 +84,46 @@ describe('consent and the person', () => {
     expect(short({ quietMs: 15_000 })).toEqual(['idle', '', 3, 0, null]);
   });
 
-  test('while it cools it looks again on whole seconds of what is left', () => {
+  test('rechecks on whole seconds of the countdown while cooling', () => {
     expect(of({ quietMs: 2_400 })).toMatchObject({ state: { resumesInMs: 12_600 }, againInMs: 600 });
     expect(of({ quietMs: 14_999 })).toMatchObject({ state: { resumesInMs: 1 }, againInMs: 1 });
   });
 
-  test('a tab that nobody has touched since it was opened is idle, and tells how long it is open', () => {
+  test('an untouched tab is idle, and reports how long it has been open', () => {
     const { state } = of({ touch: null, quietMs: 20 });
     expect([state.state, state.quietMs]).toEqual(['idle', 20]);
   });
 
-  test('a page that came into view says so; a hidden one is idle after a moment, and input told by another tab still stops it', () => {
+  test('reports a tab that was just shown; a hidden one is idle after a moment, but input in another tab stops it', () => {
     expect(short({ touch: 'view', quietMs: 10 })).toEqual(['in use', 'shown', 0, 14_990, 990]);
     expect(short({ visible: false, touch: 'view', quietMs: 1_000 })).toEqual(['idle', '', 3, 0, null]);
     expect(short({ visible: false, quietMs: 10 })).toEqual(['in use', 'in-use', 0, 990, 990]);
   });
 
-  test('a chosen quiet time of nothing means idle at once, hidden or not', () => {
+  test('a quiet time of zero means idle immediately, hidden or not', () => {
     expect(short({ limits: { ...limits, idleAfterSeconds: 0 }, quietMs: 0 })).toEqual(['idle', '', 3, 0, null]);
   });
 
-  test('a tab told to ignore input never leaves idle', () => {
+  test('a tab set to ignore input never leaves idle', () => {
     expect(
       short({ limits: { ...limits, whenBusy: 'ignore' }, quietMs: 0, ...signals({ person: 'active', pressure: 'critical' }) }),
     ).toEqual(['idle', '', 3, 0, null]);
   });
 
-  test('input in another program counts where the browser tells of it', () => {
+  test('input in another program counts if the browser reports it', () => {
     expect(short(signals({ person: 'active' }))).toEqual(['in use', 'in-use-elsewhere', 0, null, null]);
     expect(short({ ...signals({ person: 'active' }), quietMs: 0 })[1]).toBe('in-use');
     expect(short(signals({ person: 'away' }))[0]).toBe('idle');
   });
 
-  test('who allows cores while they are there gets so many and no more', () => {
+  test('allows exactly the chosen number of cores while in use', () => {
     const both = { ...limits, coresInUse: 1 };
     expect(short({ limits: both, quietMs: 0 }).slice(0, 3)).toEqual(['in use', 'in-use', 1]);
     expect(short({ limits: both, quietMs: 5_000 }).slice(0, 3)).toEqual(['cooling', 'cooling', 1]);
     expect(short({ limits: both, quietMs: 0, window: 0, windowWhy: 'yielding' })[2]).toBe(0);
   });
 
-  test('no more cores are used than there are, and one at least', () => {
+  test('uses at least one core, and no more than the machine has', () => {
     expect(short({ limits: { ...limits, cores: 64 } })[2]).toBe(4);
     expect(defaultLimits(1, null).cores).toBe(1);
     expect(of({ coresOfMachine: 1, limits: defaultLimits(1, null) }).state.reason.sentence).toContain('1 of 1 core.');
@@ -139,7 +139,7 @@ describe('consent and the person', () => {
     expect(hidden.state).toMatchObject({ state: 'cooling', resumesInMs: 11_000 });
   });
 
-  test('finishing lets the workers be, and says so first; frozen lets none run', () => {
+  test('finishing keeps the workers and is the first reason; a frozen tab runs none', () => {
     const { state } = of({ finishing: true });
     expect(state).toMatchObject({ state: 'stopped', finishing: true, workersAllowed: 3, reason: { code: 'finishing' } });
     expect(of({ finishing: true, quietMs: 0 }).state).toMatchObject({
@@ -150,7 +150,7 @@ describe('consent and the person', () => {
   });
 });
 
-describe('what holds work back', () => {
+describe('constraints', () => {
   const battery = (charging: boolean, level: number) => signals({ battery: { charging, level } });
 
   test.each([
@@ -170,28 +170,28 @@ describe('what holds work back', () => {
     expect(state.reason.sentence).not.toBe('');
   });
 
-  test('all that holds is named, and somebody at the machine beside it', () => {
+  test('lists every active constraint, and the presence of the user', () => {
     const { state } = of({ ...battery(false, 0.1), quietMs: 0 });
     expect(state.reasons.map(({ code }) => code)).toEqual(['on-battery', 'battery-low', 'in-use']);
   });
 
-  test('what the person allows does not hold', () => {
+  test('does not apply constraints that the donor has waived', () => {
     expect(short({ ...battery(false, 0.9), limits: { ...limits, onBattery: true } })[0]).toBe('idle');
     expect(short({ ...signals({ metered: true }), limits: { ...limits, onMetered: true } })[0]).toBe('idle');
     expect(short(battery(true, 0.05))[0]).toBe('idle');
   });
 
-  test('memory counts for so many workers', () => {
+  test('the memory limit bounds the number of workers', () => {
     expect(short({ limits: { ...limits, memoryMiB: 300 } })[2]).toBe(2);
   });
 
-  test('a schedule says when it opens', () => {
+  test('a schedule reports when it opens', () => {
     const opens = { limits: { ...limits, schedule: [{ days: [4], from: 60, until: 120 }] } };
     expect(of(opens).state.resumesInMs).toBe(3_600_000);
     expect(of({ ...opens, localMs: 90 * 60_000 }).state.state).toBe('idle');
   });
 
-  test('letting go takes the quiet time, and twice as long if it was raised again soon', () => {
+  test('lifts a constraint after the quiet time, and after twice that if it returns soon', () => {
     const off = battery(false, 0.9);
     const on = battery(true, 0.9);
     let memory: Memory = freshMemory;
@@ -208,7 +208,7 @@ describe('what holds work back', () => {
     expect(at(57_000, on).state.state).toBe('idle');
   });
 
-  test('a pressed machine counts after a while, and not where our own workers explain it', () => {
+  test('processor pressure counts after a delay, unless our own workers explain it', () => {
     const pressed = signals({ pressure: 'critical' });
     const first = decide(freshMemory, facts(pressed));
     expect(first).toMatchObject({ state: { state: 'idle' }, againInMs: pressedMs });
@@ -220,14 +220,14 @@ describe('what holds work back', () => {
     expect(own.state.state).toBe('idle');
   });
 
-  test('other programs that want the processor leave fewer workers, or none', () => {
+  test('competing programs reduce the workers, down to none', () => {
     expect(short({ window: 1, windowWhy: 'yielding' }).slice(0, 3)).toEqual(['idle', 'yielding', 1]);
     expect(short({ window: 0, windowWhy: 'yielding' }).slice(0, 3)).toEqual(['constrained', 'yielding', 0]);
     expect(short({ window: 5, windowWhy: 'yielding' }).slice(0, 3)).toEqual(['idle', '', 3]);
   });
 });
 
-describe('whatever the signals do', () => {
+describe('under arbitrary signals', () => {
   const step = fc.record({
     afterMs: fc.integer({ min: 1, max: 4_000 }),
     input: fc.boolean(),
@@ -283,7 +283,7 @@ describe('whatever the signals do', () => {
           expect(state.reasons.length === 0 ? '' : state.reasons[0]!.code).toBe(state.reason.code);
         }
         const apart = Math.max(clearMsMin, idleAfterSeconds * 1_000);
-        // The first one is free: who opens the page, or presses Start, may leave at once.
+        // The first start is exempt: a user who opens the page or presses Start may leave immediately.
         for (let i = 2; i < starts.length; i++) expect(starts[i]! - starts[i - 1]!).toBeGreaterThanOrEqual(apart);
         expect(starts.length).toBeLessThanOrEqual(2 + nowMs / apart);
       }),

@@ -4,16 +4,15 @@
 //                        ^----------------------+--------- input ----------+
 //   any of these three <--> constrained (constraints.ts);   stopped: finishing, or frozen by the browser
 //
-// A single input stops everything, and work starts again only after the whole quiet time, so that a moment's pause does not set workers
-// going. Between two starts there is at least one quiet time, whatever the signals do.
+// A single input stops everything, and work restarts only after the full quiet time, so that a brief pause does not start workers. Two starts are at least one quiet time apart, whatever the signals do.
 import { workerMiB, type MachineSignals, type Reason, type ResourceState } from '../../protocol/contracts/resources.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { reasonHere, sparesThePerson, type ReasonCode } from '../../protocol/reasons.ts';
 import { look, noHolds, type ConstraintFacts, type Held, type Holds } from './constraints.ts';
 
-/** How long after the last input the person counts as being at the machine. */
+/** How long after the last input the user counts as present. */
 export const inUseMs = 1_000;
-/** A tab that has just been hidden waits this long. Otherwise somebody who looks through their tabs would start and stop workers. */
+/** A tab that has just been hidden waits this long. Otherwise flipping through tabs would start and stop workers. */
 export const hiddenQuietMs = 1_000;
 /** How often the countdown is published while the tab is cooling. */
 export const countdownEveryMs = 1_000;
@@ -23,20 +22,17 @@ const pauseLookMsMax = 3_600_000;
 
 export interface Facts extends ConstraintFacts {
   readonly consent: boolean | null;
-  /** Another tab of this profile speaks for its store. */
+  /** Another tab of this profile is the leader tab. */
   readonly secondTab: boolean;
   readonly finishing: boolean;
-  /** How much is left of the pause that the person asked for; 0 if there is none. */
+  /** The time left of a pause that the user requested; 0 if there is none. */
   readonly pausedMs: number;
-  /** A job of the person's own that goes on even while they use the machine. */
+  /** One of the user's own jobs, which runs even while they use the machine. */
   readonly anyway: JobId | null;
   readonly visible: boolean;
   /** How long ago the last input or change of visibility was, or the opening of the tab if there was none. */
   readonly quietMs: number;
-  /**
-   * What the last event was. null if nobody has touched the tab since it was opened: a returning donor starts at once, and the first input
-   * stops it.
-   */
+  /** The kind of the last event. null if the tab is untouched since it was opened: a returning donor starts immediately, and the first input stops it. */
   readonly touch: 'input' | 'view' | null;
   /** How many workers other programs leave room for, and why not more. */
   readonly window: number;
@@ -50,10 +46,7 @@ export interface Memory {
   /** When work last started; null if it never did. */
   readonly startedAtMs: number | null;
   readonly started: boolean;
-  /**
-   * Work does not start again before this time. The first start after the person's own choice sets no such time, because they may leave at
-   * once.
-   */
+  /** Work does not restart before this time. The first start after an explicit choice does not set it, because the user may leave immediately. */
   readonly notBeforeMs: number;
 }
 export const freshMemory: Memory = { holds: noHolds, startedAtMs: null, started: false, notBeforeMs: -Infinity };
@@ -141,7 +134,7 @@ export function decide(before: Memory, facts: Facts): Decision {
   };
 }
 
-/** A job of the person's own overrides what is only there to spare them, but not the limits that they chose. Other jobs wait. */
+/** A forced job overrides the reasons that only spare the user, but not the limits that they chose. Other jobs wait. */
 function withAnyway(state: ResourceState): ResourceState {
   const { anyway, limits, reasons, coresOfMachine } = state;
   const workers = Math.min(limits.cores, coresOfMachine, Math.floor(limits.memoryMiB / workerMiB));
@@ -150,9 +143,9 @@ function withAnyway(state: ResourceState): ResourceState {
 }
 
 interface Person {
-  /** null if nobody is there. */
+  /** null if the user is away. */
   readonly code: ReasonCode | null;
-  /** null if nobody can know. */
+  /** null if it cannot be known. */
   readonly resumesInMs: number | null;
   readonly againInMs: number | null;
 }
@@ -161,7 +154,7 @@ function whereabouts(before: Memory, facts: Facts): Person {
   const { limits, quietMs, nowMs } = facts;
   if (limits.whenBusy === 'ignore') return { code: null, resumesInMs: 0, againInMs: null };
   const quietLeftMs = Math.max(0, quietNeededMs(facts) - quietMs);
-  // Work that is already going on need not wait for its start.
+  // Work that is already running need not wait for `notBeforeMs`.
   const apartMs = before.started ? 0 : Math.max(0, before.notBeforeMs - nowMs);
   const resumesInMs = Math.max(quietLeftMs, apartMs);
   if (quietLeftMs > 0 && quietMs < inUseMs) {
@@ -170,7 +163,7 @@ function whereabouts(before: Memory, facts: Facts): Person {
   }
   if (facts.signals.person === 'active') return { code: 'in-use-elsewhere', resumesInMs: null, againInMs: null };
   if (resumesInMs === 0) return { code: null, resumesInMs: 0, againInMs: null };
-  // Looks again on whole seconds, so that a countdown shows each number once.
+  // Rechecks on whole seconds, so that a countdown shows each number once.
   const toNextSecond = resumesInMs - (Math.ceil(resumesInMs / countdownEveryMs) - 1) * countdownEveryMs;
   return { code: 'cooling', resumesInMs, againInMs: toNextSecond };
 }

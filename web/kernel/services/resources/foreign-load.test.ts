@@ -5,7 +5,7 @@ import { ForeignLoad } from './foreign-load.ts';
 
 const turnMs = 3;
 
-/** A tab with `running` workers that never lose anything themselves; what a scout loses, of each millisecond it computes, is `lost()`. */
+/** A tab with `running` workers whose probes never lose time. A scout loses `lost()` of each millisecond that it computes. */
 function tab(cores: number, running: number, lost: () => number, pressure: () => 'nominal' | 'critical' = () => 'nominal') {
   const clock = new VirtualClock();
   const asked: number[] = [];
@@ -34,7 +34,7 @@ function tab(cores: number, running: number, lost: () => number, pressure: () =>
   return { clock, load, asked };
 }
 
-test('a program beside a worker that the system spares is seen by a scout within two seconds', async () => {
+test('detects a competing program within two seconds, even if the system favours our worker', async () => {
   let others = false;
   const { clock, load } = tab(2, 1, () => (others ? 1 : 0));
   await clock.advance(10_000);
@@ -45,7 +45,7 @@ test('a program beside a worker that the system spares is seen by a scout within
   expect(load.why).toBe('yielding');
 });
 
-test('what a worker lost once is looked into at once', async () => {
+test('sends a scout immediately after a worker loses time', async () => {
   const { clock, load, asked } = tab(2, 1, () => 0);
   await clock.advance(10_100);
   const looks = asked.length;
@@ -58,21 +58,21 @@ test('what a worker lost once is looked into at once', async () => {
 test.each([
   ['a twenty-fifth of a core that nothing of ours runs on', 1, 2_400],
   ['a two-hundredth where workers run on all', 2, 300],
-])('alone, the scout takes no more than %s', async (_share, workers, mostMs) => {
+])('without competition, the scout uses at most %s', async (_share, workers, mostMs) => {
   const { clock, load, asked } = tab(2, workers, () => 0);
   await clock.advance(60_000);
   expect(load.window).toBe(Infinity);
   expect(asked.reduce((sum, ms) => sum + ms, 0)).toBeLessThanOrEqual(mostMs);
 });
 
-test('what our own page loses by starting workers is not taken for another program', async () => {
+test('does not mistake the load of starting workers for another program', async () => {
   let at = 0;
   const { clock, load } = tab(2, 1, () => (at < 1_000 ? 1 : 0));
   for (; at < 10_000; at += 100) await clock.advance(100);
   expect(load.window).toBe(Infinity);
 });
 
-test('where the system spares the scout too, a full processor that our worker does not explain is yielded to', async () => {
+test('yields to unexplained processor pressure even if the system favours the scout too', async () => {
   let others = false;
   const { clock, load } = tab(
     2,
@@ -87,7 +87,7 @@ test('where the system spares the scout too, a full processor that our worker do
   expect(load.window).toBe(0);
 });
 
-test('a processor that our own workers fill is not yielded', async () => {
+test('does not yield when our own workers fill the processor', async () => {
   const { clock, load } = tab(
     2,
     2,
@@ -98,34 +98,34 @@ test('a processor that our own workers fill is not yielded', async () => {
   expect(load.window).toBe(Infinity);
 });
 
-test('a burst of our own page is not taken for another program', async () => {
+test('does not mistake a burst of our own page for another program', async () => {
   let at = -1;
   const { clock, load } = tab(2, 1, () => (++at % 3 === 0 ? 2 : 0));
   await clock.advance(60_000);
   expect(load.window).toBe(Infinity);
 });
 
-test('a worker of our own that is woken on the core of the scout is not taken for another program', async () => {
+test('does not mistake our own worker on the core of the scout for another program', async () => {
   const { clock, load } = tab(2, 1, () => 0.3);
   await clock.advance(60_000);
   expect(load.window).toBe(Infinity);
 });
 
-test('a scout that our own page interrupts now and then is not asked without end', async () => {
+test('limits follow-up scouts when our own page interrupts them occasionally', async () => {
   let turn = 0;
   const { clock, asked } = tab(2, 1, () => (turn++ % 2 === 0 ? 0.3 : 0));
   await clock.advance(60_000);
   expect(asked.length).toBeLessThanOrEqual(130);
 });
 
-test.each([1, 4, 8])('on %d cores that its own workers fill a scout loses its share, and none of them is stopped', async (cores) => {
+test.each([1, 4, 8])('stops no worker when a scout loses only its fair share on %d fully used cores', async (cores) => {
   const { clock, load } = tab(cores, cores, () => 1 / cores);
   load.probe({ ranMs: 3, lostMs: 2, gaps: 1 });
   await clock.advance(60_000);
   expect(load.window).toBe(Infinity);
 });
 
-test('one worker on many cores is not stopped because a scout is interrupted now and then', async () => {
+test('does not stop one worker on many cores because a scout is interrupted occasionally', async () => {
   const { clock, load } = tab(8, 1, () => 0.06);
   await clock.advance(60_000);
   expect(load.window).toBe(Infinity);

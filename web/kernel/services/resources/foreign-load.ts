@@ -1,17 +1,13 @@
-// Watches for other programs that want the processor (yielding.ts). It listens to the probes of our workers, sends a scout where they
-// cannot tell (none runs, or their items are long), and checks how late the page's own timers are.
+// Detects other programs that compete for the processor, and feeds yielding.ts. It uses three signals: the probes in our workers, a scout (a briefly busy thread) when those are missing because no worker runs or items are long, and the lag of the page's timers.
 import type { Cancel, Clock, Machine } from '../../platform.ts';
 import type { ProbeReading } from '../../protocol/sandbox.ts';
 import { isOthersPressure } from './constraints.ts';
 import { crowded, lagged, probed, scouted, takenByOthers, unhindered, type Room, type Yielding } from './yielding.ts';
 
 export const tickMs = 250;
-/**
- * How often a scout looks whether there is room again. Below: how often one runs beside workers whose probes are silent, or may not be
- * true.
- */
+/** How often a scout checks for free capacity. Below: how often one runs beside workers whose probes are silent or may be wrong. */
 const roomEveryMs = 1_000;
-/** With more cores, one more thread shows less, so the scout has to look longer. */
+/** With more cores, one more thread reveals less, so the scout has to run longer. */
 export const roomScoutMs = (cores: number) => Math.min(100, Math.max(30, 15 * cores));
 const silentEveryMs = 500;
 const witnessEveryMs = 3_000;
@@ -22,25 +18,19 @@ const witnessEveryMs = 3_000;
  */
 const sparedEveryMs = 750;
 const witnessScoutMs = 10;
-/**
- * On Linux a thread that has slept is served first for some 10 ms, and for longer if it is its program's only one on that core. Measured
- * beside two other busy threads: of looks of 10 ms half lose nothing, of 20 ms a third, of 30 ms one in ten.
- */
+/** On Linux a thread that has slept is served first for some 10 ms, and for longer if it is its program's only one on that core. Measured beside two other busy threads: half of all 10 ms scouts lose nothing, a third at 20 ms, one in ten at 30 ms. */
 const sparedScoutMs = 30;
 /** How long after the first worker began the page is busy starting it, so that its own bursts look like another program. */
 const startingMs = 1_000;
-/**
- * When a scout has lost something, more scouts follow at once, for longer, up to this many. Bursts of our own page cost one of them
- * something; another program costs all of them.
- */
+/** When a scout has lost time, up to this many longer ones follow immediately. A burst of our own page affects one of them; another program affects all. */
 const doubtsMax = 4;
-/** How many of them must have lost as much as another program takes. A single one may only have met a burst of the page. */
+/** How many of them must lose as much as another program would take. A single one may only have met a burst of the page. */
 const tellingMin = 2;
-/** The next tick, even if this one was late. */
+/** Short enough to hit the next tick, even if this one was late. */
 const atOnceMs = tickMs / 2;
 const blindEveryMs = 20_000;
 const silentAfterMs = 1_500;
-/** Anything older says nothing about now. */
+/** Older measurements are discarded. */
 const staleMs = 30_000;
 
 /**
@@ -51,11 +41,11 @@ const staleMs = 30_000;
 const ofFull = ({ cores, running }: Room) => 1 - cores / (Math.max(cores, running + 1) + 1);
 
 interface Look {
-  /** Whether it looks for room for one more worker, or else for other programs beside the workers. */
-  readonly forRoom: boolean;
+  /** Whether it checks for capacity for one more worker, rather than for other programs beside the workers. */
+  readonly forCapacity: boolean;
   /** The whole processor is busy, and not with our workers. */
   readonly pressed: boolean;
-  /** Long enough to be sure. A shorter look only raises doubts. */
+  /** Long enough to be conclusive. A shorter scout only triggers follow-ups. */
   readonly counts: boolean;
   readonly ms: number;
 }
@@ -75,7 +65,7 @@ export class ForeignLoad {
   #scouting = false;
   #scoutedAt = -Infinity;
   #doubts = 0;
-  /** How many scouts since the first doubt have lost as much as another program takes. */
+  /** How many scouts since the first loss have lost as much as another program would take. */
   #telling = 0;
   #probedAt = -Infinity;
   #leftAt = -Infinity;
@@ -100,7 +90,7 @@ export class ForeignLoad {
     return Math.round(10 * takenByOthers(ranMs, lostMs, running, cores)) / 10;
   }
 
-  /** To be called with true while work runs, or would run if others left room. */
+  /** Call with true while work runs, or would run if other programs left capacity. */
   active(on: boolean): void {
     if (on === this.#active) return;
     this.#active = on;
@@ -116,7 +106,7 @@ export class ForeignLoad {
     this.#tick = undefined;
   }
 
-  /** The person does not want to yield, so nothing is held back for others any more. */
+  /** The donor has chosen not to yield, so all throttling is lifted. */
   reset(): void {
     this.#state = unhindered;
   }
@@ -128,7 +118,7 @@ export class ForeignLoad {
     this.#probedAt = atMs;
     const room = this.needs.room();
     if (this.#isStarting(room, atMs)) return;
-    // A single loss may be chance. A scout finds out at once.
+    // A single loss may be chance, so a scout checks immediately.
     if (reading.gaps > 0) this.#doubts = Math.max(1, this.#doubts);
     this.#become(probed(this.#state, { ...reading, atMs, ownThreads: Math.max(1, room.running) }, room));
   }
@@ -163,7 +153,7 @@ export class ForeignLoad {
     this.#scouting = true;
     this.#scoutedAt = clock.now();
     try {
-      const reading = (await machine.scout?.(look.ms)) ?? (look.forRoom ? this.#blind(look.ms) : undefined);
+      const reading = (await machine.scout?.(look.ms)) ?? (look.forCapacity ? this.#blind(look.ms) : undefined);
       if (reading !== undefined && this.#active) this.#saw(look, reading, clock.now(), this.needs.room());
     } finally {
       this.#scouting = false;
@@ -174,12 +164,12 @@ export class ForeignLoad {
     const since = now - this.#scoutedAt;
     const roomMs = roomScoutMs(this.needs.machine.cores);
     if (this.#state.window < room.full) {
-      // No use looking sooner, because room found earlier would not be used. Once some is found, a second, longer look follows at once.
+      // Capacity found sooner would not be used. Once some is found, a second, longer scout follows immediately.
       if (now - this.#state.shedAtMs < this.#state.holdMs) return undefined;
       const found = this.#state.clears > 0;
       return since < (found ? atOnceMs : roomEveryMs)
         ? undefined
-        : { forRoom: true, pressed: false, counts: true, ms: found ? 2 * roomMs : roomMs };
+        : { forCapacity: true, pressed: false, counts: true, ms: found ? 2 * roomMs : roomMs };
     }
     if (room.running === 0 || this.#isStarting(room, now)) return undefined;
     const spared = room.running < room.cores;
@@ -188,15 +178,15 @@ export class ForeignLoad {
     const silent = now - this.#probedAt > silentAfterMs;
     const calmMs = silent ? silentEveryMs : spared ? sparedEveryMs : witnessEveryMs;
     if (since < (doubted ? atOnceMs : calmMs)) return undefined;
-    return { forRoom: false, pressed, counts: doubted || spared, ms: doubted ? roomMs : spared ? sparedScoutMs : witnessScoutMs };
+    return { forCapacity: false, pressed, counts: doubted || spared, ms: doubted ? roomMs : spared ? sparedScoutMs : witnessScoutMs };
   }
 
-  #saw({ forRoom, pressed, counts }: Look, reading: ProbeReading, atMs: number, room: Room): void {
-    if (forRoom) {
+  #saw({ forCapacity, pressed, counts }: Look, reading: ProbeReading, atMs: number, room: Room): void {
+    if (forCapacity) {
       this.#doubts = this.#telling = 0;
       return this.#become(scouted(this.#state, { ...reading, atMs, ownThreads: room.running + 1 }, room));
     }
-    // Either alone may be our own doing. A processor that is full without us, together with a scout that has to wait, is not.
+    // Either signal alone may be caused by us. Foreign pressure together with a delayed scout is not.
     if (pressed && reading.gaps > 0) return this.#become(crowded(this.#state, atMs, room));
     this.#doubts = reading.gaps > 0 && this.#doubts < doubtsMax ? this.#doubts + 1 : 0;
     if (this.#doubts === 0) this.#telling = 0;

@@ -1,4 +1,4 @@
-// What this tab tells the group about itself.
+// Builds the offer that this tab advertises to its group.
 import type { ResourceState, WorkerCounts } from '../../protocol/contracts/resources.ts';
 import { storeNodeReason, type Offer } from '../../protocol/offer.ts';
 
@@ -9,7 +9,7 @@ export interface OfferFacts {
   readonly durable: boolean;
   readonly isStoreNode: boolean;
   /** In this network's store. */
-  readonly keptBytes: number;
+  readonly storedBytes: number;
   /** 0 if the browser does not say. */
   readonly quotaBytes: number;
   readonly workers: WorkerCounts;
@@ -24,13 +24,13 @@ export function offerOf({
   memoryMiB,
   durable,
   isStoreNode,
-  keptBytes,
+  storedBytes,
   quotaBytes,
   workers,
   itemsPerSecond,
   stretchSeconds,
 }: OfferFacts): Offer {
-  const usedMiB = Math.round(keptBytes / mebibyte);
+  const usedMiB = Math.round(storedBytes / mebibyte);
   const quotaMiB = quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
   const allowedMiB = durable ? Math.min(resources.limits.storageMiB, quotaMiB) : 0;
   const consents = isStoreNode || (resources.donating && mayTravel(resources));
@@ -42,20 +42,20 @@ export function offerOf({
       workersAllowed: resources.workersAllowed,
       workersRunning: workers.running + workers.stopping,
       claimed: workers.claimed,
-      // Rounded, so that a rate that wavers is not a new offer every second.
+      // Rounded, so that a fluctuating rate does not cause a new offer every second.
       itemsPerSecond: itemsPerSecond < 10 ? Math.round(itemsPerSecond * 10) / 10 : Math.round(itemsPerSecond),
       ...(stretchSeconds === undefined ? {} : { stretchSeconds: rounded(stretchSeconds) }),
     },
-    // Keeping other people's data needs no idle machine, only the person's consent and some room.
+    // Storing data for others needs no idle machine, only consent and free space.
     storage: { keeps: consents && durable && usedMiB < allowedMiB, usedMiB, allowedMiB },
   };
 }
 
-/** More data is only taken while it may be fetched and sent. */
+/** More data is accepted only while it may be downloaded and uploaded. */
 const mayTravel = ({ reasons }: ResourceState) => !reasons.some(({ code }) => travels.has(code));
 const travels: ReadonlySet<string> = new Set(['upload-used', 'download-used', 'metered', 'storage-full']);
 
-/** In steps of about an eighth, so that a growing stretch is not a new offer every second. */
+/** In steps of about an eighth, so that a growing idle period does not cause a new offer every second. */
 function rounded(seconds: number): number {
   if (seconds < 8) return seconds;
   const step = 2 ** (Math.floor(Math.log2(seconds)) - 3);

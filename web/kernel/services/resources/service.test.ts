@@ -118,7 +118,7 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
   };
 }
 
-test('a first visit donates nothing and says it has not been asked', async () => {
+test('does not donate on a first visit, and reports that consent is missing', async () => {
   const { service, last, clock, offers } = tab();
   await service.start();
   await clock.advance(60_000);
@@ -126,7 +126,7 @@ test('a first visit donates nothing and says it has not been asked', async () =>
   expect(offers.at(-1)).toMatchObject({ state: 'off', reason: 'not-asked', storage: { keeps: false } });
 });
 
-test('consent starts it, is remembered by the store, and a returning donor is idle at once', async () => {
+test('starts on consent, stores it, and treats a returning donor as idle immediately', async () => {
   const storage = memoryStorage(seededRandom('kept'), { durable: true });
   const first = tab({ storage });
   await first.service.start();
@@ -141,7 +141,7 @@ test('consent starts it, is remembered by the store, and a returning donor is id
   expect(second.last()).toMatchObject({ state: 'off', reason: { code: 'not-donating' }, workersAllowed: 0 });
 });
 
-test('input is published in the same turn, and only the whole quiet time brings workers back', async () => {
+test('publishes input synchronously, and resumes only after the full quiet time', async () => {
   const { service, clock, ask, input, seen, last, states } = tab();
   await service.start();
   await ask(true);
@@ -162,7 +162,7 @@ test('input is published in the same turn, and only the whole quiet time brings 
   await clock.advance(2);
   expect(last()).toMatchObject({ state: 'idle', workersAllowed: 3 });
   expect(seen()).toEqual(['off', 'idle', 'in use', 'cooling', 'in use', 'cooling', 'idle']);
-  // Told once a second while it cools.
+  // Published once a second while cooling.
   expect(states.filter(({ state }) => state === 'cooling').length).toBeGreaterThanOrEqual(26);
 });
 
@@ -226,7 +226,7 @@ test('"compute anyway" survives a reload, and ends when it is cleared or donatin
   expect(second.last().anyway).toBeNull();
 });
 
-test('limits are checked, merged, kept and used at once', async () => {
+test('validates, merges, stores and immediately applies limits', async () => {
   const storage = memoryStorage(seededRandom('limits'), { durable: true });
   const { service, clock, bus, ask, last, input } = tab({ storage });
   await service.start();
@@ -259,7 +259,7 @@ test('limits are checked, merged, kept and used at once', async () => {
   expect(again.last().limits).toMatchObject({ cores: 2, whenBusy: 'ignore' });
 });
 
-test('a limit said before the database opened leaves the other limits, and whether the person donates', async () => {
+test('a limit set before the database opens preserves the other limits and the consent', async () => {
   const [memory, database] = [memoryStorage(seededRandom('memory')), memoryStorage(seededRandom('database'), { durable: true })];
   const schedule = [{ days: [6], from: 0, until: 0 }];
   const limit = async ({ clock, bus }: ReturnType<typeof tab>, change: object) =>
@@ -289,7 +289,7 @@ test('the second tab of a profile is off, and refuses to start', async () => {
   expect(offers.at(-1)!.storage.keeps).toBe(false);
 });
 
-test('the group is told of a change of state at once, and of running work once a second at most', async () => {
+test('offers a change of state immediately, and running work at most once a second', async () => {
   const { service, clock, ask, input, offers, reportWorkers } = tab();
   await service.start();
   await ask(true);
@@ -315,13 +315,13 @@ test('the group is told of a change of state at once, and of running work once a
   expect(offers.at(-1)).toMatchObject({ state: 'in use', reason: 'in-use', sandbox: { workersAllowed: 0 } });
 });
 
-test('a store that cannot keep the choice still honours it, and the report says so', async () => {
+test('applies a choice that cannot be stored, and logs a warning', async () => {
   const { service, ask, last, reports, platform } = tab();
   await service.start();
   platform.storage.close();
   expect(await ask(true)).toBe('ok');
   expect(last().donating).toBe(true);
-  expect(reports).toEqual(['warning: the choice could not be kept: The storage is closed.']);
+  expect(reports).toEqual(['warning: The setting could not be saved: The storage is closed.']);
 });
 
 test('a stalled store does not turn a choice that took effect into an error', async () => {
@@ -332,7 +332,7 @@ test('a stalled store does not turn a choice that took effect into an error', as
   expect(last().donating).toBe(true);
 });
 
-test('after stop no timer runs and no input is heard; start and stop may be called twice', async () => {
+test('runs no timer and ignores input after stop; start and stop are idempotent', async () => {
   const { service, clock, ask, input, states, watched, offers } = tab();
   await service.start();
   await service.start();
@@ -346,7 +346,7 @@ test('after stop no timer runs and no input is heard; start and stop may be call
   expect([states.length, offers.length, watched()]).toEqual([published, told, false]);
 });
 
-test('a battery that is unplugged stops workers at once; plugged in again they wait for the quiet time', async () => {
+test('stops workers immediately when unplugged, and waits for the quiet time when plugged in again', async () => {
   const { service, clock, ask, tell, last } = tab();
   await service.start();
   await ask(true);
@@ -360,7 +360,7 @@ test('a battery that is unplugged stops workers at once; plugged in again they w
   expect(last()).toMatchObject({ state: 'idle', workersAllowed: 3 });
 });
 
-test('when the system says that nobody was there for a minute, the quiet time has passed', async () => {
+test('treats the quiet time as over when the system reports a minute without input', async () => {
   const { service, clock, ask, tell, last } = tab();
   await service.start();
   tell({ person: 'active' });
@@ -372,7 +372,7 @@ test('when the system says that nobody was there for a minute, the quiet time ha
   expect(last().state).toBe('idle');
 });
 
-test('finishing allows what runs to end, then stops; input ends it at once', async () => {
+test('finishing lets running work end and then stops; input stops it immediately', async () => {
   const { service, clock, bus, ask, last, input, reportWorkers } = tab();
   await service.start();
   await ask(true);
@@ -393,7 +393,7 @@ test('finishing allows what runs to end, then stops; input ends it at once', asy
   expect(last()).toMatchObject({ state: 'stopped', workersAllowed: 0 });
 });
 
-test('with nothing to finish, finishing is stopping', async () => {
+test('finishing stops immediately if nothing is running', async () => {
   const { service, clock, bus, ask, last } = tab();
   await service.start();
   await ask(true);
@@ -401,7 +401,7 @@ test('with nothing to finish, finishing is stopping', async () => {
   expect(last()).toMatchObject({ state: 'off', consent: false, finishing: false });
 });
 
-test('the group learns how long work may go on here before somebody comes', async () => {
+test('advertises the typical idle period to the group', async () => {
   const storage = memoryStorage(seededRandom('stretches'), { durable: true });
   const { service, clock, ask, input, offers } = tab({ storage });
   await service.start();
@@ -420,7 +420,7 @@ test('the group learns how long work may go on here before somebody comes', asyn
   expect(again.offers.at(-1)!.sandbox.stretchSeconds).toBe(48);
 });
 
-test('a pause holds for its time whatever else is the case, is kept over a restart, and ends when the person says so', async () => {
+test('a pause overrides everything else, survives a restart, and can be ended early', async () => {
   const storage = memoryStorage(seededRandom('pause'), { durable: true });
   const { service, clock, bus, ask, input, last } = tab({ storage });
   const pause = (ms: number) => clock.finish(bus.ask(resourcesContract, 'pause', 'replace', { ms }));
@@ -447,7 +447,7 @@ test('a pause holds for its time whatever else is the case, is kept over a resta
   expect(again.last()).toMatchObject({ workersAllowed: 3 });
 });
 
-test('what the site keeps for other networks takes nothing of the space that is given to this one', async () => {
+test('does not count the data of other networks against the storage limit', async () => {
   const MiB = 1024 * 1024;
   const storage = memoryStorage(seededRandom('two networks'), { durable: true });
   storage.estimate = () => Promise.resolve({ usedBytes: 2_000 * MiB, quotaBytes: 50_000 * MiB });

@@ -1,5 +1,4 @@
-// Decides how many workers may run now. It keeps the facts (consent, limits, the last input, what the machine reports), decides anew on
-// each event (decide.ts), publishes at once, and tells the group through membership's offer.
+// The resources service: decides how many workers may run now. It tracks consent, limits, the last input and the machine's signals, and decides again on each event (worker-policy.ts). It publishes the result immediately, and advertises it to the group in membership's offer.
 import * as v from 'valibot';
 import { atMost } from '../../lib/at-most.ts';
 import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
@@ -21,15 +20,15 @@ const consentKey = 'resources/consent';
 const stretchesKey = 'resources/stretches';
 const pauseKey = 'resources/pause';
 const anywayKey = 'resources/anyway';
-/** How often the figures of running work go to the group at most. A change of state goes at once. */
+/** The shortest interval between offers that only update figures. A change of state is sent immediately. */
 const offerEveryMs = 1_000;
-/** The longest quiet time that a person may choose. More is surely a slip of the hand. */
+/** The longest quiet time that a donor may choose. Anything longer must be a typo. */
 const idleAfterSecondsMax = 24 * 3_600;
 /** Workers that ran this recently may still show in what the machine reports. */
 const recentMs = 5_000;
 /** With less free storage than this, there would be no room for a result. */
 const roomBytesMin = 16 * 1024 * 1024;
-/** The system reports that nobody is there after a minute without input. */
+/** The system reports the user as away after a minute without input. */
 const awayMs = 60_000;
 /** A choice takes effect before it is stored, so a slow disk must not make its request time out. */
 const storeWaitMs = 2_000;
@@ -46,8 +45,8 @@ class Resources implements Service<typeof resourcesContract> {
     pause: { replace: ({ ms }) => this.#pause(ms) },
     anyway: { replace: ({ job }) => this.#insist(job) },
     activity: {
-      update: ({ workers, itemsPerSecond = this.#itemsPerSecond, storedBytes = this.#keptBytes }) => {
-        [this.#itemsPerSecond, this.#keptBytes] = [itemsPerSecond, storedBytes];
+      update: ({ workers, itemsPerSecond = this.#itemsPerSecond, storedBytes = this.#storedBytes }) => {
+        [this.#itemsPerSecond, this.#storedBytes] = [itemsPerSecond, storedBytes];
         if (workers === undefined) this.#offerSoon();
         else this.#ran(workers);
         return {};
@@ -84,8 +83,8 @@ class Resources implements Service<typeof resourcesContract> {
   /** By the whole site, its other networks included. */
   #usedBytes = 0;
   #quotaBytes = 0;
-  /** In this network only: the person's limit applies to this. */
-  #keptBytes = 0;
+  /** In this network only. The donor's limit applies to this. */
+  #storedBytes = 0;
   #offered: Offer | undefined;
   #offeredAt = -Infinity;
   #offerTimer: Cancel | undefined;
@@ -161,7 +160,7 @@ class Resources implements Service<typeof resourcesContract> {
     const atMs = this.context.platform.clock.now();
     const before = this.#touched;
     this.#touched = { atMs, kind };
-    // A pointer can move a thousand times a second. Once the state says that the person is here, the timer looks again when it is due.
+    // A pointer can move a thousand times a second. Once the state shows the user as present, the timer takes care of the next decision.
     const told = this.#published?.reasons.some(({ code }) => code === 'in-use' || code === 'shown') === true;
     if (told && before?.kind === kind && atMs - before.atMs < inUseMs) return;
     this.#change();
@@ -169,7 +168,7 @@ class Resources implements Service<typeof resourcesContract> {
 
   #signalled(): void {
     const active = this.#signals().person === 'active';
-    // For a minute nobody has used any program, so the last use was a minute ago.
+    // The system has seen no input for a minute, so the last use was a minute ago.
     if (this.#personWasActive && !active) {
       const atMs = this.context.platform.clock.now() - awayMs;
       if (atMs > (this.#touched?.atMs ?? -Infinity)) this.#touched = { atMs, kind: 'input' };
@@ -218,7 +217,7 @@ class Resources implements Service<typeof resourcesContract> {
       consent: this.#consent,
       secondTab: profileRole === 'second',
       finishing: this.#finishing,
-      // A clock that was set back must not make the pause longer than anybody may ask for.
+      // A clock that was set back must not extend the pause beyond the maximum.
       pausedMs: Math.min(pauseMsMax, Math.max(0, this.#pausedUntil - clock.wall())),
       anyway: this.#anyway,
       visible: machine.visible(),
@@ -264,7 +263,7 @@ class Resources implements Service<typeof resourcesContract> {
     void this.#remember(stretchesKey, stretches);
   }
 
-  /** The person has just said what they want, so earlier reasons to hold back are forgotten. */
+  /** The donor has just made an explicit choice, so earlier reasons to hold back are cleared. */
   #begin(): ResourceState {
     this.#memory = freshMemory;
     this.#load.reset();
@@ -274,8 +273,9 @@ class Resources implements Service<typeof resourcesContract> {
   async #updateLimits(change: Chosen): Promise<ResourceState> {
     const merged = { ...this.#chosen, ...defined(change) };
     const parsed = v.safeParse(chosenSchema, merged);
-    if (!parsed.success) throw new FaultError('malformed', `These limits do not fit: ${parsed.issues[0].message}`);
-    if ((parsed.output.idleAfterSeconds ?? 0) > idleAfterSecondsMax) throw new FaultError('malformed', 'The quiet time is a day at most.');
+    if (!parsed.success) throw new FaultError('malformed', `Invalid limits: ${parsed.issues[0].message}`);
+    if ((parsed.output.idleAfterSeconds ?? 0) > idleAfterSecondsMax)
+      throw new FaultError('malformed', 'The quiet time cannot exceed one day.');
     this.#chosen = parsed.output;
     const state = this.#begin();
     await this.#remember(limitsKey, parsed.output);
@@ -284,9 +284,9 @@ class Resources implements Service<typeof resourcesContract> {
 
   async #replaceConsent(donating: boolean, finish: boolean): Promise<ResourceState> {
     if (donating && this.context.platform.profileRole === 'second') {
-      throw new FaultError('refused', 'Another tab of this browser speaks for it: start donating there.');
+      throw new FaultError('refused', 'Another Lull tab is already open in this browser. Start donating there.');
     }
-    // Where nothing runs there is nothing to finish.
+    // If nothing runs there is nothing to finish.
     if (!donating && finish && this.#consent === true && this.#workers() > 0) {
       this.#finishing = true;
       return this.#change();
@@ -315,11 +315,11 @@ class Resources implements Service<typeof resourcesContract> {
     return state;
   }
 
-  /** The choice counts at once. If it cannot be stored, the person is asked again next time. */
+  /** The choice applies immediately. If it cannot be stored, the user is asked again next time. */
   async #remember(key: string, value: unknown): Promise<void> {
     const { platform } = this.context;
     const stored = platform.storage.write([{ table: 'meta', key, value }]).then((outcome) => {
-      if (!outcome.ok) platform.report('warning', `the choice could not be kept: ${outcome.fault.message}`);
+      if (!outcome.ok) platform.report('warning', `The setting could not be saved: ${outcome.fault.message}`);
     });
     await atMost(platform.clock, storeWaitMs, stored);
   }
@@ -331,7 +331,7 @@ class Resources implements Service<typeof resourcesContract> {
       memoryMiB: machine.memoryMiB,
       durable: storage.durable,
       isStoreNode: profileRole === 'store',
-      keptBytes: this.#keptBytes,
+      storedBytes: this.#storedBytes,
       quotaBytes: this.#quotaBytes,
       workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,
@@ -361,9 +361,9 @@ class Resources implements Service<typeof resourcesContract> {
     this.#offered = offer;
     this.#offeredAt = clock.now();
     void this.context.ask(membershipContract, 'offer', 'replace', offer).then((outcome) => {
-      // A tab without a group has nobody to tell.
+      // A tab without a group has no membership service.
       if (!outcome.ok && outcome.fault.code !== 'unknown-uri')
-        this.context.platform.report('warning', `the offer was not taken: ${outcome.fault.message}`);
+        this.context.platform.report('warning', `The offer could not be published: ${outcome.fault.message}`);
     });
   }
 

@@ -1,6 +1,6 @@
-// How long this machine usually stays free for work before somebody interrupts it. The group plans its work with this. Pure.
+// Estimates how long this machine usually stays idle before its user returns. The group uses this to place long items. Pure.
 export const stretchesMax = 16;
-/** Shorter stretches say more about a hand on the mouse than about the machine. */
+/** Shorter periods say more about a hand on the mouse than about the machine. */
 const stretchMsMin = 1_000;
 
 /** In seconds, the latest last. */
@@ -9,7 +9,7 @@ export function withStretch(stretches: readonly number[], lengthMs: number): rea
   return [...stretches, Math.round(lengthMs / 1_000)].slice(-stretchesMax);
 }
 
-/** The median. The present stretch counts once it is much longer. Undefined until one has ended. */
+/** The median, or the current period once that is much longer. Undefined until one period has ended. */
 export function typicalStretch(stretches: readonly number[], currentMs: number): number | undefined {
   if (stretches.length === 0) return undefined;
   const sorted = stretches.toSorted((a, b) => a - b);

@@ -1,4 +1,4 @@
-// What this profile has sent and fetched today. It is stored, so that a reload does not start again from zero.
+// Meters this profile's upload and download for today. The totals are stored, so that a reload does not reset them.
 import * as v from 'valibot';
 import type { Cancel } from '../../platform.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
@@ -34,7 +34,7 @@ export class TrafficMeter {
 
   start(): void {
     this.#running = true;
-    // Also when a link opens or closes, because its counters go with it.
+    // Also counts when a link opens or closes, because a closed link's counters are gone.
     this.#unwatch = this.context.watch(networkContract, 'links', ({ links }) => this.#count(links));
     this.#next();
   }
@@ -65,7 +65,7 @@ export class TrafficMeter {
     const kept = JSON.stringify(this.#traffic);
     if (kept === this.#kept) return;
     this.#kept = kept;
-    // If this write is lost, the next reload counts from the last one that was stored. Nothing of the person's is lost with it.
+    // If this write is lost, the next reload counts from the last stored totals. No user data is lost.
     await this.context.platform.storage.write([{ table: 'meta', key: trafficKey, value: this.#traffic }]);
   }
 

@@ -6,7 +6,7 @@ export interface Traffic {
   readonly downBytes: number;
 }
 
-/** What each open link had counted when it was last looked at. */
+/** Each open link's counters at the last poll. */
 export type Counted = ReadonlyMap<string, { readonly up: number; readonly down: number }>;
 
 export interface LinkBytes {
@@ -18,7 +18,7 @@ export interface LinkBytes {
 
 export const dayOf = (localMs: number): number => Math.floor(localMs / 86_400_000);
 
-/** Starts again at midnight. */
+/** Resets at midnight. */
 export const onDay = (traffic: Traffic, day: number): Traffic => (traffic.day === day ? traffic : { day, upBytes: 0, downBytes: 0 });
 
 export function count(

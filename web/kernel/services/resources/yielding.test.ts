@@ -4,13 +4,10 @@ import { seededRandom } from '../../testing/seeded-random.ts';
 import { roomScoutMs } from './foreign-load.ts';
 import { holdMsMax, lagged, lagMsMin, probed, scouted, takenByOthers, unhindered, type Yielding } from './yielding.ts';
 
-/**
- * A processor shared fairly in turns of 3 ms: what a probe that computes for `ms` sees among `threads` that all want to compute.
- * Turns of others come at random, so that a short probe may see none.
- */
+/** Models a processor shared fairly in 3 ms time slices: what a probe that computes for `ms` sees among `threads` busy threads. The slices of others come at random, so a short probe may see none. */
 function probeOn(cores: number, threads: number, ms: number, fraction: () => number) {
   const turnMs = 3;
-  // Of each turn of ours so many turns are others'.
+  // The number of foreign slices for each of ours.
   const waits = Math.max(0, threads / cores - 1);
   const often = Math.min(1, waits);
   let [ranMs, lostMs, gaps] = [0, 0, 0];
@@ -36,7 +33,7 @@ interface World {
   readonly seed?: string;
 }
 
-/** Runs the controller against such a processor: each worker probes every 100 ms, a scout looks for room every second. */
+/** Runs the controller against such a processor: each worker probes every 100 ms, and a scout checks for capacity every second. */
 function simulate({ cores, full, others, forMs, overhead = 0.1, seed = 'yielding' }: World) {
   const random = seededRandom(seed);
   let state = unhindered;
@@ -74,12 +71,12 @@ const machines = [
 ];
 
 describe('our own load', () => {
-  test.each(machines)('$full workers on $cores cores alone are left as they are', ({ cores, full }) => {
+  test.each(machines)('does not throttle $full workers on $cores cores without competition', ({ cores, full }) => {
     for (let seed = 0; seed < 20; seed++)
       expect(simulate({ cores, full, others: () => 0, forMs: 60_000, seed: `alone ${seed}` }).changes).toEqual([]);
   });
 
-  test('more workers than cores explain what they take from each other', () => {
+  test('attributes the losses of more workers than cores to each other', () => {
     expect(takenByOthers(30, 15, 4, 2)).toBe(0);
     expect(takenByOthers(30, 20, 4, 2)).toBeGreaterThan(0.25);
     expect(simulate({ cores: 2, full: 6, others: () => 0, forMs: 30_000 }).changes).toEqual([]);
@@ -91,15 +88,15 @@ describe('our own load', () => {
     expect(state.window).toBe(Infinity);
   });
 
-  test('one long interruption is chance', () => {
+  test('treats one long interruption as chance', () => {
     const state = probed(unhindered, { atMs: 0, ranMs: 60, lostMs: 58, gaps: 1, ownThreads: 1 }, { cores: 2, full: 1, running: 1 });
     expect(state.window).toBe(Infinity);
   });
 });
 
-describe('somebody else', () => {
+describe('other programs', () => {
   test.each(machines)(
-    '$full of $cores cores: a program with a thread a core has its processor within 2 s, and we ours 10 s after it',
+    '$full of $cores cores: yields within 2 s to a program with one thread per core, and recovers within 10 s',
     (machine) => {
       const { cores } = machine;
       let late = 0;
@@ -119,7 +116,7 @@ describe('somebody else', () => {
     },
   );
 
-  test('a program with one thread costs about one core, and does not set workers going and stopping', () => {
+  test('a single-threaded program costs about one core, without flapping', () => {
     const run = simulate({ cores: 4, full: 4, others: (ms) => (ms > 2_000 ? 1 : 0), forMs: 120_000 });
     const later = run.seen.filter(({ atMs }) => atMs > 30_000);
     const mean = later.reduce((sum, { workers }) => sum + workers, 0) / later.length;
@@ -128,7 +125,7 @@ describe('somebody else', () => {
     expect(run.changes.length).toBeLessThan(60);
   });
 
-  test('a scout that found room by chance lets nothing run: the next must find it too', () => {
+  test('adds no worker until a second scout confirms free capacity', () => {
     const room = { cores: 2, full: 1, running: 0 };
     const clear = { ranMs: 30, lostMs: 0, gaps: 0, ownThreads: 1 };
     const taken = { ranMs: 42, lostMs: 12, gaps: 3, ownThreads: 1 };
@@ -141,7 +138,7 @@ describe('somebody else', () => {
     expect(scouted(state, { ...clear, atMs: atMs + 5_000 }, room).window).toBe(Infinity);
   });
 
-  test('growing is held off for longer each time it was wrong, within a bound', () => {
+  test('backs off for longer after each mistaken increase, up to a limit', () => {
     const room = { cores: 2, full: 2, running: 2 };
     const bad = { ranMs: 40, lostMs: 20, gaps: 9, ownThreads: 2 };
     let state: Yielding = unhindered;
@@ -158,9 +155,9 @@ describe('somebody else', () => {
   });
 });
 
-describe('the page itself', () => {
+describe('page lag', () => {
   const room = { cores: 8, full: 6, running: 6 };
-  test('twice slow within a moment halves the workers; once, or without workers, does not', () => {
+  test('halves the workers after two lags in quick succession, but not after one or without workers', () => {
     const once = lagged(unhindered, 1_000, lagMsMin, room);
     expect(once.window).toBe(Infinity);
     expect(lagged(once, 2_000, lagMsMin, room)).toMatchObject({ window: 3, why: 'slow-page' });
@@ -172,7 +169,7 @@ describe('the page itself', () => {
   });
 });
 
-test('the window never leaves its bounds, and never changes twice within a settling time downwards', () => {
+test('the window stays within its bounds, and never shrinks twice within the settling time', () => {
   const event = fc.record({
     kind: fc.constantFrom('probe', 'scout', 'lag'),
     afterMs: fc.integer({ min: 1, max: 3_000 }),

@@ -12,11 +12,11 @@ const halfLifeMs = 500;
  * have nine tenths.
  */
 const takenMin = 0.11;
-/** Gaps come by chance. So from a loss seen in n gaps, this many standard deviations of their number are taken off. */
+/** Gaps are random, so a loss seen in n gaps is reduced by this many standard deviations of their number. */
 const deviations = 1.6;
-/** A scout that lost less than this has found room for more. */
+/** A scout that lost less than this has found free capacity. */
 const clearMax = 0.06;
-/** How many scouts in a row must find room: a thread that has slept is served first for a while, even if there is no room. */
+/** How many consecutive scouts must find capacity: a thread that has slept is served first for a while, even on a full processor. */
 const clearsMin = 2;
 /** How much of a core our own page, network and storage need beside the workers. */
 const ownHelpers = 0.25;
@@ -29,14 +29,14 @@ const regretMs = 10_000;
 const settleMs = 250;
 /** How many increases lead from no workers to all, whatever the number of cores. */
 const stepsToFull = 2;
-/** A page that took this long to respond, twice within `lagWindowMs`, halves the workers: the person may be about to use it. */
+/** A page that took this long to respond, twice within `lagWindowMs`, halves the workers: the user may be about to use it. */
 export const lagMsMin = 150;
 const lagWindowMs = 3_000;
 /** A longer delay means that the machine slept, or the page was frozen. */
 const lagMsMax = 5_000;
 
 export interface Yielding {
-  /** How many workers may run. Anything above `full` means no limit, so that a person who allows more gets them at once. */
+  /** How many workers may run. Anything above `full` means no limit, so that a raised core limit applies immediately. */
   readonly window: number;
   readonly why: 'yielding' | 'slow-page' | null;
   /** Sums that decay over time: how long probes ran (wall-clock time), how much of that they lost, and in how many gaps. */
@@ -44,7 +44,7 @@ export interface Yielding {
   readonly lostMs: number;
   readonly gaps: number;
   readonly evidenceAtMs: number;
-  /** How many scouts in a row have found room since a worker was last added. */
+  /** How many consecutive scouts have found capacity since a worker was last added. */
   readonly clears: number;
   readonly shedAtMs: number;
   readonly grownAtMs: number;
@@ -78,7 +78,7 @@ export interface Probe {
 
 export interface Room {
   readonly cores: number;
-  /** How many workers the person allows. */
+  /** How many workers the donor allows. */
   readonly full: number;
   /** How many workers run now. */
   readonly running: number;
@@ -92,7 +92,7 @@ export function takenByOthers(ranMs: number, lostMs: number, ownThreads: number,
   return Math.max(0, 1 - got / alone);
 }
 
-/** Takes a probe that a worker made between two of its items. */
+/** Applies a probe that a worker made between two items. */
 export function probed(before: Yielding, probe: Probe, room: Room): Yielding {
   if (probe.atMs - before.shedAtMs < settleMs) return before;
   const kept = 0.5 ** (Math.max(0, probe.atMs - before.evidenceAtMs) / halfLifeMs);
@@ -111,10 +111,10 @@ export function probed(before: Yielding, probe: Probe, room: Room): Yielding {
   return shed(state, probe.atMs, Math.floor(room.cores - others), room, 'yielding');
 }
 
-/** Takes a probe by a thread that is no worker. It shows what one more worker would get, and adds some if there is room. */
+/** Applies a scout's probe. It shows what one more worker would get, so the window grows if there is capacity. */
 export function scouted(before: Yielding, probe: Probe, room: Room): Yielding {
   const taken = takenByOthers(probe.ranMs, probe.lostMs, probe.ownThreads, room.cores);
-  // While workers run, it is evidence like their own probes. If it ran alone, nobody has to yield, but nothing is added either.
+  // While workers run, this is evidence like their own probes. If the scout ran alone, nothing has to yield, but nothing is added either.
   if (taken > clearMax) {
     const doubtful = { ...before, clears: 0 };
     return room.running > 0 ? probed(doubtful, probe, room) : doubtful;
@@ -127,7 +127,7 @@ export function scouted(before: Yielding, probe: Probe, room: Room): Yielding {
   return window < room.full ? { ...grown, window } : { ...grown, window: Infinity, why: null };
 }
 
-/** Others fill the processor beside our workers. Half of these stop, and so on until there is room again. */
+/** Other programs fill the processor beside our workers. Each call halves the workers. */
 export function crowded(before: Yielding, atMs: number, room: Room): Yielding {
   if (room.running === 0 || atMs - before.shedAtMs < settleMs) return before;
   return shed(before, atMs, room.full, room, 'yielding');
@@ -138,7 +138,7 @@ export function lagged(before: Yielding, atMs: number, lagMs: number, room: Room
   if (lagMs < lagMsMin || lagMs > lagMsMax) return before;
   const again = atMs - before.laggedAtMs < lagWindowMs;
   const state = { ...before, laggedAtMs: atMs };
-  // If no workers run, it is not because of them.
+  // If no workers run, they cannot be the cause.
   if (!again || room.running === 0) return state;
   return shed({ ...state, laggedAtMs: -Infinity }, atMs, room.full, room, 'slow-page');
 }
@@ -150,7 +150,7 @@ function shed(state: Yielding, atMs: number, leaves: number, room: Room, why: 'y
     ...state,
     window: Math.max(0, Math.min(now >> 1, leaves)),
     why,
-    // What follows is judged anew.
+    // Earlier evidence does not apply to the new window.
     ranMs: 0,
     lostMs: 0,
     gaps: 0,

@@ -24,7 +24,7 @@ const member = (n: number, workersAllowed: number, changes: { claimed?: number; 
 const none: ReadonlySet<never> = new Set();
 
 describe('an allocation', () => {
-  it('has a worker for each part where there are as many, from as few members as need be', () => {
+  it('has a worker for each part if possible, from as few members as necessary', () => {
     const members = [member(1, 2), member(2, 4), member(3, 4)];
     expect(allocate(members, 4, none).size).toBe(1);
     expect(allocate(members, 5, none).size).toBe(2);
@@ -32,13 +32,13 @@ describe('an allocation', () => {
     expect(allocate(members, 0, none).size).toBe(0);
   });
 
-  it('takes those first who have most to spare, and keeps whom it has', () => {
+  it('prefers members with the most spare workers, and retains those already allocated', () => {
     const [busy, free] = [member(1, 4, { claimed: 4 }), member(2, 4)];
     expect([...allocate([busy, free], 3, none)]).toEqual([free.peer]);
     expect([...allocate([busy, free], 3, new Set([busy.peer]))]).toEqual([busy.peer]);
   });
 
-  it('never has a member without spare, a doubted one, or more members than parts', () => {
+  it('never includes a member without workers, a suspected one, or more members than parts', () => {
     const members = fc.array(
       fc.record({ workers: fc.nat(4), claimed: fc.nat(8), status: fc.constantFrom<Member['status']>('alive', 'suspect') }),
       { maxLength: 24 },
@@ -57,7 +57,7 @@ describe('an allocation', () => {
   });
 });
 
-it('counts what a steward said for as long as that one is here, the latest word', () => {
+it('applies the latest allocation while its steward is alive', () => {
   const words = new Words();
   const [ann, bob] = [member(1, 1), member(2, 1)];
   const job = jobId('a'.repeat(64));
@@ -72,7 +72,7 @@ it('counts what a steward said for as long as that one is here, the latest word'
 
 describe('a steward', () => {
   const job = jobId('b'.repeat(64));
-  /** A steward in a group of three, with what it says, and those who decline what they are told. */
+  /** A steward in a group of three, the messages that it sends, and the members that decline. */
   function steward(declining: ReadonlySet<string>) {
     const clock = new VirtualClock();
     const said: string[] = [];
@@ -94,14 +94,14 @@ describe('a steward', () => {
   }
   type Told = { readonly jobs: readonly { readonly job: typeof job; readonly allocated: boolean }[] };
 
-  it('takes somebody else for whoever declines, and asks that one again after a while', async () => {
+  it('replaces a member that declines, and asks it again after a while', async () => {
     const declining = new Set([member(1, 1).peer, member(2, 1).peer]);
     const { clock, said, words, allocator } = steward(declining);
     allocator.decide(job, 1);
     await clock.advance(1);
     expect(said).toEqual(['ann true', 'bob true', 'ann false']);
     expect(words.allocated(job)).toBeNull();
-    // For more parts than the willing have workers for there is nobody else, and nobody is asked again and again.
+    // With more parts than willing workers there is no replacement, and no member is asked repeatedly.
     for (let look = 0; look < 5; look++) {
       allocator.decide(job, 9);
       await clock.advance(1_000);

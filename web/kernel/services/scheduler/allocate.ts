@@ -1,5 +1,4 @@
-// Which members a job may use. The job's steward decides this from their offers, and tells exactly the members concerned. It is only
-// advice: a member that was not chosen does not claim ahead of need, and in any case the locks decide.
+// Allocates members to a job. The job's steward chooses them by their offers, and notifies only the members concerned. An allocation is advisory: a member that was not chosen does not claim ahead, and the locks decide in any case.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
@@ -7,13 +6,10 @@ import type { Member } from '../../protocol/contracts/membership.ts';
 import type { ServiceContext } from '../../service.ts';
 
 const wordsMax = 256;
-/** How long a member that declined a job is not asked again. Its person may change their mind. */
+/** How long a member that declined a job is not asked again. Its donor may change their mind. */
 export const declinedMs = 60_000;
 
-/**
- * Chooses members for this many parts, as few as have a worker for each: first those that were chosen before, then those with the most to
- * spare. Members that may run nothing are never among them.
- */
+/** Chooses the fewest members that have a worker for each part: first those chosen before, then those with the most spare workers. Members without workers are never chosen. */
 export function allocate(members: readonly Member[], parts: number, before: ReadonlySet<PeerId>): Set<PeerId> {
   const workersOf = ({ status, offer }: Member) => (status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0);
   const spareOf = (member: Member) => workersOf(member) - (member.offer?.sandbox.claimed ?? 0);
@@ -47,11 +43,11 @@ export class Allocator {
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly words: Words,
-    /** Whether this tab's own person has chosen not to run such a job, or allows less memory than it needs. */
+    /** Whether this tab's donor has excluded the job, or allows less memory than it needs. */
     private readonly declines: (job: JobId) => boolean,
   ) {}
 
-  /** Offers may have changed. Members that may no longer run anything are told at once. */
+  /** Offers may have changed. Members that no longer allow computing are deallocated immediately. */
   setMembers(members: readonly Member[]): void {
     this.#members = members;
     for (const [job, { parts, peers }] of this.#allocated) {
@@ -78,7 +74,7 @@ export class Allocator {
     this.#say();
   }
 
-  /** Another tab is the job's steward now, or the job has ended, so nothing more is said about it. */
+  /** Stops allocating for the job: it has ended, or another tab is its steward. */
   leave(job: JobId): void {
     this.#allocated.delete(job);
     this.#declined.delete(job);
@@ -114,7 +110,7 @@ export class Allocator {
       if (words.size === 0) this.#unsaid.delete(peer);
       const jobs = said.map(([job, allocated]) => ({ job, allocated }));
       void this.context.ask(schedulerContract, 'allocations', 'update', { jobs }, { peer }).then((reply) => {
-        // If it was not heard, it is said again with the next change in the group, unless there is newer advice by then.
+        // Failed updates are resent with the next change in the group, unless newer ones are queued by then.
         if (reply.ok) this.#hearDeclined(peer, reply.value.body.declined);
         else for (const [job, allocated] of said) if (this.#unsaid.get(peer)?.has(job) !== true) this.#tell(peer, job, allocated);
       });
@@ -122,7 +118,7 @@ export class Allocator {
   }
 }
 
-/** What stewards have told this tab. */
+/** The allocations that this tab has received from stewards. */
 export class Words {
   readonly #said = new Map<JobId, { by: PeerId; allocated: boolean }>();
   #alive: ReadonlySet<PeerId> = new Set();
@@ -137,7 +133,7 @@ export class Words {
     this.#alive = new Set(members.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
   }
 
-  /** null if nobody who is still here has said anything. */
+  /** null if no live member has sent an allocation for the job. */
   allocated(job: JobId): boolean | null {
     const word = this.#said.get(job);
     return word === undefined || !this.#alive.has(word.by) ? null : word.allocated;

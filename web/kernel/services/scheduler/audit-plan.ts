@@ -36,7 +36,7 @@ export function drawFrom(pending: readonly DecidedSpan[], manifest: JobManifest,
   return { pending, drawn, before };
 }
 
-/** Short items share a run: between the runs of several jobs, a sandbox has to be started anew. There is a batch for each of `workers`. */
+/** Short items share a run, because a sandbox has to be restarted between runs of different jobs. Each of `workers` gets a batch. */
 export function batchesOf(drawn: Sample['drawn'], workers: number): Sample['drawn'][] {
   const itemMs = drawn.reduce((sum, { span }) => sum + span.tookMs / countItems([span.range]), 0) / drawn.length;
   return chunks(drawn, Math.max(1, Math.min(batchItemsMax, Math.ceil(drawn.length / workers), Math.floor(batchMs / (itemMs || 1)))));

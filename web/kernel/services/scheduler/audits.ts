@@ -28,7 +28,7 @@ const retryMsMax = 15_000;
 /** A result that cannot be fetched for this long is a mismatch, or a liar would withhold whatever is drawn. */
 const unreadableMs = 60_000;
 
-/** A sample outlives interruptions: drawing again would give liars another chance. */
+/** A sample survives interruptions: drawing again would give cheaters another chance. */
 interface Progress {
   readonly sample: Sample;
   readonly verdicts: Map<number, Mismatch | 'match'>;
@@ -112,7 +112,7 @@ export class Audits {
       if ((await this.committer.announce(job.id, body)) === undefined) throw new FaultError('storage', 'The audit could not be recorded.');
   }
 
-  /** Records the verdicts that can be told now. */
+  /** Records the verdicts that can be reached now. */
   async #check(job: JobSummary, batch: Sample['drawn'], progress: Progress): Promise<void> {
     const claims = await this.#claimsOf(job, batch, progress);
     const first = await this.#recompute(job, claims);
@@ -126,7 +126,7 @@ export class Audits {
     }
   }
 
-  /** What donors have said of these items. A result that is invalid, or withheld for too long, gets its verdict instead. */
+  /** The results that donors reported for these items. One that is invalid, or withheld for too long, gets its verdict instead. */
   async #claimsOf(job: JobSummary, batch: Sample['drawn'], { verdicts, unreadableSince }: Progress): Promise<Claimed[]> {
     const claims: Claimed[] = [];
     let last: { readonly result: ObjectId; readonly bytes: Uint8Array | undefined } | undefined;
@@ -165,7 +165,7 @@ export class Audits {
     return hexOf(await this.context.platform.digest.sha256((close === undefined ? value : rounded(value, close)).bytes));
   }
 
-  /** The pending items of these authors, and those whose authors cannot be told. */
+  /** The pending items of these authors, and those whose authors cannot be determined. */
   async #resultsOf(job: JobId, { pending }: Sample, authors: readonly IdentityId[]): Promise<Range[]> {
     const ranges: Range[] = [];
     for (const span of pending)

@@ -1,6 +1,4 @@
-// How this tab's answers get into a job whose answers are checked against each other (rule 14). Of most it first shows only a hash, and keeps
-// the answer here until enough others have done the same. If this tab goes before that, the hash counts for nothing, and somebody else
-// computes the part.
+// Commit-reveal voting for checked jobs (rule 14). For most results this tab first publishes only a salted hash, the seal, and reveals the result once enough others have sealed theirs. If the tab closes before that, its seal is void and another donor computes the part.
 import type { EventId, JobId, RecordId } from '../../lib/ids.ts';
 import { wasStopped } from '../../lib/job-ends.ts';
 import { sealedAheadMax } from '../../limits.ts';
@@ -37,7 +35,7 @@ export class Ballots {
     private readonly checks: SpotChecks,
   ) {}
 
-  /** What this tab may compute of these pieces: not what it has answered, or keeps an answer to. */
+  /** The spans that this tab may compute: those for which it has neither revealed nor sealed a result. */
   mine(job: JobId, pieces: readonly Undecided[]): Undecided[] {
     if (this.#kept.size >= sealedAheadMax) return [];
     return pieces.filter(
@@ -45,7 +43,7 @@ export class Ballots {
     );
   }
 
-  /** Takes a finished run: names its answers where they count as they are, and seals the others. False if that was not possible. */
+  /** Publishes a finished run's results directly if they count as they are, and seals the others. Returns false on failure. */
   async take(known: JobSummary, record: RecordId, run: FinishedRun, pieces: readonly Undecided[], from: Resumption): Promise<boolean> {
     const { id: job, manifest } = known;
     const { self, platform } = this.context;
@@ -64,10 +62,10 @@ export class Ballots {
       const isBelieved = standing.ok && standing.value.body.known;
       const { said } = await this.#votes(job, run, answer);
       const others = said?.seals.some(({ identity }) => identity !== self.identity && !said.answered.includes(identity)) === true;
-      // Who is known waits only for those who need somebody to agree with.
+      // A trusted donor seals only if another donor needs its agreement.
       const isSplit = pieces.some((piece) => piece.said?.split && piece.range[0] === answer.range[0]);
       const lane = from.sharedLane(answer.range);
-      // A shared lane's last checkpoint gives the answer away, so a seal would hide nothing.
+      // A shared lane's last checkpoint gives the result away, so a seal would hide nothing.
       const isPublic = lane !== undefined || said?.lanes !== undefined;
       if (said?.disputed === true || isPublic || (isBelieved && !others && !isSplit)) {
         if (!(await this.committer.name(job, manifest, record, run, [{ ...answer, lane }]))) return false;
@@ -89,7 +87,7 @@ export class Ballots {
     return true;
   }
 
-  /** Names the answers for which enough others have sealed theirs, and forgets those that are no longer wanted. */
+  /** Reveals the results for which enough others have sealed theirs, and drops those that are no longer needed. */
   async look(jobs: ReadonlyMap<JobId, JobSummary>): Promise<void> {
     for (const [key, kept] of this.#kept) {
       const job = jobs.get(kept.job);
@@ -97,8 +95,7 @@ export class Ballots {
       if (!this.#kept.has(key) || kept.opening) continue;
       kept.opening = true;
       const { said, decided } = await this.#votes(kept.job, kept.run, kept.answer);
-      // A known donor's answer decides the part at once. This one is opened all the same: it may differ, and it adds to this person's record.
-      // Without this tab's seal, the part has moved to another shard.
+      // A trusted donor's result decides the part immediately. This one is revealed anyway: it may differ, and it adds to this donor's reputation. If this tab's seal is missing, the part has moved to another shard.
       const hasMoved = said?.seals.some(({ event }) => event === kept.seal) !== true;
       if (hasMoved || (await this.#open(kept, said)) || decided) this.#kept.delete(key);
       else kept.opening = false;

@@ -1,4 +1,4 @@
-// Runs that check the work of others. No claim stands behind them, so they are stopped and accounted for here.
+// Executes runs that check the work of others. They have no claim, so they are stopped and accounted for here.
 import { equalBytes, hexOf } from '../../lib/bytes.ts';
 import { recordId, type JobId, type RecordId } from '../../lib/ids.ts';
 import { slicePacked } from '../../lib/packed.ts';
@@ -15,7 +15,7 @@ import type { FinishedRun } from './committer.ts';
 export const runTimeoutMs = 7 * 24 * 3_600_000;
 
 export interface CheckHost {
-  /** Whether the job goes on, and the person lets it run here now. */
+  /** Whether the job is still open and the donor allows it to run here now. */
   mayRun(job: JobId): boolean;
   ran(job: JobSummary, outcome: RunOutcome): void;
 }

@@ -1,4 +1,4 @@
-// Everything that a donor does differently for jobs whose answers are checked (rule 14), behind one door for its loop (worker.ts).
+// The donor loop's facade for everything that differs in checked jobs (rule 14).
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
@@ -19,7 +19,7 @@ import { undecidedOf } from './undecided.ts';
 
 const settleLookMs = 200;
 const settleMsMax = 5_000;
-/** How often a donor that has served a lane leaves the item to others, before it starts over without them. */
+/** How often a donor that has served a lane defers the item to others, before it starts over without them. */
 const passesMax = 10;
 const passedMax = 4_096;
 
@@ -42,7 +42,7 @@ export class Checking {
     this.ballots = new Ballots(context, committer, this.#checks);
   }
 
-  /** Jobs or the person's wishes have changed, or time has passed. */
+  /** Called periodically, and when the jobs or the donor's settings change. */
   look(jobs: ReadonlyMap<JobId, JobSummary>, members: readonly Member[]): void {
     this.#members = members.filter(({ status }) => status === 'alive');
     this.#runs.stopUnwanted();
@@ -56,7 +56,7 @@ export class Checking {
     }
   }
 
-  /** What this tab computes of these pieces. */
+  /** The spans that this tab should compute. */
   mine(job: JobId, pieces: readonly Undecided[]): Undecided[] {
     return this.ballots.mine(job, pieces).filter((piece) => !this.#leavesToOthers(job, piece));
   }
@@ -82,7 +82,7 @@ export class Checking {
     return new Resumption(this.context, this.committer, this.#runs, job, pieces, this.#present);
   }
 
-  /** Whether a part that this tab has answered is decided or split. Waits while answers are opened and compared, or a third donor would compute it. */
+  /** Whether a part that this tab has voted on is decided or split. Waits while results are revealed and compared, or a third donor would compute it. */
   async settles(claim: Claim): Promise<boolean> {
     const { clock } = this.context.platform;
     for (const until = clock.now() + settleMsMax; ;) {

@@ -10,38 +10,38 @@ const of = (submitter: string, memoryMiB?: number, home = here) =>
   ({ id: job, home, manifest: { submitter, memoryMiB, home: here } }) as JobSummary;
 const choice = (change: Partial<Choice> = {}): Choice => ({ jobs: 'all', follow: [], never: [], memoryMiB: 512, ...change });
 
-test('who chose nothing runs everything', () => {
+test('runs every job without a filter', () => {
   expect(excluded(of(stranger), choice(), me)).toBe('');
   expect(excluded(of(stranger), undefined, me)).toBe('');
 });
 
-test('only the jobs of those one follows, and one’s own', () => {
+test('the follow list admits only followed submitters and own jobs', () => {
   const followed = choice({ jobs: 'followed', follow: [friend] });
   expect(excluded(of(friend), followed, me)).toBe('');
   expect(excluded(of(me), followed, me)).toBe('');
   expect(excluded(of(stranger), followed, me)).toBe('not-chosen');
 });
 
-test('never: a submitter, or one job; also of somebody one follows', () => {
+test('the never list excludes a submitter or a job, even if followed', () => {
   expect(excluded(of(stranger), choice({ never: [stranger] }), me)).toBe('not-chosen');
   expect(excluded(of(friend), choice({ never: [job], jobs: 'followed', follow: [friend] }), me)).toBe('not-chosen');
   expect(excluded(of(me), choice({ never: [me] }), me)).toBe('');
 });
 
-test('never: a group, of the jobs that are at home there and of those that were submitted there', () => {
+test('the never list excludes jobs that are at home in a group or were submitted there', () => {
   expect(excluded(of(stranger), choice({ never: [there] }), me)).toBe('');
   expect(excluded(of(stranger, 0, there), choice({ never: [there] }), me)).toBe('not-chosen');
   expect(excluded(of(friend, 0, there), choice({ never: [here] }), me)).toBe('not-chosen');
   expect(excluded(of(me), choice({ never: [here] }), me)).toBe('');
 });
 
-test('what needs more memory than one allows, whosever it is', () => {
+test('excludes any job that needs more memory than allowed', () => {
   expect(excluded(of(stranger, 512), choice(), me)).toBe('');
   expect(excluded(of(stranger, 513), choice(), me)).toBe('job-memory');
   expect(excluded(of(me, 513), choice(), me)).toBe('job-memory');
 });
 
-test('a choice is the same while its lists are', () => {
+test('filters are equal if their lists are equal', () => {
   expect(sameChoice(choice({ never: [job] }), choice({ never: [job] }))).toBe(true);
   expect(sameChoice(choice(), choice({ never: [job] }))).toBe(false);
   expect(sameChoice(undefined, choice())).toBe(false);

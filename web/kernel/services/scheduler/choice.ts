@@ -1,4 +1,4 @@
-// Which jobs this donor runs, as its person has chosen. A person's own jobs always run. Pure.
+// Applies the donor's choice of which jobs to run. The donor's own jobs bypass the lists. Pure.
 import type { IdentityId } from '../../lib/ids.ts';
 import { mathFingerprint } from '../../lib/math-fingerprint.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
@@ -8,7 +8,7 @@ import { checkingOf } from '../../protocol/job-manifest.ts';
 
 export type Choice = Pick<Limits, 'jobs' | 'follow' | 'never' | 'memoryMiB'>;
 
-/** Why it does not run; '' if it may. Which list it is on is nobody else's business. */
+/** Why the job does not run here; '' if it may. The code does not reveal which list the job is on. */
 export function excluded(
   { id, manifest, home }: Pick<JobSummary, 'id' | 'manifest' | 'home'>,
   choice: Choice | undefined,

@@ -9,14 +9,14 @@ function paced() {
   return { clock, pace, went, began: clock.now() };
 }
 
-test('asks at once until a claim is in vain', () => {
+test('does not pause until a claim fails', () => {
   expect(paced().pace.ready()).toBe(true);
 });
 
 test.each([
-  ['nothing waited', 0, nothingPauseMs],
+  ['the queue was empty', 0, nothingPauseMs],
   ['others were faster', 3, vainPauseMs],
-])('where %s it goes on after its pause, once', async (_why, waiting, pauseMs) => {
+])('resumes once after the pause if %s', async (_why, waiting, pauseMs) => {
   const { clock, pace, went, began } = paced();
   pace.vain({ waiting, tried: true });
   expect([pace.ready(), pace.ready()]).toEqual([false, false]);
@@ -25,7 +25,7 @@ test.each([
   expect(pace.ready()).toBe(true);
 });
 
-test('what comes ends the pause, but no sooner than after any claim in vain', async () => {
+test('a new part ends the pause, but not before the minimum pause', async () => {
   const { clock, pace, went, began } = paced();
   pace.vain({ waiting: 0, tried: true });
   expect(pace.ready()).toBe(false);
@@ -37,7 +37,7 @@ test('what comes ends the pause, but no sooner than after any claim in vain', as
   expect(went).toEqual([began + vainPauseMs]);
 });
 
-test('where there was nothing to try, what comes is asked for almost at once, every time', async () => {
+test('claims new parts almost immediately, every time, if no holder was contacted', async () => {
   const { clock, pace, went, began } = paced();
   for (let turn = 1; turn <= 3; turn++) {
     pace.vain({ waiting: 0, tried: false });
@@ -48,7 +48,7 @@ test('where there was nothing to try, what comes is asked for almost at once, ev
   }
 });
 
-test('what came and was not for this tab does not end the next pause', async () => {
+test('a new part that was not for this tab does not end the next pause', async () => {
   const { clock, pace, went, began } = paced();
   for (let turn = 0; turn < 3; turn++) {
     pace.vain({ waiting: 0, tried: true });
@@ -60,7 +60,7 @@ test('what came and was not for this tab does not end the next pause', async () 
   expect(went.map((at) => at - began)).toEqual([vainPauseMs, vainPauseMs + nothingPauseMs, 2 * vainPauseMs + nothingPauseMs]);
 });
 
-test('a claim that failed has its whole pause', async () => {
+test('a failed claim request gets the full pause', async () => {
   const { clock, pace, went, began } = paced();
   pace.vain(undefined);
   pace.heard(4);
@@ -69,7 +69,7 @@ test('a claim that failed has its whole pause', async () => {
   expect(went).toEqual([began + nothingPauseMs]);
 });
 
-test('is silent once it was stopped', async () => {
+test('does not call back after stop', async () => {
   const { clock, pace, went } = paced();
   pace.vain({ waiting: 0, tried: true });
   pace.ready();

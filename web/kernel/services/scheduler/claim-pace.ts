@@ -1,39 +1,35 @@
-// When to ask for the next part. A failed claim costs the holders something, so a pause follows. If nothing was waiting, the pause is
-// longer, but ends when something becomes claimable: almost at once if no holder was asked, as when a job is known before its parts.
+// Paces claim attempts. A failed claim costs the holders work, so a pause follows. If the queue was empty the pause is longer, but ends when a part becomes claimable: almost immediately if no holder was contacted, as when a job is known before its parts.
 import type { Cancel, Clock } from '../../platform.ts';
 
-/** After a failed claim, nothing is asked for sooner than this. */
+/** The minimum pause after a failed claim. */
 export const vainPauseMs = 60;
-/** The same if no holder had to be asked. */
+/** The minimum pause if no holder had to be contacted. */
 export const cheapPauseMs = 10;
-/** How long to wait if nothing was waiting and nothing comes. */
+/** The pause if the queue was empty and stays so. */
 export const nothingPauseMs = 250;
 
 export class ClaimPace {
   #soonest = -Infinity;
   #until = -Infinity;
-  /**
-   * Nothing was waiting, so news may end the pause. If holders were asked, that only holds if news did not end the previous pause too: what
-   * comes may not be for this tab.
-   */
+  /** The queue was empty, so an update may end the pause. If holders were contacted, this applies only if the previous pause did not end early too: the new parts may not be for this tab. */
   #mayEnd = false;
   #ended = false;
   #timer: Cancel | undefined;
-  /** Whether something was waiting when the queue was last heard. */
+  /** Whether any part was waiting at the last queue update. */
   mayBeSome = false;
 
-  /** `go` is called when a pause is over that `ready` has reported. */
+  /** `onReady` is called at the end of a pause during which `ready` returned false. */
   constructor(
     private readonly clock: Clock,
     private readonly go: () => void,
   ) {}
 
-  /** A claim has failed. `waiting`: how many parts could be claimed then; `tried`: there was one before. Undefined if nobody knows. */
+  /** `waiting`: how many parts were claimable. `tried`: whether any holder was contacted. `found` is undefined if the request failed. */
   vain(found: { readonly waiting: number; readonly tried: boolean } | undefined): void {
     const now = this.clock.now();
     this.mayBeSome = (found?.waiting ?? 0) > 0;
     const cheap = found?.tried === false;
-    // Another claim at the same time may have cost more.
+    // A concurrent claim may have set a longer pause.
     this.#soonest = Math.max(this.#soonest, now + (cheap ? cheapPauseMs : vainPauseMs));
     this.#until = now + (found !== undefined && found.waiting > 0 ? vainPauseMs : nothingPauseMs);
     this.#mayEnd = found?.waiting === 0 && (cheap || !this.#ended);
@@ -44,7 +40,7 @@ export class ClaimPace {
     this.#ended = false;
   }
 
-  /** This many parts may be claimable now. The caller asks `ready` again. */
+  /** This many parts may be claimable now. The caller should check `ready` again. */
   heard(waiting: number): void {
     if (waiting === 0 || !this.#mayEnd || this.#until <= this.#soonest) return;
     this.#mayEnd = false;
@@ -53,7 +49,7 @@ export class ClaimPace {
     this.stop();
   }
 
-  /** Whether to ask now. If not, `go` is called when it is time. */
+  /** Whether to claim now. If not, `onReady` is called when it is time. */
   ready(): boolean {
     const waitMs = this.#until - this.clock.now();
     if (waitMs <= 0) return true;

@@ -18,10 +18,7 @@ export interface PlannedEvent {
   readonly round: number;
 }
 
-/**
- * Events that together cover whatever part of `blob` lies in `pieces` (in ascending order, without overlaps): one for each stretch of one
- * round, and more if more than `failedRangesMax` ranges of items failed. All of them name the same result object.
- */
+/** Plans events that cover the intersection of `blob` and `spans` (ascending, without overlaps): one per contiguous range of one round, and more if over `failedRangesMax` ranges failed. All of them name the same result object. */
 export function planEvents(blob: Range, failed: readonly Range[], pieces: readonly RoundPiece[]): PlannedEvent[] {
   const events: PlannedEvent[] = [];
   for (const piece of joined(pieces)) {

@@ -27,15 +27,12 @@ import type { Resting } from './resting.ts';
 
 const retryAfterMs = 500;
 const storeTimeoutMs = 60_000;
-/**
- * The slowest line for which a result is still waited for, all copies together. If nothing moves at all, the blocks service gives up much
- * sooner.
- */
+/** The slowest upload rate, for all copies together, that does not time out. If nothing moves at all, the blocks service gives up much sooner. */
 const storeBytesPerMs = 10;
 /** The longest pause before a small result is offered to full stores again. A large one waits longer, since each attempt uploads it. */
 const fullRetryMsMax = 15_000;
 const segmentsPerPut = 64;
-/** A member that has not answered for this long is gone, and no longer waited for. */
+/** A member that has not responded for this long is gone, and is no longer waited for. */
 const elsewhereMsMax = goneAfterMs + 5_000;
 const inVainMs = 60_000;
 
@@ -50,7 +47,7 @@ export interface FinishedRun {
   readonly hasReceipts?: boolean | undefined;
 }
 
-/** What a run says about some items, as it is announced. */
+/** A run's result for some items, as it is announced. */
 export interface Answered extends PlannedEvent {
   readonly resultHash: string;
   readonly near?: string;
@@ -60,9 +57,9 @@ export interface Answered extends PlannedEvent {
 }
 
 export class Committer {
-  /** The mark of the team in whose name this tab gives. */
+  /** The mark of the team that this tab donates for. */
   team: string | null = null;
-  /** A result found no second store in all the time allowed. Until this time, the next ones are not held back for that. */
+  /** Set when a result found no second store in time. Until then, later results do not wait for one. */
   #inVainUntil = -Infinity;
   /** Likewise, when no store node took a result. */
   #noStoreNodeUntil = -Infinity;
@@ -70,12 +67,12 @@ export class Committer {
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly resting: Resting,
-    /** Whether results of this job are still of use. */
+    /** Whether results of this job are still needed. */
     private readonly isWanted: (job: JobId) => boolean,
     private readonly isSharded: (job: JobId) => boolean,
   ) {}
 
-  /** Stores a result blob, and announces what of it lies in `pieces`. False if that was not possible; then only time is lost. */
+  /** Stores a result blob, and announces the items of it that lie in `spans`. Returns false on failure, which only loses time. */
   async commit(
     job: JobId,
     manifest: JobManifest,
@@ -87,11 +84,11 @@ export class Committer {
     return answers.length === 0 || this.name(job, manifest, record, run, answers);
   }
 
-  /** What the run says about `pieces`. */
+  /** The run's results for `spans`. */
   async answersOf(manifest: JobManifest, run: FinishedRun, pieces: readonly RoundPiece[]): Promise<Answered[]> {
     const blob = decodeResultBlob(run.bytes);
     if (blob === undefined) {
-      this.context.platform.report('bug', 'the executor gave a result blob that is none');
+      this.context.platform.report('bug', 'The executor returned an invalid result blob.');
       return [];
     }
     const answers: Answered[] = [];
@@ -105,7 +102,7 @@ export class Committer {
     return answers;
   }
 
-  /** Stores the run's result blob, and announces these answers. */
+  /** Stores the run's result blob, and announces these results. */
   async name(job: JobId, manifest: JobManifest, record: RecordId | null, run: FinishedRun, answers: readonly Answered[]): Promise<boolean> {
     const result = await this.#storeWhenPossible(job, manifest, run);
     if (result === undefined) return false;
@@ -133,7 +130,7 @@ export class Committer {
     return true;
   }
 
-  /** The event, once as many members hold it as it needs; undefined if that was not possible. */
+  /** Creates an event, and returns its id once enough members hold it. Undefined on failure. */
   async announce(job: JobId, body: EventBody): Promise<EventId | undefined> {
     const done = await this.#insist(() => this.context.ask(ledgerContract, 'events', 'create', { job, body }, { timeoutMs: 15_000 }));
     return done?.body.event;
@@ -144,7 +141,7 @@ export class Committer {
     let stored = await this.#store(job, manifest, run);
     if (stored !== 'full') return stored;
     const { platform } = this.context;
-    platform.report('warning', 'A result is waiting for storage: no store has room for it.');
+    platform.report('warning', 'A result is waiting for storage: all stores are full.');
     for (let tries = 1; stored === 'full' && this.isWanted(job); tries++) {
       const pauseMs = backOffMs(tries, retryAfterMs, fullRetryMsMax + run.bytes.length / storeBytesPerMs);
       this.resting.leaveFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageReason);
@@ -186,10 +183,9 @@ export class Committer {
   }
 
   /**
-   * Whether a result may be announced. Everybody who hears of it will count on it, and a single store may leave for good. So where others
-   * keep data, this waits until repair has given a copy to one more of them, or to the submitter; a lone donor asks a store node,
-   * and waits if that is full. If none takes it, one store has to do. A result that ends with this page, or has been lost, is announced only if nobody else keeps
-   * anything, and only if it is still here.
+   * Resolves to whether a result may be announced. Every peer relies on an announced result, and a single store may leave for good.
+   *
+   * If others store data, this waits until repair has copied the result to one more of them, or to the submitter. A lone donor asks a store node, and waits if that is full. If no peer accepts a copy, one store has to do. A result that exists only in this page's memory, or has been lost, is announced only if no other peer stores anything and it is still here.
    */
   async #isHeld(job: JobId, object: ObjectId, submitter: IdentityId, bytes: number): Promise<boolean> {
     const { platform, self } = this.context;
@@ -203,7 +199,7 @@ export class Committer {
       const members = view.ok ? view.value.body.members : [];
       const keeps = ({ store, offer }: Member) => store !== null && offer?.storage.keeps === true;
       if (!members.some((member) => member.identity !== self.identity && keeps(member) && !isStoreNode(member.offer))) {
-        // A submitter who is here reads the result, and a shard's results get their second copy when it is delivered.
+        // A submitter who is online reads the result, and a shard's results get their second copy on delivery.
         const isUnattended = !this.isSharded(job) && !members.some(({ identity }) => identity === submitter);
         const status = await this.#copyToStoreNode(object, bytes, isUnattended);
         return status === 'none' ? held >= k || heldHereBytes > 0 : status === 'copied';
@@ -220,7 +216,7 @@ export class Committer {
     }
   }
 
-  /** Most faults pass, so it is tried a few times, with longer pauses. */
+  /** Most faults are transient, so this retries a few times with backoff. */
   async #insist<T>(attempt: () => Promise<Outcome<T>>): Promise<T | undefined> {
     for (let tries = 1; ; tries++) {
       const outcome = await attempt();

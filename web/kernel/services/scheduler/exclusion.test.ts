@@ -14,37 +14,37 @@ const held = (code: ReasonCode): ResourceState => ({ ...idle, state: 'constraine
 const facts: ExclusionFacts = {
   self: me,
   job: { id: jobId('d'.repeat(64)), home: someGroup(0), manifest },
-  wanted: true,
+  hasWork: true,
   resources: idle,
-  leftAlone: undefined,
+  backoff: undefined,
   others: 0,
   claimable: 0,
 };
 const of = (change: Partial<ExclusionFacts>) => exclusionOf({ ...facts, ...change });
 const limits = (change: Partial<Limits>) => madeUpResources({ limits: change });
 
-test('who gives nothing gives nothing to this job either, whatever it chose', () => {
+test('not donating takes precedence over the job filter', () => {
   expect(of({ resources: { ...held('not-donating'), state: 'off', limits: { ...idle.limits, never: [stranger] } } })).toBe('not-donating');
 });
 
-test('a choice and too little memory stand above what holds the machine back for the moment', () => {
+test('the job filter and the memory limit take precedence over temporary constraints', () => {
   const never = { never: [stranger] };
   expect(of({ resources: limits(never) })).toBe('not-chosen');
   expect(of({ resources: { ...held('in-use'), limits: { ...idle.limits, ...never } } })).toBe('not-chosen');
   expect(of({ resources: limits({ memoryMiB: 128 }) })).toBe('job-memory');
 });
 
-test('then what holds all work back, then what is about this job alone', () => {
-  expect(of({ resources: held('in-use'), leftAlone: 'broken' })).toBe('in-use');
+test('constraints on all work take precedence over reasons specific to the job', () => {
+  expect(of({ resources: held('in-use'), backoff: 'broken' })).toBe('in-use');
   expect(of({ resources: { ...idle, finishing: true, reason: { code: 'finishing', sentence: '' } } })).toBe('finishing');
-  expect(of({ leftAlone: 'unloadable', others: 1 })).toBe('unloadable');
+  expect(of({ backoff: 'unloadable', others: 1 })).toBe('unloadable');
   expect(of({ others: 1, claimable: 1 })).toBe('other-jobs');
   expect(of({ claimable: 1 })).toBe('about-to');
   expect(of({})).toBe('none-free');
-  expect(of({ wanted: false })).toBe('nothing-wanted');
+  expect(of({ hasWork: false })).toBe('nothing-wanted');
 });
 
-test('who has just come knows neither the job nor its own machine', () => {
+test('a tab that has just started reports an unknown job or that it is starting', () => {
   expect(of({ job: undefined })).toBe('not-known');
   expect(of({ resources: undefined })).toBe('starting');
 });

@@ -19,12 +19,12 @@ interface Demand {
   readonly submitter: IdentityId;
   readonly jobs: number;
   readonly partMs: number;
-  /** Wants work from here to there. */
+  /** The period in which it has work. */
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** A donor's workers over a time: what each submitter got of them, and the longest that one who wanted something got nothing. */
+/** Simulates a donor's workers: the time that each submitter got, and the longest that a backlogged one got nothing. */
 function donor(demands: readonly Demand[], workers: number, untilMs: number, share = fresh()) {
   const got = new Map<IdentityId, number>(demands.map(({ submitter }) => [submitter, 0]));
   const servedAt = new Map<IdentityId, number>();
@@ -84,14 +84,14 @@ describe('worker time', () => {
     expect(Math.abs(got.get(who(10))! - got.get(who(20))!)).toBeLessThanOrEqual(4_000);
   });
 
-  it('is half for whom the donor follows, and the other half for all others together', () => {
+  it('is half for a followed submitter, and half for all others together', () => {
     const strangers = Array.from({ length: 5 }, (_, n) => ({ submitter: who(10 + n), jobs: 3, partMs: 200 + 100 * n, ...always }));
     const { got } = donor([{ submitter: self, jobs: 1, partMs: 300, ...always }, ...strangers], 1, 200_000);
     expect(got.get(self)! / 200_000).toBeCloseTo(0.5, 1);
     for (const { submitter } of strangers) expect(got.get(submitter)! / 20_000).toBeCloseTo(1, 1);
   });
 
-  it('is all for who alone wants some, and nobody saves up by having wanted none', () => {
+  it('goes entirely to the only backlogged submitter, and cannot be saved up while idle', () => {
     const { got } = donor(
       [
         { submitter: who(10), jobs: 1, partMs: 100, ...always },
@@ -104,11 +104,11 @@ describe('worker time', () => {
     expect(got.get(who(20))!).toBeLessThan(5_500);
   });
 
-  it('was not missed by whom others passed because it had nothing to claim', () => {
+  it('is not owed to a submitter that was skipped for having nothing to claim', () => {
     const share = fresh();
     const jobs = [job(1, who(10)), job(2, who(20))];
     share.order(jobs);
-    // Only the second has parts, for long.
+    // For a long time only the second has parts.
     for (let n = 0; n < 100; n++) share.ended(share.took(who(20), [who(10)]), 1_000);
     const turns = { first: 0, second: 0 };
     for (let n = 0; n < 20; n++) {
@@ -119,7 +119,7 @@ describe('worker time', () => {
     expect(Math.abs(turns.first - turns.second)).toBeLessThanOrEqual(2);
   });
 
-  it('is counted as it was given, not as it was expected', () => {
+  it('is charged as used, not as expected', () => {
     const share = fresh();
     const jobs = [job(1, who(10)), job(2, who(20))];
     share.ended(share.took(who(10)), 60_000); // expected 100 ms
@@ -129,7 +129,7 @@ describe('worker time', () => {
     expect(turns).toBeLessThanOrEqual(61);
   });
 
-  it('is shared equally inside each level whatever is asked for, and nobody starves', () => {
+  it('is shared equally within each level under any demand, without starvation', () => {
     fc.assert(
       fc.property(
         fc.array(fc.record({ jobs: fc.integer({ min: 1, max: 40 }), partMs: fc.integer({ min: 5, max: 2_000 }), late: fc.nat(20_000) }), {

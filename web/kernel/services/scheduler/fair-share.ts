@@ -1,6 +1,4 @@
-// Whose job this tab serves next: weighted fair queueing of worker time, after Goyal, Vin and Cheng, "Start-time Fair Queueing" (SIGCOMM
-// 1996), in two levels. Each submitter that this donor follows, itself included, has a share of its own; all others share one. Within that,
-// all submitters get the same, however many jobs they have. A submitter's own jobs go by priority, then by age.
+// Chooses whose job this tab serves next: weighted fair queueing of worker time, after Goyal, Vin and Cheng, "Start-time Fair Queueing" (SIGCOMM 1996), in two levels. Each submitter that this donor follows, itself included, has its own share; all others split one share equally, however many jobs they have. A submitter's jobs are ordered by priority, then by age.
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 
 export interface Wanting {
@@ -13,7 +11,7 @@ export interface Wanting {
   readonly isSharded?: boolean;
 }
 
-/** The weights by which worker time is divided among those that want some. */
+/** The weights by which worker time is divided among backlogged submitters. */
 export interface Shares {
   readonly eachFollowed: number;
   readonly allOthers: number;
@@ -25,28 +23,28 @@ const partMsGuess = 100;
 const submittersMax = 1_024;
 const others = 'others';
 
-/** One that shares worker time with its siblings. Virtual time is worker time divided by weight, in milliseconds. */
+/** A flow shares worker time with its siblings. Virtual time is worker time divided by weight, in milliseconds. */
 interface Queue {
-  /** The time it has had so far, and what its parts in hand are expected to take. Whoever has least comes first. */
+  /** The time received so far, plus the expected time of its claimed parts. The lowest is served first. */
   virtualMs: number;
-  /** Breaks ties: whoever was served longest ago comes first. */
+  /** Breaks ties: the least recently served comes first. */
   lastTurn: number;
-  /** Whether it wanted something at the last look. If it did not, it starts where the others are, because nobody can save up time. */
-  wanting: boolean;
+  /** Whether it had work at the last ordering. If not, it rejoins at the level's virtual time, so that no flow can save up time. */
+  isBacklogged: boolean;
 }
 
 interface Level {
-  /** Where the one that was served last began. */
+  /** The start tag of the flow that was served last. */
   virtualMs: number;
   readonly queues: Map<string, Queue>;
 }
 
 interface Account {
-  inHand: number;
+  claimed: number;
   partMs: number;
 }
 
-/** A part that was taken, with what it was expected to cost until the real figure is known. */
+/** A claimed part and its expected cost, which is charged until the real one is known. */
 export interface Debit {
   readonly submitter: IdentityId;
   readonly expectedMs: number;
@@ -59,15 +57,12 @@ export class FairShare {
   #turn = 0;
 
   constructor(
-    /** The answer may change. Whoever it is about then starts where the others are. */
+    /** The result may change. The submitter then starts at the virtual time of its new level. */
     private readonly follows: (submitter: IdentityId) => boolean,
     private readonly shares: Shares = equalShares,
   ) {}
 
-  /**
-   * Jobs in order of preference: first all jobs of the submitter whose turn it is, then those of the next, in case the first have nothing
-   * to claim.
-   */
+  /** Jobs in order of preference: all jobs of the submitter to serve first, then those of the next, in case the first have nothing to claim. */
   order(jobs: readonly Wanting[]): Wanting[] {
     const bySubmitter = new Map<IdentityId, Wanting[]>();
     for (const job of jobs) {
@@ -94,13 +89,10 @@ export class FairShare {
       );
   }
 
-  /**
-   * A part of `submitter` was taken. Those in `passedOver` came before it and had nothing to claim. They are waiting for work and not for
-   * us, so they save up nothing meanwhile.
-   */
+  /** The submitters in `skipped` ranked higher but had nothing to claim. They are waiting for parts, not for this donor, so they save up no time. */
   took(submitter: IdentityId, passedOver: Iterable<IdentityId> = []): Debit {
     const account = this.#account(submitter);
-    account.inHand++;
+    account.claimed++;
     const expectedMs = account.partMs;
     const turn = ++this.#turn;
     for (const { level, queue } of this.#path(submitter)) {
@@ -118,10 +110,10 @@ export class FairShare {
     return { submitter, expectedMs };
   }
 
-  /** The part has ended, and counts for as long as it had a worker. */
+  /** Charges the part's actual worker time. */
   ended({ submitter, expectedMs }: Debit, workerMs: number): void {
     const account = this.#account(submitter);
-    account.inHand = Math.max(0, account.inHand - 1);
+    account.claimed = Math.max(0, account.claimed - 1);
     if (workerMs > 0) account.partMs = workerMs;
     this.#charge(submitter, workerMs - expectedMs);
   }
@@ -132,7 +124,7 @@ export class FairShare {
     if (inner !== undefined) inner.queue.virtualMs += ms;
   }
 
-  /** Its queue at the top level and, if it shares one with others, also the one below. */
+  /** The submitter's flow at the top level and, if that is the shared one, its own flow below. */
   #path(submitter: IdentityId): readonly { readonly level: Level; readonly queue: Queue }[] {
     if (this.follows(submitter)) return [{ level: this.#top, queue: queueOf(this.#top, submitter) }];
     return [
@@ -143,16 +135,16 @@ export class FairShare {
 
   #account(submitter: IdentityId): Account {
     let account = this.#accounts.get(submitter);
-    if (account === undefined) this.#accounts.set(submitter, (account = { inHand: 0, partMs: partMsGuess }));
+    if (account === undefined) this.#accounts.set(submitter, (account = { claimed: 0, partMs: partMsGuess }));
     return account;
   }
 
-  /** Forgets submitters that want nothing, but never one with a part in hand. */
+  /** Evicts submitters without work, but never one with a claimed part. */
   #forgetSome(): void {
-    for (const [submitter, { inHand }] of this.#accounts) {
+    for (const [submitter, { claimed }] of this.#accounts) {
       if (this.#accounts.size <= submittersMax) return;
       const level = this.follows(submitter) ? this.#top : this.#strangers;
-      if (inHand > 0 || level.queues.get(submitter)?.wanting === true) continue;
+      if (claimed > 0 || level.queues.get(submitter)?.isBacklogged === true) continue;
       this.#accounts.delete(submitter);
       level.queues.delete(submitter);
     }
@@ -161,7 +153,7 @@ export class FairShare {
 
 function queueOf(level: Level, name: string): Queue {
   let queue = level.queues.get(name);
-  if (queue === undefined) level.queues.set(name, (queue = { virtualMs: level.virtualMs, lastTurn: 0, wanting: false }));
+  if (queue === undefined) level.queues.set(name, (queue = { virtualMs: level.virtualMs, lastTurn: 0, isBacklogged: false }));
   return queue;
 }
 
@@ -169,20 +161,20 @@ function arrive(level: Level, names: readonly string[]): void {
   const wanted = new Set(names);
   for (const [name, queue] of level.queues) {
     if (wanted.has(name)) continue;
-    queue.wanting = false;
+    queue.isBacklogged = false;
     // It would start here anyway.
     if (queue.virtualMs <= level.virtualMs) level.queues.delete(name);
   }
   for (const name of names) {
     const queue = queueOf(level, name);
-    if (!queue.wanting) queue.virtualMs = Math.max(queue.virtualMs, level.virtualMs);
-    queue.wanting = true;
+    if (!queue.isBacklogged) queue.virtualMs = Math.max(queue.virtualMs, level.virtualMs);
+    queue.isBacklogged = true;
   }
 }
 
 const inTurn = (level: Level) =>
   [...level.queues]
-    .filter(([, { wanting }]) => wanting)
+    .filter(([, { isBacklogged }]) => isBacklogged)
     .toSorted(([a, x], [b, y]) => x.virtualMs - y.virtualMs || x.lastTurn - y.lastTurn || compare(a, b))
     .map(([name]) => name);
 

@@ -1,5 +1,4 @@
-// The first part of a new tab takes a second or more, and until something is committed, nobody sees that the tab works, or how fast. So
-// what is finished after a moment is handed in while the rest goes on. This happens once in the life of a tab.
+// Commits the first finished items of a new tab while its part is still running. That part takes a second or more, and until something is committed nobody can see that the tab works, or how fast. This happens once per tab.
 import type { RecordId } from '../../lib/ids.ts';
 import type { Cancel, Clock } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
@@ -13,7 +12,7 @@ const lookAfterMsMax = 1_600;
 
 export class FirstPart {
   #isOver = false;
-  /** If several parts run, only one is asked at a time. */
+  /** If several parts run, only one is polled at a time. */
   #asking = false;
 
   constructor(
@@ -21,15 +20,12 @@ export class FirstPart {
     private readonly bus: Bus,
   ) {}
 
-  /** Something has been handed in. From now on parts are handed in whole. */
+  /** Called once something has been committed. From then on, parts are committed whole. */
   over(): void {
     this.#isOver = true;
   }
 
-  /**
-   * Hands in early results of the run that begins now, if nothing was handed in yet. The returned function ends this, and resolves once
-   * everything taken has been handed in.
-   */
+  /** Commits early results of the run that starts now, unless something was committed already. The returned function stops the polling, and resolves once all results taken have been committed. */
   follow(record: RecordId, handIn: (blobs: ResultBlobs, buffers: readonly Uint8Array[]) => Promise<void>): () => Promise<void> {
     if (this.#isOver) return async () => undefined;
     let cancel: Cancel = () => undefined;

@@ -34,46 +34,46 @@ const situation = (more: Partial<GiftSituation> = {}): GiftSituation => ({
   idleElsewhere: 1,
   idleSince: 0,
   rank: 0,
-  lastGiftAt: -Infinity,
+  lastShedAt: -Infinity,
   rttMs: 0,
   held: [held(1)],
   ...more,
 });
 
-describe('a donor gives', () => {
-  it('half of what it has not begun to one who waits, and equal parts to more', () => {
+describe('a donor sheds', () => {
+  it('half of its unstarted items for one idle worker, and equal shares for more', () => {
     expect(planGift(situation())).toEqual({ kind: 'tail', record: record(1), keep: 61, pieces: 1 });
     expect(planGift(situation({ idleElsewhere: 3 }))).toEqual({ kind: 'tail', record: record(1), keep: 41, pieces: 3 });
     expect(planGift(situation({ idleElsewhere: 0, idleHere: 1 }))).toEqual({ kind: 'tail', record: record(1), keep: 61, pieces: 1 });
   });
 
-  it('a part that it has not begun first, whole, and the latest claimed', () => {
+  it('whole unstarted parts first, starting with the latest claimed', () => {
     const ahead = [held(2, { begun: false, finished: 0 }), held(3, { begun: false, finished: 0 })];
     expect(planGift(situation({ held: [held(1), ...ahead] }))).toEqual({ kind: 'whole', records: [record(3)] });
     expect(planGift(situation({ held: [held(1), ...ahead], idleElsewhere: 5 }))).toEqual({
       kind: 'whole',
       records: [record(2), record(3)],
     });
-    // Workers of its own take what is ahead by themselves.
+    // Its own workers pick up parts claimed ahead by themselves.
     expect(planGift(situation({ held: [held(1), ...ahead], idleElsewhere: 0, idleHere: 1 }))?.kind).toBe('tail');
   });
 
-  it('of the part that takes longest', () => {
+  it('the tail of its longest part', () => {
     expect(planGift(situation({ held: [held(1), held(2, { itemMs: 500 }), held(3)] }))).toMatchObject({ record: record(2) });
   });
 
-  it('nothing while something waits, nobody does, or it just gave', () => {
+  it('no work if parts are queued, no worker is idle, or during the cooldown', () => {
     expect(planGift(situation({ waiting: 1 }))).toBeUndefined();
-    // Eight seconds are left, and half of them are sooner done than handed over where three round trips take longer.
+    // Eight seconds are left. If three round trips take longer than half of that, shedding does not pay.
     expect(planGift(situation({ rttMs: 1_000 }))?.kind).toBe('tail');
     expect(planGift(situation({ rttMs: 1_500 }))).toBeUndefined();
     expect(planGift(situation({ idleElsewhere: 0 }))).toBeUndefined();
-    expect(planGift(situation({ lastGiftAt: 100_000 - giftEveryMs + 1 }))).toBeUndefined();
+    expect(planGift(situation({ lastShedAt: 100_000 - giftEveryMs + 1 }))).toBeUndefined();
     expect(giftEveryMs).toBeGreaterThanOrEqual(500);
     expect(planGift(situation({ held: [] }))).toBeUndefined();
   });
 
-  it('nothing before others have been idle for a while, and later where others may give', () => {
+  it('no work until others have been idle for a while, and later if higher-ranked donors may shed', () => {
     expect(planGift(situation({ idleSince: 100_000 - idleSettleMs + 1 }))).toBeUndefined();
     const third = { rank: 2, idleElsewhere: 1 };
     expect(planGift(situation({ ...third, idleSince: 100_000 - idleSettleMs }))).toBeUndefined();
@@ -81,13 +81,13 @@ describe('a donor gives', () => {
     expect(planGift(situation({ rank: 2, idleElsewhere: 3, idleSince: 100_000 - idleSettleMs }))).toBeDefined();
   });
 
-  it('nothing that would be done before it is handed over, and never the item under way', () => {
+  it('no work that is faster to do than to shed, and never the item in progress', () => {
     expect(planGift(situation({ held: [held(1, { itemMs: 3 })] }))).toBeUndefined();
     expect(planGift(situation({ held: [held(1, { finished: 99, items: 100, itemMs: 60_000 })] }))).toBeUndefined();
     expect(planGift(situation({ held: [held(1, { finished: 98, items: 100, itemMs: 60_000 })] }))).toMatchObject({ keep: 99, pieces: 1 });
   });
 
-  it('no more than is there and asked for, in pieces that are worth it', () => {
+  it('no more than is available and needed, in parts of a worthwhile size', () => {
     fc.assert(
       fc.property(
         fc.nat(50),
@@ -116,18 +116,18 @@ describe('a tail', () => {
     { range: [20, 30] as Range, round: 2 },
   ];
 
-  it('begins after so many items, over gaps', () => {
+  it('starts after the retained items, across gaps', () => {
     const ranges = pieces.map(({ range }) => range);
     expect([0, 9, 10, 15, 20, 99].map((keep) => endAfter(ranges, keep))).toEqual([0, 9, 20, 25, 30, 30]);
   });
 
-  it('and its head are the whole', () => {
+  it('and its head add up to the whole', () => {
     for (let at = 0; at <= 31; at++) expect(itemsOf(before(pieces, at)) + itemsOf(from(pieces, at))).toBe(20);
     expect(before(pieces, 25)).toEqual([pieces[0], { range: [20, 25], round: 2 }]);
     expect(from(pieces, 25)).toEqual([{ range: [25, 30], round: 2 }]);
   });
 
-  it('is cut in parts of one round each', () => {
+  it('is split into parts of one round each', () => {
     expect([...cut(pieces, 3)]).toEqual([
       [
         0,

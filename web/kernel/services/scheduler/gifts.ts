@@ -1,12 +1,11 @@
-// What a busy donor gives away while others, or workers of its own, have nothing to do: a whole part that it has not begun; or, of the part
-// that takes longest, the items that it has not begun, in equal shares for itself and for those who wait. Pure.
+// Plans work shedding: what a busy donor gives up while other workers, remote or its own, are idle. That is either a whole part that it has not started, or the unstarted items of its longest part, in equal shares for itself and the idle workers. Pure.
 import type { RecordId } from '../../lib/ids.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
-/** Less work than this is done sooner than it is given away: the items have to be appended and claimed, and the results told. */
+/** Less work than this is faster to do than to shed: the items have to be appended and claimed, and the results announced. */
 export const giftMsMin = 300;
 const giftRoundTrips = 3;
-/** By then the group has seen what became of the last gift. */
+/** By then the group has seen the effect of the last shedding. */
 export const giftEveryMs = 1_200;
 /** A worker is briefly idle between two parts. */
 export const idleSettleMs = 300;
@@ -20,7 +19,7 @@ export interface HeldPart {
   /** How many items have an outcome, and how many there are. */
   readonly finished: number;
   readonly items: number;
-  /** As measured, or the least that it can be. */
+  /** As measured, or a lower bound. */
   readonly itemMs: number;
 }
 
@@ -35,7 +34,7 @@ export interface GiftSituation {
   readonly idleSince: number;
   /** This tab's rank among those that have work. */
   readonly rank: number;
-  readonly lastGiftAt: number;
+  readonly lastShedAt: number;
   /** The round trip between members. */
   readonly rttMs: number;
   /** In the order in which they were claimed. */
@@ -44,7 +43,7 @@ export interface GiftSituation {
 
 export type Gift =
   | { readonly kind: 'whole'; readonly records: readonly RecordId[] }
-  /** Keeps the first `keep` items, and gives the rest away in up to `pieces` parts. */
+  /** Retains the first `keep` items, and sheds the rest in up to `pieces` parts. */
   | { readonly kind: 'tail'; readonly record: RecordId; readonly keep: number; readonly pieces: number };
 
 export function planGift({
@@ -54,13 +53,13 @@ export function planGift({
   idleElsewhere,
   idleSince,
   rank,
-  lastGiftAt,
+  lastShedAt,
   rttMs,
   held,
 }: GiftSituation): Gift | undefined {
   const leastMs = Math.max(giftMsMin, giftRoundTrips * rttMs);
   const idle = idleHere + idleElsewhere;
-  if (waiting > 0 || idle === 0 || now - lastGiftAt < giftEveryMs) return undefined;
+  if (waiting > 0 || idle === 0 || now - lastShedAt < giftEveryMs) return undefined;
   if (now - idleSince < idleSettleMs + Math.max(0, rank - idle + 1) * giftRankMs) return undefined;
   const ahead = held.filter(({ begun, items, itemMs }) => !begun && items * itemMs >= leastMs);
   if (ahead.length > 0 && idleElsewhere > 0) return { kind: 'whole', records: ahead.slice(-idleElsewhere).map(({ record }) => record) };
@@ -78,7 +77,7 @@ export function planGift({
   return { kind: 'tail', record: longest.record, keep: longest.items - given, pieces };
 }
 
-/** How many items have not begun; one is under way. */
+/** How many items have not started. One is in progress. */
 const leftOf = ({ finished, items }: HeldPart) => Math.max(0, items - finished - 1);
 
 /** The item at which to end, so that `keep` items of `ranges` (in ascending order, without overlaps) come before it. */
@@ -96,7 +95,7 @@ export interface RoundRange {
   readonly round: number;
 }
 
-/** What lies before item `at` in `pieces`; below, what lies from it on. */
+/** The spans before item `at`; below, the spans from it on. */
 export const before = <T extends RoundRange>(pieces: readonly T[], at: number): T[] =>
   pieces.flatMap((piece) => (piece.range[0] < at ? [{ ...piece, range: [piece.range[0], Math.min(at, piece.range[1])] as const }] : []));
 export const from = <T extends RoundRange>(pieces: readonly T[], at: number): T[] =>
@@ -104,7 +103,7 @@ export const from = <T extends RoundRange>(pieces: readonly T[], at: number): T[
 export const itemsOf = (pieces: readonly { readonly range: Range }[]) =>
   pieces.reduce((sum, { range: [first, end] }) => sum + end - first, 0);
 
-/** Cuts `pieces` into about `count` parts, sorted by round, because one append has one round. */
+/** Splits the spans into about `count` parts, grouped by round, because one append has one round. */
 export function cut(pieces: readonly RoundRange[], count: number): Map<number, [number, number][]> {
   const size = Math.max(1, Math.ceil(itemsOf(pieces) / count));
   const byRound = new Map<number, [number, number][]>();

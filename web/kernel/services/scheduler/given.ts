@@ -1,5 +1,4 @@
-// What this tab has given since it was opened, and how fast it gives now. It counts like the receipts (receipts.ts): parts of which
-// something was handed in, the items handed in, and the time that workers were busy, whatever came of it.
+// Counts what this tab has contributed since it was opened, and its current rate. It counts like the receipts (receipts.ts): parts with at least one committed item, committed items, and all worker time, whatever its outcome.
 export interface Given {
   readonly parts: number;
   readonly items: number;
@@ -21,7 +20,6 @@ export class GivenCounter {
     this.#parts++;
   }
 
-  /** A run has ended that kept a worker busy for this long. */
   ran(workerMs: number): void {
     this.#cpuMs += workerMs;
   }

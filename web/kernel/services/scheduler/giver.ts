@@ -1,6 +1,4 @@
-// Gives away work that others could do sooner (gifts.ts decides what). To give away the end of a part takes three steps, and if the tab
-// dies between any two, nothing is lost. The run is shortened, though the part still stands for all its items. The end is appended as a
-// lineage of its own. Once the beginning is committed, the old part ends, because every undecided item in it has another part.
+// Sheds work that others could finish sooner (shedding-plan.ts decides what). Shedding the tail of a part takes three steps, and nothing is lost if the tab dies between any two. First the run is shortened, while the part still covers all its items. Then the tail is appended as a new lineage. Once the head is committed the old part ends, because each of its undecided items has another part.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { rendezvousRank } from '../../lib/rendezvous.ts';
@@ -12,38 +10,38 @@ import type { ServiceContext } from '../../service.ts';
 import { middleRttMs } from './middle-rtt.ts';
 import { before, cut, endAfter, from, planGift, type HeldPart, type RoundRange } from './gifts.ts';
 
-/** What the giver sees and changes of a part in hand. */
+/** The view of a claimed part that the shedder reads and updates. */
 export interface Givable {
   readonly job: { readonly id: JobId };
   readonly claim: { readonly record: RecordId };
   readonly phase: 'running' | 'committing';
   readonly stopping: boolean;
   /** The items that run; undefined until they are known. */
-  readonly mine: readonly RoundRange[] | undefined;
+  readonly runnable: readonly RoundRange[] | undefined;
   /** The first item that no longer runs here. */
   shortenedTo: number | undefined;
   /** From this item on, the items have parts of their own. */
-  givenFrom: number | undefined;
-  /** Settles when a gift that is under way has succeeded or failed. */
-  giving: Promise<void> | undefined;
+  shedFrom: number | undefined;
+  /** Settles when the shedding in progress has succeeded or failed. */
+  shedding: Promise<void> | undefined;
 }
 
 export interface GiverHost<T extends Givable> {
   allowed(): number;
   members(): readonly Member[];
-  inHand(): Iterable<T>;
-  /** Stops these, which have not begun, and leaves them to others for a while. */
+  claimedParts(): Iterable<T>;
+  /** Stops these parts, and leaves them to others for a while. */
   release(which: readonly T[]): void;
 }
 
 export class Giver<T extends Givable> {
   #running = new Map<RecordId, Running>();
-  /** Since when each has been running. The executor counts from the claim instead. */
+  /** When each run got its worker. The executor counts from the claim instead. */
   readonly #runsSince = new Map<RecordId, number>();
   readonly #itemMs = new Map<JobId, number>();
   #waiting = Infinity;
   #idleSince: number | undefined;
-  #lastGiftAt = -Infinity;
+  #lastShedAt = -Infinity;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -75,17 +73,17 @@ export class Giver<T extends Givable> {
     return this.#runsSince.has(record);
   }
 
-  /** Leaves the part that runs this item to others. False where none does. */
+  /** Releases the part that runs this item. Returns false if there is none. */
   leave(job: JobId, item: number): boolean {
-    const runsIt = ({ phase, mine, ...one }: T) =>
-      one.job.id === job && phase === 'running' && mine?.some(({ range: [first, end] }) => first <= item && item < end);
-    const part = [...this.host.inHand()].find(runsIt);
+    const runsIt = ({ phase, runnable, ...one }: T) =>
+      one.job.id === job && phase === 'running' && runnable?.some(({ range: [first, end] }) => first <= item && item < end);
+    const part = [...this.host.claimedParts()].find(runsIt);
     if (part === undefined || !this.hasBegun(part.claim.record)) return false;
     this.host.release([part]);
     return true;
   }
 
-  /** To be called now and then. Gives away what there is to give now. */
+  /** Called periodically. Sheds work if the plan calls for it. */
   look(): void {
     const now = this.context.platform.clock.now();
     const { idleHere, idleElsewhere, rank } = this.#others();
@@ -94,7 +92,7 @@ export class Giver<T extends Givable> {
       return;
     }
     this.#idleSince ??= now;
-    const givable = [...this.host.inHand()].filter((one) => one.phase === 'running' && !one.stopping && one.giving === undefined);
+    const givable = [...this.host.claimedParts()].filter((one) => one.phase === 'running' && !one.stopping && one.shedding === undefined);
     const held = givable.flatMap((one) => this.#held(one, now) ?? []);
     const gift = planGift({
       now,
@@ -103,18 +101,18 @@ export class Giver<T extends Givable> {
       idleElsewhere,
       idleSince: this.#idleSince,
       rank,
-      lastGiftAt: this.#lastGiftAt,
+      lastShedAt: this.#lastShedAt,
       rttMs: middleRttMs(this.host.members()),
       held,
     });
     if (gift === undefined) return;
-    this.#lastGiftAt = now;
+    this.#lastShedAt = now;
     switch (gift.kind) {
       case 'whole':
         return this.host.release(givable.filter(({ claim }) => gift.records.includes(claim.record)));
       case 'tail': {
         const one = givable.find(({ claim }) => claim.record === gift.record)!;
-        one.giving = this.#giveTail(one, gift.keep, gift.pieces).finally(() => (one.giving = undefined));
+        one.shedding = this.#giveTail(one, gift.keep, gift.pieces).finally(() => (one.shedding = undefined));
       }
     }
   }
@@ -128,14 +126,14 @@ export class Giver<T extends Givable> {
       idleElsewhere += Math.max(0, workersAllowed - claimed);
       if (claimed > 0) busy.push(peer);
     }
-    const inHand = [...this.host.inHand()].filter(({ phase }) => phase === 'running').length;
+    const claimedParts = [...this.host.claimedParts()].filter(({ phase }) => phase === 'running').length;
     const rank = rendezvousRank('gift', this.context.self.peer, busy);
-    return { idleHere: Math.max(0, this.host.allowed() - inHand), idleElsewhere, rank };
+    return { idleHere: Math.max(0, this.host.allowed() - claimedParts), idleElsewhere, rank };
   }
 
   #held(one: T, now: number): HeldPart | undefined {
     const run = this.#running.get(one.claim.record);
-    if (run === undefined || one.mine === undefined) return undefined;
+    if (run === undefined || one.runnable === undefined) return undefined;
     const { record, finished, items } = run;
     const since = this.#runsSince.get(record);
     const known = this.#itemMs.get(one.job.id) ?? 0;
@@ -144,30 +142,30 @@ export class Giver<T extends Givable> {
     return { record, begun: true, finished, items, itemMs };
   }
 
-  /** Before any item is done, the one that has run longest says how long they take at least. */
+  /** Before any item has finished, the longest-running one gives a lower bound for the item time. */
   #firstItemMs(job: JobId, now: number): number {
     const first = [...this.#running.values()].filter((run) => run.job === job && run.finished === 0);
     return Math.max(0, ...first.map(({ record }) => now - (this.#runsSince.get(record) ?? now)));
   }
 
   async #giveTail(one: T, keep: number, pieces: number): Promise<void> {
-    const ranges = one.mine!.map(({ range }) => range);
+    const ranges = one.runnable!.map(({ range }) => range);
     const { record } = one.claim;
     const reply = await this.context.ask(executorContract, 'runs', 'update', { record, end: endAfter(ranges, keep) });
     if (!reply.ok) return;
     const { end } = reply.value.body;
-    const until = one.givenFrom ?? ranges.at(-1)![1];
+    const until = one.shedFrom ?? ranges.at(-1)![1];
     one.shortenedTo = end;
     if (end >= until) return;
-    if (await this.append(one.job.id, before(from(one.mine!, end), until), pieces)) one.givenFrom = end;
+    if (await this.append(one.job.id, before(from(one.runnable!, end), until), pieces)) one.shedFrom = end;
   }
 
-  /** Appends parts for these items. False if that did not work for all of them. */
+  /** Appends parts for these items. Returns false unless all were appended. */
   async append(job: JobId, items: readonly RoundRange[], count: number): Promise<boolean> {
     for (const [round, ranges] of cut(items, count)) {
       const reply = await this.context.ask(queueContract, 'records', 'create', { job, round, ranges }, { timeoutMs: 15_000 });
       if (reply.ok) continue;
-      this.context.platform.report('warning', `A part could not be shared: ${reply.fault.message}`);
+      this.context.platform.report('warning', `A part could not be split for other donors: ${reply.fault.message}`);
       return false;
     }
     return true;

@@ -1,29 +1,29 @@
-// What has been handed in of a part's results, blob by blob as they come from its run.
+// Commits a part's result blobs as its run produces them, and counts what was committed.
 import type { RunOutcome } from '../../protocol/contracts/executor.ts';
 import type { FinishedRun } from './committer.ts';
 
 export type ResultBlobs = RunOutcome['blobs'];
 
 export interface HandInHost {
-  /** Whether the job wants nothing more. */
+  /** Whether the job needs no more results. */
   isOver(): boolean;
-  /** Never rejects; false if it was not possible. */
+  /** Never rejects; resolves to false on failure. */
   commit(run: FinishedRun): Promise<boolean>;
   committed(run: FinishedRun): void;
 }
 
 export class HandIn {
-  /** Counts of what was handed in: blobs, items, failed items, and bytes of results. */
+  /** Totals of what was committed: blobs, items, failed items, and result bytes. */
   blobs = 0;
   items = 0;
   failed = 0;
   bytes = 0;
-  /** Whether everything that came could be committed. */
+  /** Whether every blob so far was committed. */
   isComplete = true;
 
   constructor(private readonly host: HandInHost) {}
 
-  /** Takes blobs in order. If one cannot be committed, those after it are left out. `buffers` are the ones that the blobs refer to. */
+  /** Commits blobs in order, and skips the rest after a failure. The blobs refer to `buffers` by index. */
   async take(blobs: ResultBlobs, buffers: readonly Uint8Array[]): Promise<void> {
     for (const { data, ...blob } of blobs) {
       const bytes = buffers[data];

@@ -1,9 +1,9 @@
-// Tells the donor that stopped items are being handed over, and how far that is. Items that stop together are shown as one hand-over.
+// Publishes the progress of uploading stopped items' states, for the donor to see. Items that stop together are shown as one handover.
 import { atMost } from '../../lib/at-most.ts';
 import type { Cancel, Clock } from '../../platform.ts';
 import type { HandOver } from '../../protocol/contracts/scheduler.ts';
 
-/** After this the part is given back anyway, and others go on from the checkpoint before. */
+/** After this the part is released anyway, and others resume from the previous checkpoint. */
 const handOverMsMax = 120_000;
 const tellEveryMs = 500;
 
@@ -19,7 +19,7 @@ export class HandOvers {
     private readonly publish: (handOver: HandOver) => void,
   ) {}
 
-  /** Waits for `saving`, which says whether others have the state, but not for too long. */
+  /** Waits, with a timeout, for `saving`, which resolves to whether others have the state. */
   async follow(saving: Promise<boolean>, leftBytes: () => number): Promise<void> {
     if (this.#sending.size === 0) [this.#since, this.#bytes, this.#failed] = [this.clock.now(), 0, false];
     this.#sending.add(leftBytes);

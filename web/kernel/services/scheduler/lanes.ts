@@ -1,5 +1,4 @@
-// Which lane of a long checked item a donor serves (rule 14). Each required copy is a lane, and anybody may resume one from its checkpoint.
-// Answers confirm each other only if their lanes share no author, so nobody serves two. Pure.
+// Chooses which lane of a long checked item a donor serves (rule 14). Each required copy is a lane, and any donor may resume one from its checkpoint. Results confirm each other only if their lanes share no author, so no donor serves two. Pure.
 import type { IdentityId } from '../../lib/ids.ts';
 import { laneAuthorsMax } from '../../limits.ts';
 import { laneKeyOf, type Checkpoint } from '../../protocol/checkpoint.ts';
@@ -21,14 +20,14 @@ export interface LaneChoice {
   readonly from: readonly Checkpoint[];
 }
 
-/** Those whose work is in an answer already. The sealed answer of somebody who has left will never be opened. */
+/** The donors whose work is already in a result. The seal of a donor that has left will never be revealed, so it does not count. */
 export function authorsIn({ self, said, present }: Pick<LaneFacts, 'self' | 'said' | 'present'>): ReadonlySet<IdentityId> {
   const { answered = [], seals = [], lanes = [] } = said ?? {};
   const sealers = seals.map(({ identity }) => identity).filter((identity) => identity !== self && present.has(identity));
   return new Set([...answered, ...sealers, ...lanes.flatMap(({ authors }) => authors)]);
 }
 
-/** `checkpoints` are those of one item, of each lane the furthest first. */
+/** `checkpoints` are those of one item, with the furthest of each lane first. */
 export function chooseLane(checkpoints: readonly Checkpoint[], facts: LaneFacts): LaneChoice {
   const { self, quorum, said, present, caught } = facts;
   const lanes = lanesIn(checkpoints);

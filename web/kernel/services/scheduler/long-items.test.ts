@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tooLongHere, withoutItems } from './long-items.ts';
 
-test('a machine leaves alone what ran for longer than it stays idle, and only that', () => {
+test('defers only items that ran for longer than the machine stays idle', () => {
   const long = [
     { item: 3, times: 3, ranMs: 60_000 },
     { item: 7, times: 4, ranMs: 20_000 },
@@ -9,11 +9,11 @@ test('a machine leaves alone what ran for longer than it stays idle, and only th
   expect(tooLongHere(long, 30)).toEqual([3]);
   expect(tooLongHere(long, 61)).toEqual([]);
   expect(tooLongHere(long, 5)).toEqual([3, 7]);
-  // Who does not know yet may be the one.
+  // A machine whose idle time is still unknown may be the right one.
   expect(tooLongHere(long, undefined)).toEqual([]);
 });
 
-test('what is left alone is cut out of what is run', () => {
+test('removes deferred items from the spans to run', () => {
   const pieces = [
     { range: [0, 5] as const, round: 0 },
     { range: [7, 8] as const, round: 1 },

@@ -1,12 +1,12 @@
-// Items that were interrupted again and again go only to members that stay idle for longer than the items ran. Pure.
+// Filters out repeatedly interrupted items, so that they go only to members that stay idle for longer than the items ran. Pure.
 import type { LongItem } from '../../protocol/contracts/ledger.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
-/** `stretchSeconds` is how long this machine usually stays idle, as in its offer; undefined until that is known. */
+/** `idleSeconds` is how long this machine usually stays idle, as in its offer; undefined until that is known. */
 export const tooLongHere = (long: readonly LongItem[], stretchSeconds: number | undefined): number[] =>
   stretchSeconds === undefined ? [] : long.filter(({ ranMs }) => ranMs >= stretchSeconds * 1_000).map(({ item }) => item);
 
-/** The pieces without these items (in ascending order). */
+/** The spans without these items, which must be in ascending order. */
 export function withoutItems<T extends { readonly range: Range }>(pieces: readonly T[], items: readonly number[]): T[] {
   if (items.length === 0) return [...pieces];
   return pieces.flatMap((piece) => {

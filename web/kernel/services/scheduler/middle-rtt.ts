@@ -1,6 +1,6 @@
 import type { Member } from '../../protocol/contracts/membership.ts';
 
-/** A longer one means that a page is busy, or wants to appear far away. */
+/** A longer round trip means that a page is busy, or wants to appear far away. */
 const rttMsMax = 1_000;
 
 /** The median round trip to live members, as this tab has measured them, in ms (the shorter of the middle two); 0 if none is known. */

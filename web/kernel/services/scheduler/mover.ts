@@ -1,8 +1,9 @@
-// Moves a running item to another donor, the heir: when its submitter asks, or when it is a straggler. This is pre-copy migration out of
-// ordinary checkpoints and an ordinary claim, so either tab may die at any point.
+// Migrates a running item to another donor, the target: when its submitter asks, or when it is a straggler. This is pre-copy migration built from ordinary checkpoints and an ordinary claim, so either tab may die at any point.
 //
-//   ask who has a free worker --> save, and let the heir fetch it, while the item runs on --> again, as long as the increments shrink
-//   --> stop, save the rest, release the part: the heir hears of that before the others
+//   1. Find the fastest member with a free worker.
+//   2. Save a checkpoint and let the target fetch it, while the item keeps running.
+//   3. Repeat while the increments shrink.
+//   4. Stop, save the rest and release the part. The target is notified first.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, JobId, PeerId, RecordId } from '../../lib/ids.ts';
 import { objectsOf } from '../../protocol/checkpoint.ts';
@@ -18,20 +19,20 @@ const roundsMax = 5;
 const smallIncrementBytes = 256 * 1024;
 const askMs = 2_000;
 const fetchMsMax = 120_000;
-/** A straggler has run here at least this long, and somebody idle does the job's items `fasterBy` times as fast. */
+/** A straggler has run here at least this long, and an idle member computes the job's items `speedupMin` times as fast. */
 const stragglerMsMin = 30_000;
 const fasterBy = 2;
 const lookEveryMs = 10_000;
 
 export interface MoverHost {
   members(): readonly Member[];
-  /** Whether this tab would begin a part of the job at once. */
+  /** Whether this tab would start a part of the job immediately. */
   isFreeFor(job: JobId): boolean;
-  /** False where results are checked: each voter has to compute an item alone. */
+  /** False for checked jobs: each voter has to compute an item alone. */
   mayMove(job: JobId): boolean;
   /** How long the job's latest items took here; undefined before the first. */
   itemMs(job: JobId): number | undefined;
-  /** Stops the part that runs the item, and gives it back. */
+  /** Stops and releases the part that runs the item. */
   leave(job: JobId, item: number): void;
 }
 
@@ -88,7 +89,7 @@ export class Mover {
     return one !== undefined;
   }
 
-  /** To be called now and then. Moves the item that has run longest, if it is a straggler. */
+  /** Called periodically. Moves the item that has run longest, if it is a straggler. */
   look(): void {
     const now = this.context.platform.clock.now();
     const [oldest] = this.#current.filter(({ job }) => this.host.mayMove(job)).toSorted((a, b) => a.since - b.since);
@@ -100,19 +101,19 @@ export class Mover {
     void this.#move(oldest, (heir) => heir !== undefined && heir.itemMs * fasterBy <= itemMs);
   }
 
-  /** Who is to get a part that is being given back. Answers once. */
+  /** Removes and returns the peer that should get a released part. */
   takeHeir(record: RecordId): PeerId | undefined {
     const heir = this.#heirs.get(record);
     this.#heirs.delete(record);
     return heir;
   }
 
-  /** What this tab tells a member that looks for an heir. */
+  /** This tab's reply to a member that is looking for a target. */
   offer(job: JobId): { readonly free: boolean; readonly itemMs: number | null } {
     return { free: this.host.isFreeFor(job), itemMs: this.host.itemMs(job) ?? null };
   }
 
-  /** As the heir: fetches the latest state that `from` has saved of the item. True once this tab is ready to go on from it. */
+  /** Called on the target: fetches the latest state of the item that `from` has saved. Returns true once this tab is ready to resume from it. */
   async expect(job: JobId, item: number, from: IdentityId): Promise<boolean> {
     if (!this.host.isFreeFor(job)) return false;
     const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range: [item, item + 1] }, { timeoutMs: 60_000 });
@@ -126,7 +127,7 @@ export class Mover {
     return this.#current.find((one) => one.job === job && one.item === item);
   }
 
-  /** `goesTo` is also asked about nobody: the part is then left to whoever claims it, such as a tab that does not know of moves. */
+  /** `accepts` is also called without a target. The part then goes to whoever claims it, such as a tab that does not support migration. */
   async #move(one: Current, goesTo: (heir: Candidate | undefined) => boolean): Promise<void> {
     const { job, item, record } = one;
     const fastest = await this.#fastestFree(job);
@@ -149,14 +150,14 @@ export class Mover {
     return (await Promise.all(asked)).flat().toSorted((a, b) => a.itemMs - b.itemMs)[0];
   }
 
-  /** False if the state could not be saved, or the heir did not get it. */
+  /** Returns false if the state could not be saved, or the target did not get it. */
   async #copyAhead({ job, item, saver }: Current, peer: PeerId): Promise<boolean> {
     for (let round = 1, before = Infinity; ; round++) {
       const bytes = await saver.saveNow();
       if (bytes === undefined) return false;
       const reply = await this.context.ask(schedulerContract, 'moves', 'update', { job, item }, { peer, timeoutMs: fetchMsMax });
       if (!reply.ok || !reply.value.body.ready) return false;
-      // In the first round the heir fetches everything, however little was new, and the item changes meanwhile.
+      // In the first round the target fetches everything, however little was new, and the item changes meanwhile.
       if (round === 1) continue;
       if (bytes <= smallIncrementBytes || bytes > before * 0.8 || round === roundsMax) return true;
       before = bytes;

@@ -1,10 +1,10 @@
-// Which jobs are still going on, and which of them want work. Pure.
+// Predicates for whether a job is active and has work to claim. Pure.
 import { isDormant, type JobSummary } from '../../protocol/contracts/ledger.ts';
 
 export const isOpen = ({ state }: JobSummary) => state === 'queued' || state === 'running';
 
-/** An open job whose items are all decided has nothing to claim until it gets more input, or items are opened again. */
+/** An active job whose items are all decided has nothing to claim until it gets more input, or items are reopened. */
 export const wantsWork = (job: JobSummary) => isOpen(job) && !(job.partial && isDormant(job)) && job.committed + job.failed < job.items;
 
-/** `queued`: parts of some job are waiting. They may be an open job's, before the ledger tells how many items it has now. */
+/** `queued`: parts of some job are waiting. They may belong to an open job whose new item count has not reached the ledger here yet. */
 export const mayHaveWork = (job: JobSummary, queued: boolean) => wantsWork(job) || (queued && job.open && isOpen(job));

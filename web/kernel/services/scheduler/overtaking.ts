@@ -1,5 +1,4 @@
-// A slow donor renews its leases like any other, so a job's last parts would wait for it. When others have nothing left to do, the steward
-// queues those items a second time, and the first result counts (rule 7).
+// Speculative execution. A slow donor renews its leases like any other, so a job's last parts would wait for it. When others are idle, the steward queues those items a second time, and the first result counts (rule 7).
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { RecordView } from '../../protocol/contracts/queue.ts';
@@ -7,7 +6,7 @@ import { usageContract } from '../../protocol/contracts/usage.ts';
 import { hasCheckpoints, isVoted } from '../../protocol/job-manifest.ts';
 import type { Bus } from '../../service.ts';
 
-/** A part is left alone for this long, so that copies which the slow donor takes itself do not pile up. */
+/** A new part is exempt for this long, so that copies which the slow donor claims itself do not pile up. */
 const graceMs = 1_000;
 
 /** The records that still count as queued. */
@@ -18,7 +17,7 @@ export async function withoutOvertaken(
   records: readonly RecordView[],
   ageMsOf: (record: RecordView) => number,
 ): Promise<readonly RecordView[]> {
-  // Items with a state are moved instead of begun anew, and for checked answers it matters who computes them.
+  // Items with a state are migrated instead of restarted, and in checked jobs it matters who computes them.
   if (hasCheckpoints(manifest) || isVoted(manifest) || records.some(({ state }) => state === 'waiting')) return records;
   const idle = members.filter(
     ({ status, offer }) => status === 'alive' && offer !== null && offer.sandbox.claimed < offer.sandbox.workersAllowed,

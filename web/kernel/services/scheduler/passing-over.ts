@@ -1,5 +1,4 @@
-// Which items of a claimed part are left to others for a while: those that failed here, and those that take longer than this machine
-// usually stays idle.
+// Defers some items of a claimed part to other donors for a while: those that failed here, and those that take longer than this machine usually stays idle.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { RecordId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
@@ -9,9 +8,9 @@ import { tooLongHere, withoutItems } from './long-items.ts';
 import type { Undecided } from './steward.ts';
 import { piecesMax, type Left } from './undecided.ts';
 
-/** A part that failed here is tried here again if nobody else has taken it for this long. */
+/** A part that failed here is retried here if no other donor has taken it within this time. */
 const elsewhereMsMax = 10_000;
-/** The same for items that were interrupted again and again. */
+/** The same for items that were interrupted repeatedly. */
 const longItemsMsMax = 60_000;
 
 export class PassingOver {
@@ -27,7 +26,7 @@ export class PassingOver {
     this.#skippedSince.delete(record);
   }
 
-  /** Items that were interrupted again and again are first left to members that stay idle for longer than this machine. */
+  /** Repeatedly interrupted items are first left to members that stay idle for longer than this machine. */
   mine(record: RecordId, { pieces, long }: Left): Undecided[] {
     const { peer } = this.self;
     const stretchSeconds = this.members().find((member) => member.peer === peer)?.offer?.sandbox.stretchSeconds;
@@ -36,7 +35,7 @@ export class PassingOver {
     return here.filter((piece) => !this.#betterElsewhere(record, piece)).slice(0, piecesMax);
   }
 
-  /** For how long this part has been passed over here. */
+  /** How long this part has been deferred here. */
   #leftAlone(record: RecordId): number {
     const now = this.clock.now();
     const since = this.#skippedSince.get(record) ?? now;
@@ -45,7 +44,7 @@ export class PassingOver {
     return now - since;
   }
 
-  /** What failed here is tried elsewhere, as long as there is somebody who has not tried it and does so in time. */
+  /** Items that failed here are deferred while another donor has not tried them, up to a time limit. */
   #betterElsewhere(record: RecordId, piece: Undecided): boolean {
     if (!piece.failedBy.includes(this.self.identity) || !this.othersMayTry(piece)) return false;
     return this.#leftAlone(record) < elsewhereMsMax;

@@ -18,8 +18,8 @@ const piece = (first: number, end: number, round = 0, failedBy: number[] = []) =
   failedBy: failedBy.map((n) => identityId(hex(n))),
 });
 
-describe('the patience with a part', () => {
-  it('is a minute and some of its own time, however many items a stranger put in it', () => {
+describe('the overdue timeout of a part', () => {
+  it('is a minute plus a bounded run time, however many items the part has', () => {
     expect(patienceWith(1_000_000, 60_000, [{ items: 100, tookMs: 1_000 }])).toBe(66_000);
     expect(patienceWith(1, 60_000, [{ items: 1, tookMs: 20_000 }])).toBe(100_000);
     expect(patienceWith(1_000_000, 60_000, [])).toBe(60_000 + 8 * 60_000);
@@ -49,7 +49,7 @@ describe('the size of a part', () => {
     expect(recent.at(-1)!.items).toBeGreaterThan(30_000);
   });
 
-  it('grows by all that was measured: four probes of a lone worker are enough for a third of a second', () => {
+  it('grows from all measurements: four parts of a lone worker are enough to reach a third of a second', () => {
     const probes = Array.from({ length: partsAhead(1, 0) }, () => partItems([], 600, 1, 0));
     expect(probes).toEqual([1, 1, 1, 1]);
     const recent = probes.map((items) => ({ items, tookMs: 10 }));
@@ -63,25 +63,25 @@ describe('the size of a part', () => {
     expect(partItems(brief, 1e6, 8, 0)).toBe(8 * 16);
   });
 
-  it('gives a lone worker the end of a job in one', () => {
+  it('gives a lone worker the end of a job in one part', () => {
     const recent = [{ items: 100, tookMs: 1_000 }];
     expect(partItems(recent, 80, 1, 0)).toBe(80);
     expect(partItems(recent, 80, 2, 0)).toBe(20);
     expect(partItems(recent, 80, 0, 0)).toBe(40);
   });
 
-  it('shrinks as soon as items get dearer', () => {
+  it('shrinks as soon as items get slower', () => {
     const cheap = Array.from({ length: measuredMax }, () => ({ items: 1_000, tookMs: 1_000 }));
     const dear = Array.from({ length: 3 }, () => ({ items: 1_000, tookMs: 10_000 }));
     expect(partItems([...cheap, ...dear], 1e6, 4, 0)).toBeLessThanOrEqual(100);
   });
 
-  it('spreads the end of a job over all workers, but not in crumbs', () => {
+  it('spreads the end of a job over all workers, but not in tiny parts', () => {
     const recent = [{ items: 100, tookMs: 1_000 }];
     expect(partItems(recent, 80, 4, 0)).toBe(10);
     expect(partItems(recent, 8, 4, 0)).toBe(9); // 100 ms of them, all in one
     expect(partItems([], 6, 8, 0)).toBe(1);
-    // Where an answer takes 300 ms, 600 ms of them: the next is claimed meanwhile.
+    // With a round trip of 300 ms, 600 ms of them: the next part is claimed meanwhile.
     expect(partItems(recent, 80, 4, 300)).toBe(59);
     expect(partItems(recent, 1e6, 4, 300)).toBe(partItems(recent, 1e6, 4, 0));
   });
@@ -153,7 +153,7 @@ describe('the steward', () => {
     ).toEqual([]);
   });
 
-  it('appends anew what only lost records cover', () => {
+  it('appends again what only lost records cover', () => {
     const [append] = planAppends(situation({ undecided: [piece(0, 30)], queued: [[10, 30]] }));
     expect(append!.ranges.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i))).toEqual([
       0, 1, 2, 3, 4, 5, 6, 7, 8, 9,
@@ -204,7 +204,7 @@ describe('the steward', () => {
 });
 
 describe('the events of a result', () => {
-  it('are one where one round covers it', () => {
+  it('are a single event if one round covers the result', () => {
     expect(
       planEvents(
         [0, 10],
@@ -217,7 +217,7 @@ describe('the events of a result', () => {
     ).toEqual([{ range: [0, 10], failed: [[3, 4]], round: 0 }]);
   });
 
-  it('are cut where the round changes, and leave out what was not asked for', () => {
+  it('are split where the round changes, and omit items outside the spans', () => {
     expect(
       planEvents(
         [0, 10],
@@ -233,7 +233,7 @@ describe('the events of a result', () => {
     ]);
   });
 
-  it('list no more failures than an event may', () => {
+  it('stay within the limit of failed ranges per event', () => {
     const items = 4 * failedRangesMax + 2;
     const failed = Array.from({ length: items / 2 }, (_, i): Range => [2 * i, 2 * i + 1]);
     const events = planEvents([0, items], failed, [{ range: [0, items], round: 0 }]);

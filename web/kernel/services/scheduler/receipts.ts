@@ -1,4 +1,4 @@
-// What this machine has done, job by job. It is stored, shown and can be exported, so that donors can say what ran here and for whom.
+// Records what this machine has computed, job by job. Receipts are stored, shown and exportable, so that donors can show what ran here and for whom.
 import * as v from 'valibot';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { Cancel, Clock, Storage } from '../../platform.ts';
@@ -7,11 +7,11 @@ import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { receiptSchema, receiptsMax, type Receipt } from '../../protocol/contracts/scheduler.ts';
 
 export const receiptsKey = 'scheduler/receipts';
-/** How often they are written at most. */
+/** The shortest interval between writes. */
 const writeEveryMs = 3_000;
 const keptSchema = v.pipe(v.array(receiptSchema), v.maxLength(receiptsMax));
 
-/** The result of one part. It counts as done if something of it was handed in. How it ended is counted in any case. */
+/** The outcome of one part. It counts as a done part if any item was committed. How it ended is counted in any case. */
 export interface PartDone {
   readonly ended: Exclude<RunOutcome['ended'], 'no-engine'>;
   readonly items: number;
@@ -55,10 +55,7 @@ function receiptsIn(kept: unknown): Receipt[] {
   return parsed.success ? parsed.output : [];
 }
 
-/**
- * Merges what a store holds under `receiptsKey` with what was done while the store was not open yet (`since`). To be called only once for
- * each, because it adds them up. The receipts changed longest ago come first, and are dropped if there are too many. Pure.
- */
+/** Merges the value stored under `receiptsKey` with the work done before the store opened (`since`). Not idempotent, because it adds them up. The least recently changed receipts come first, and are dropped if there are too many. Pure. */
 export function mergedReceipts(before: unknown, since: unknown): Receipt[] {
   const byJob = new Map(receiptsIn(before).map((receipt) => [receipt.job, receipt]));
   for (const late of receiptsIn(since)) {
@@ -87,7 +84,7 @@ const sumOf = (old: Receipt, late: Receipt): Receipt => ({
 });
 
 export class Receipts {
-  /** The receipts changed longest ago come first. */
+  /** The least recently changed first. */
   readonly #byJob = new Map<string, Receipt>();
   #writing: Cancel | undefined;
   #recalled: Promise<void> | undefined;
@@ -122,13 +119,13 @@ export class Receipts {
     });
   }
 
-  /** The latest first, once those of earlier days are read. */
+  /** The latest first. Waits until the stored receipts are loaded. */
   async list(): Promise<Receipt[]> {
     await this.#recalled;
     return [...this.#byJob.values()].toReversed();
   }
 
-  /** Writes at once what has not been written yet. */
+  /** Flushes any pending write. */
   stop(): void {
     if (this.#writing === undefined) return;
     this.#writing();
@@ -138,6 +135,6 @@ export class Receipts {
 
   async #write(): Promise<void> {
     const outcome = await this.storage.write([{ table: 'meta', key: receiptsKey, value: [...this.#byJob.values()] }]);
-    if (!outcome.ok) this.complain(`what this machine did could not be written down: ${outcome.fault.message}`);
+    if (!outcome.ok) this.complain(`The receipts could not be saved: ${outcome.fault.message}`);
   }
 }

@@ -1,4 +1,4 @@
-// Jobs that this tab leaves alone for a while, because something went wrong with them here.
+// Tracks the jobs that this tab skips for a while, because something went wrong with them here.
 import { backOffMs } from '../../lib/back-off.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
@@ -6,10 +6,10 @@ import type { LeftAlone } from './exclusion.ts';
 
 interface Rest {
   readonly until: number;
-  /** How often in a row. */
+  /** The number of consecutive failures. */
   readonly times: number;
   readonly code: LeftAlone;
-  /** For the person at this machine. */
+  /** A message for the donor. */
   readonly why: string;
 }
 
@@ -18,7 +18,7 @@ export class Resting {
 
   constructor(private readonly clock: Clock) {}
 
-  /** Longer each time in a row. */
+  /** The delay grows with each consecutive failure. */
   leave(job: JobId, code: LeftAlone, why: string): void {
     const times = (this.#rests.get(job)?.times ?? 0) + 1;
     this.leaveFor(job, backOffMs(times, 1_000, 30_000), times, code, why);
@@ -28,7 +28,7 @@ export class Resting {
     this.#rests.set(job, { until: this.clock.now() + ms, times, code, why: why.slice(0, 200) });
   }
 
-  /** Something of the job went well. */
+  /** Called when a part of the job has succeeded. */
   end(job: JobId): void {
     this.#rests.delete(job);
   }
@@ -37,7 +37,7 @@ export class Resting {
     for (const job of this.#rests.keys()) if (!known.has(job)) this.#rests.delete(job);
   }
 
-  /** Undefined if the job is not being left alone now. */
+  /** Undefined unless the job is in backoff now. */
   of(job: JobId): Rest | undefined {
     const rest = this.#rests.get(job);
     return rest === undefined || this.clock.now() >= rest.until ? undefined : rest;

@@ -1,6 +1,4 @@
-// Which saved states a run of a checked job may go on from (rule 14). A state could be false, so the answer is: those of one lane
-// (lanes.ts), or before manifest version 4 only the person's own.
-// With 'intervals', until the item is in doubt, anybody's, after repeating one of the intervals that led to it:
+// Decides which checkpoints a run of a checked job may resume from (rule 14). A state could be forged, so only those of one lane (lanes.ts) qualify, or before manifest version 4 only the donor's own. With 'intervals', until the item is disputed, any donor's qualify after one of the intervals that led to them has been recomputed:
 //
 //   taken over --o--o--o==o--o--o--> furthest checkpoint --> this tab computes the rest
 //                      drawn here, after all of them were signed
@@ -20,12 +18,12 @@ import type { StatePolicy } from './saving.ts';
 import type { Undecided } from './steward.ts';
 
 export class Resumption implements StatePolicy {
-  /** A check was stopped. The part has to be given back, or its item would start over for nothing. */
+  /** A check was stopped. The part has to be released, or its item would restart for nothing. */
   interrupted = false;
   readonly saveEveryMs: number | undefined;
   readonly #byIntervals: boolean;
   #isDoubted: boolean;
-  /** `Checkpoint.since` of each item that goes on from a state. */
+  /** `Checkpoint.since` of each item that resumes from a state. */
   readonly #since = new Map<number, number>();
   /** The lane of each item that has checkpoints. */
   readonly #lanes = new Map<number, Lane>();
@@ -50,9 +48,9 @@ export class Resumption implements StatePolicy {
       const sampled = this.#byIntervals && piece.said?.disputed !== true ? await this.#sampled(ofPiece, piece) : undefined;
       chosen.push(...(sampled ?? ofPiece.filter((one) => this.#isOwnWork(one))));
     }
-    // A sample may just have raised the doubt.
+    // A sample may just have caused a dispute.
     if (this.#usesLanes) return [...new Set(found.map(({ item }) => item))].flatMap((item) => this.#enterLane(item, found));
-    // Step 0 would pass for a beginning of one's own.
+    // Step 0 would pass for this donor's own start.
     for (const one of chosen) this.#since.set(one.item, this.#isOwn(one) ? (one.since ?? 0) : Math.max(1, one.step));
     return chosen;
   }
@@ -62,7 +60,7 @@ export class Resumption implements StatePolicy {
     return this.#byIntervals ? { since: this.#since.get(item) ?? 0 } : {};
   }
 
-  /** The lanes of these items as one; undefined if they rest on this donor's work alone. */
+  /** The lanes of these items, merged; undefined if they contain only this donor's work. */
   sharedLane([first, end]: Undecided['range']): Lane | undefined {
     const lanes = [...this.#lanes].flatMap(([item, lane]) => (first <= item && item < end ? [lane] : []));
     const authors = [...new Set(lanes.flatMap((lane) => lane.authors))];
@@ -77,7 +75,7 @@ export class Resumption implements StatePolicy {
     const facts = this.#factsOf(item);
     const ofItem = found.filter((one) => one.item === item);
     const { lane, from } = chooseLane(ofItem, facts);
-    // One answer names the authors of all its items.
+    // One result names the authors of all its items.
     const fits = new Set([lane, ...this.#lanes.values()].flatMap(({ authors }) => authors)).size <= laneAuthorsMax;
     if (fits) this.#lanes.set(item, lane);
     return fits && from.length > 0 ? from : ofItem.filter((one) => this.#isOwnWork(one));
@@ -89,7 +87,7 @@ export class Resumption implements StatePolicy {
     return { self: this.context.self.identity, quorum: quorumOf(manifest), said, present: this.present, caught };
   }
 
-  /** Whether any of these items goes on from the work of others. */
+  /** Whether any of these items resumes from another donor's work. */
   restsOnOthers([first, end]: Undecided['range']): boolean {
     return [...this.#since].some(([item, since]) => first <= item && item < end && since > 0);
   }
@@ -133,7 +131,7 @@ export class Resumption implements StatePolicy {
     return same && event !== undefined;
   }
 
-  /** Whether it rests on nobody else's states, outside of any lane. */
+  /** Whether the checkpoint is outside any lane and builds on no other donor's state. */
   #isOwnWork(one: Checkpoint): boolean {
     return this.#isOwn(one) && one.lane === undefined && (one.since ?? 0) === 0;
   }

@@ -1,9 +1,8 @@
-// Keeps the states of unfinished items where others find them: now and then while they run, and at once when this tab leaves them. A state
-// is a list of pieces: a whole one, then increments. Each piece is sent once, and those that came from the donor before are not sent at all.
+// Stores the states of unfinished items where other donors can find them (rule 16). A state is a list of chunks: a full state, then increments. Each chunk is uploaded once, and those inherited from the previous donor not at all.
 //
-//   a run begins --> ask members what its items can go on from
-//   every 10 s, or when the donor's upload allows it --> new pieces become objects --> a checkpoint tells all members (rule 16)
-//   it is stopped, and no core is in use any more --> the same once more, before the part is given back
+//   a run starts     look up the checkpoints that its items can resume from
+//   every 10 s       upload new chunks, as the budget allows, and announce a checkpoint
+//   the run stops    save once more, with its core already free, before the part is released
 import { durationWords } from '../../lib/duration-words.ts';
 import type { ObjectId, RecordId } from '../../lib/ids.ts';
 import { nameOf } from '../../lib/names.ts';
@@ -27,9 +26,9 @@ const snapshotMsMax = 30_000;
 type Context = ServiceContext<typeof schedulerContract>;
 type State = NonNullable<SavedState>;
 
-/** A run that is followed. */
+/** A run whose items are being checkpointed. */
 export interface Saving {
-  /** What its items can go on from, for the executor. */
+  /** The states that its items can resume from, for the executor. */
   readonly saved: readonly {
     readonly item: number;
     readonly step: number;
@@ -37,16 +36,16 @@ export interface Saving {
     readonly journey: string;
     readonly receipts: Checkpoint[];
   }[];
-  /** The run has ended and left this. Resolves when others can go on with it, or when that has taken too long. */
+  /** Saves the run's final state. Resolves when others can resume from it, or after a timeout. */
   end(left: SavedState | undefined, buffers: readonly Uint8Array[]): Promise<void>;
 }
 
-/** What a checked job changes about saving and going on (resumption.ts). */
+/** How a checked job changes saving and resuming (checked-resume-policy.ts). */
 export interface StatePolicy {
   readonly saveEveryMs: number | undefined;
-  /** Which of these checkpoints, of each item the furthest first, the run may go on from. */
+  /** Which of these checkpoints (for each item, the furthest first) the run may resume from. */
   choose(found: readonly Checkpoint[]): Promise<Checkpoint[]>;
-  /** What this run's checkpoints of an item say about the states that they rest on. */
+  /** What this run's checkpoints of an item declare about the states that they build on. */
   originOf(item: number): Pick<Checkpoint, 'since' | 'lane'>;
 }
 
@@ -67,7 +66,7 @@ export class Savings {
     this.#handOvers = new HandOvers(clock, (handOver) => context.publish('handOver', handOver));
   }
 
-  /** Undefined unless the part is in hand and its job has checkpoints. */
+  /** Undefined unless the part is claimed here and its job has checkpoints. */
   of(record: RecordId): Saver | undefined {
     return this.#savers.get(record);
   }
@@ -114,13 +113,13 @@ interface SaverNeeds {
 
 /** Saves the items of one run. */
 export class Saver implements Saving {
-  /** Pieces that this run has made objects of, by their number. */
+  /** The chunks that this run has stored as objects, by their number. */
   readonly #stored = new Map<number, ObjectId>();
   /** False once stores have dropped something that the state was built on. */
   #inherits = true;
   /** The latest state that others have acknowledged, and when it was taken. */
   #kept: { readonly item: number; readonly step: number; readonly at: number } | undefined;
-  /** One save after the other. */
+  /** Serialises the saves. */
   #turn: Promise<unknown> = Promise.resolve();
   #timer: Cancel | undefined;
   #nextAt = 0;
@@ -141,7 +140,7 @@ export class Saver implements Saving {
     return { unsavedMs, unsavedMsMax: unsavedMs + Math.max(0, this.#nextAt - now) };
   }
 
-  /** Saves the item that runs. Answers how many bytes that took; undefined if there is no state, or others did not get it. */
+  /** Saves the current item. Returns the bytes uploaded; undefined if there is no state, or others did not get it. */
   saveNow(): Promise<number | undefined> {
     return this.#inTurn(async () => {
       if (this.#stopped) return undefined;
@@ -194,13 +193,13 @@ export class Saver implements Saving {
     return Math.max(0, unsent.reduce((sum, buffer) => sum + buffers[buffer]!.length, 0) - this.needs.upload.sentBytes);
   }
 
-  /** True once others can go on from this state. */
+  /** Resolves to true once others can resume from this state. */
   async #save(state: State, buffers: readonly Uint8Array[]): Promise<boolean> {
     if (this.#isKept(state)) return true;
     const { item, step } = state;
     const at = this.context.platform.clock.now();
     const round = this.needs.roundOf(item);
-    // An item that had to begin anew: members would drop its checkpoints until it has caught up.
+    // The item had to restart, and members would drop its checkpoints until it has caught up.
     const ahead = this.saved.filter((one) => one.item === item && one.step >= step);
     if (round === undefined || ahead.length > 1) return false;
     if (!this.needs.share.allows(this.#unsentBytes(state, buffers))) return false;
@@ -218,7 +217,7 @@ export class Saver implements Saving {
     return true;
   }
 
-  /** Stores the pieces that others lack. Undefined if nobody takes them. */
+  /** Stores the chunks that others lack. Undefined if no store accepts them. */
   async #objectsOf({ step, before, data, inherited }: State, buffers: readonly Uint8Array[]): Promise<ObjectId[] | undefined> {
     const { upload } = this.needs;
     for (const number of this.#stored.keys()) if (number < before) this.#stored.delete(number);

@@ -1,4 +1,4 @@
-// The scheduler over stand-ins: a ledger and a queue shared by all tabs, and in each tab an executor, blocks and resources.
+// Tests the scheduler with fakes: a ledger and a queue shared by all tabs, and an executor, blocks and resources in each tab.
 import { describe, expect, it, vi } from 'vitest';
 import { unwrap } from '../../lib/outcome.ts';
 import { partTargetMs, itemAttemptsMax, stewardDelayMs } from '../../limits.ts';
@@ -26,7 +26,7 @@ describe('a donor', () => {
     expect(Math.round(given.cpuMs)).toBe(30_000);
   });
 
-  it('wakes the machine seldom while there is no job, and says nothing twice', async () => {
+  it('rarely wakes without a job, and publishes no duplicates', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 2 });
     await world.clock.advance(5_000);
@@ -35,7 +35,7 @@ describe('a donor', () => {
     const timers = vi.spyOn(world.clock, 'after');
     await world.clock.advance(60_000);
     expect(timers.mock.calls.length / 60).toBeLessThan(5);
-    // What was published last, as it is told to whoever begins to listen.
+    // The last publication, as a new subscriber receives it.
     expect(given).toHaveLength(1);
   });
 
@@ -48,7 +48,7 @@ describe('a donor', () => {
     expect(world.records.filter(({ owner }) => owner === tab.peer)).toHaveLength(6);
   });
 
-  it('gives back at once what it has claimed ahead when fewer workers may run, and when its tab closes', async () => {
+  it('releases parts claimed ahead immediately when the worker limit drops or its tab closes', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 3, itemMs: () => 1_000 });
     const job = world.job(40);
@@ -64,7 +64,7 @@ describe('a donor', () => {
     expect(owned()).toBe(0);
   });
 
-  it('claims nothing more while it finishes, and goes on when it may again', async () => {
+  it('claims nothing while finishing, and resumes when allowed again', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 200 });
     const job = world.job(40);
@@ -81,7 +81,7 @@ describe('a donor', () => {
     expect(once(job)).toBe(true);
   });
 
-  it('does not ask for parts of an open job that waits for more input, and does as soon as some is there', async () => {
+  it('claims nothing of an open job that waits for input, and resumes as soon as input arrives', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 10 });
     const job = world.job(40, 'submitter', true);
@@ -92,7 +92,7 @@ describe('a donor', () => {
     };
     await world.clock.advance(5_000);
     expect(tab.askedFor).toEqual([]);
-    expect(tab.waitingFor).toBe('The open jobs wait for more input.');
+    expect(tab.waitingFor).toBe('The open jobs are waiting for more input.');
     add(20);
     await world.clock.until(() => job.decided.subarray(0, 20).every((count) => count > 0), 20_000);
     await world.clock.advance(3_000);
@@ -103,7 +103,7 @@ describe('a donor', () => {
     await world.clock.until(() => once(job), 20_000);
   });
 
-  it('never runs what its person chose not to run, stops it where it runs, and says so', async () => {
+  it('never runs an excluded job, stops it if it is running, and reports why', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 100 });
     const job = world.job(400, 'stranger');
@@ -116,13 +116,13 @@ describe('a donor', () => {
     const decided = job.decided.reduce((sum, one) => sum + one, 0);
     await world.clock.advance(5_000);
     expect(job.decided.reduce((sum, one) => sum + one, 0)).toBe(decided);
-    expect(tab.waitingFor).toBe('The jobs that wait are none of those you chose to run.');
+    expect(tab.waitingFor).toBe('Your settings exclude all waiting jobs.');
     tab.allow(1);
     await world.clock.until(() => job.state === 'done', 60_000);
     expect(once(job)).toBe(true);
   });
 
-  it('runs the job alone that its person wants done while they use the machine, and everybody’s again when they are gone', async () => {
+  it('runs only the forced job while the machine is in use, and all jobs again afterwards', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 100 });
     const [own, other] = [world.job(100, 'ann'), world.job(100, 'stranger')];
@@ -141,7 +141,7 @@ describe('a donor', () => {
     expect([once(own), once(other)]).toEqual([true, true]);
   });
 
-  it('keeps receipts of what it did, for whom, and what came of it', async () => {
+  it('records receipts with the job, the submitter and the outcome', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 10 });
     const job = world.job(300);
@@ -159,7 +159,7 @@ describe('a donor', () => {
     expect(receipt!.verdicts.finished).toBe(receipt!.parts);
   });
 
-  it('counts what it gave as its receipts do, with what was stopped before anything came of it', async () => {
+  it('counts its contribution like its receipts, including runs stopped without results', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 400 });
     const job = world.job(40);
@@ -180,7 +180,7 @@ describe('a donor', () => {
     expect(receipt!.verdicts.stopped).toBeGreaterThan(0);
   });
 
-  it('commits what is finished and gives back the rest when the person returns', async () => {
+  it('commits finished items and releases the rest when the user returns', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 100 });
     const job = world.job(400);
@@ -200,7 +200,7 @@ describe('a donor', () => {
     expect(once(job)).toBe(true);
   });
 
-  it('stops what it has lost the claim to, and what was cancelled or paused', async () => {
+  it('stops parts whose claim was lost, and those of cancelled or paused jobs', async () => {
     for (const how of ['lost', 'cancelled', 'paused'] as const) {
       const world = new World();
       const tab = world.tab('ann', { workers: 2, itemMs: () => 3_000 });
@@ -220,17 +220,17 @@ describe('a donor', () => {
     }
   });
 
-  it('tries a commit again, and gives the part back when it cannot be stored', async () => {
+  it('retries a commit, and releases the part if the result cannot be stored', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50 });
-    tab.failStores = 4; // one more than it insists
+    tab.failStores = 4; // one more than it retries
     const job = world.job(10);
     await tab.submit(job);
     await world.clock.until(() => job.state === 'done', 60_000);
     expect(once(job)).toBe(true);
   });
 
-  it('announces no result that only its page has in memory, until others have it too or nobody else could', async () => {
+  it('announces a result that is only in memory once others store it, or if no other peer can', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50 });
     const other = world.tab('bob', { workers: 0 });
@@ -249,7 +249,7 @@ describe('a donor', () => {
     await world.clock.until(() => alone.state === 'done', 5_000);
   });
 
-  it('waits for a second store to have a result before it announces it, but not for ever, and then not each time', async () => {
+  it('waits for a second store before announcing a result, with a timeout that later results skip', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50 });
     world.tab('bob', { workers: 0 });
@@ -258,7 +258,7 @@ describe('a donor', () => {
     await tab.submit(job);
     await world.clock.advance(10_000);
     expect(world.commits).toEqual([]);
-    // Whatever it would be cut into.
+    // However the job is split into parts.
     await world.clock.until(() => job.state === 'done', 15_000);
     expect(once(job)).toBe(true);
     const next = world.job(4, 'another');
@@ -266,7 +266,7 @@ describe('a donor', () => {
     await world.clock.until(() => next.state === 'done', 2_000);
   });
 
-  it('without a store, beside one keeper, commits at once', async () => {
+  it('commits immediately without a store if only one other peer stores data', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50, storeless: true });
     world.tab('bob', { workers: 0 });
@@ -277,7 +277,7 @@ describe('a donor', () => {
     expect(once(job)).toBe(true);
   });
 
-  it('without a store waits for the keeper beside the submitter, whose store takes its own results', async () => {
+  it('without a store, waits for a storing peer besides the submitter, whose store accepts its own results', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50, storeless: true });
     world.tab('bob', { workers: 0 });
@@ -291,7 +291,7 @@ describe('a donor', () => {
     await world.clock.until(() => job.state === 'done', 2_000);
   });
 
-  it('leaves a job alone whose code it cannot load, says so once, and tells why it waits', async () => {
+  it('backs off from a job whose code cannot be loaded, reports it once, and says why it waits', async () => {
     const world = new World();
     const tab = world.tab('ann', { ends: 'unloadable', workers: 1 });
     world.tab('bob', { itemMs: () => 2_000, workers: 1 });
@@ -303,7 +303,7 @@ describe('a donor', () => {
     expect(tab.waitingFor).toBe('The code of the waiting job cannot be loaded here.');
   });
 
-  it('leaves a job to others for which it has no engine, and blames nobody', async () => {
+  it('leaves a job without an engine to others, and reports no failure', async () => {
     const world = new World();
     const tab = world.tab('ann', { ends: 'no-engine', workers: 1 });
     world.tab('bob', { workers: 1 });
@@ -313,7 +313,7 @@ describe('a donor', () => {
     expect([job.unloadable, job.failedBy.size]).toEqual([0, 0]);
   });
 
-  it('says it three times where nobody else can, so that the job ends', async () => {
+  it('reports unloadable code three times if it is the only donor, so that the job ends', async () => {
     const world = new World();
     const tab = world.tab('ann', { ends: 'unloadable', workers: 1 });
     const job = world.job(50);
@@ -322,7 +322,7 @@ describe('a donor', () => {
     expect(job.unloadable).toBe(itemAttemptsMax);
   });
 
-  it('backs off where the data is missing', async () => {
+  it('backs off if the input is unavailable', async () => {
     const world = new World();
     const tab = world.tab('ann', { ends: 'no-data' });
     const job = world.job(50);
@@ -337,8 +337,8 @@ describe('a donor', () => {
   });
 });
 
-describe('an item that is interrupted again and again', () => {
-  it('goes to who stays idle for longer, and is tried by the others only when nobody took it for long', async () => {
+describe('a repeatedly interrupted item', () => {
+  it('goes to a donor that stays idle for longer, and to others only after a long wait', async () => {
     const world = new World();
     const long = { workers: 1, itemMs: (item: number) => (item === 5 ? 20_000 : 10) };
     const ann = world.tab('ann', { ...long, stretchSeconds: 10 });
@@ -362,7 +362,7 @@ describe('an item that is interrupted again and again', () => {
 });
 
 describe('an item that throws', () => {
-  it('goes elsewhere, and the others of its part are kept', async () => {
+  it('is retried on another donor, and the other results of its part are retained', async () => {
     const world = new World();
     const ann = world.tab('ann', { throws: (item) => item % 50 === 7, itemMs: () => 5 });
     world.tab('bob', { workers: 1, itemMs: () => 20 });
@@ -376,7 +376,7 @@ describe('an item that throws', () => {
     expect(once(job)).toBe(true);
   });
 
-  it('is left to one who has not tried it, for a while, and then tried here again', async () => {
+  it('is deferred for a while to a donor that has not tried it, and then retried here', async () => {
     const world = new World();
     const ann = world.tab('ann', { throws: (item) => item === 0, itemMs: () => 5 });
     world.tab('bob', { workers: 1, itemMs: () => 60_000 }); // busy all the time
@@ -388,7 +388,7 @@ describe('an item that throws', () => {
     expect(job.failedBy.get(0)!.length).toBeGreaterThan(1);
   });
 
-  it('is tried three times in all where only one donates, and then ends', async () => {
+  it('is tried three times with a single donor, and then fails', async () => {
     const world = new World();
     const ann = world.tab('ann', { throws: (item) => item === 3, itemMs: () => 5 });
     const job = world.job(20);
@@ -400,7 +400,7 @@ describe('an item that throws', () => {
 });
 
 describe('stewards', () => {
-  it('take over, each later one after its delay, when the one whose turn it is dies', async () => {
+  it('take over in order of rank, each after its delay, when the first one dies', async () => {
     const world = new World();
     const tabs = ['ann', 'bob', 'cyd', 'dan'].map((name) => world.tab(name, { workers: 1, itemMs: () => 100 }));
     await world.clock.advance(3_000);
@@ -415,7 +415,7 @@ describe('stewards', () => {
     expect(once(job)).toBe(true);
     const next = world.appends.find(({ at }) => at > diedAt)!;
     expect(next.by).not.toBe(first);
-    // Those left rank anew without the dead one, so its successor is first at once.
+    // The remaining members rank again without the dead one, so its successor is first immediately.
     expect(next.at - diedAt).toBeLessThan(2 * stewardDelayMs + partTargetMs * 4);
   });
 
@@ -432,7 +432,7 @@ describe('stewards', () => {
     expect(new Set(world.commits.map(({ by }) => by)).size).toBe(3);
   });
 
-  it('leave a new job to its submitter, who queues it in the same breath, and queue it themselves where that does not happen', async () => {
+  it('leave a new job to its submitter, and queue it themselves if the submitter does not', async () => {
     const world = new World();
     for (const name of ['ann', 'bob', 'cyd']) world.tab(name, { workers: 2, itemMs: () => 40 });
     await world.clock.advance(3_000);
@@ -443,8 +443,8 @@ describe('stewards', () => {
     expect(world.appends.length).toBeGreaterThan(0);
   });
 
-  it('do not wait for somebody who has just come and is to be the first of them', async () => {
-    // Whose turn it is follows from the ids: that of half of these newcomers.
+  it('do not wait for a newcomer that would rank first', async () => {
+    // The rank follows from the ids: about half of these newcomers rank first.
     for (let i = 0; i < 8; i++) {
       const world = new World();
       const ann = world.tab('ann', { workers: 1, itemMs: () => 20 });
@@ -461,7 +461,7 @@ describe('stewards', () => {
     }
   });
 
-  it('append anew what vanished from the queue', async () => {
+  it('append again what vanished from the queue', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 20 });
     await world.clock.advance(3_000);
@@ -491,7 +491,7 @@ describe('stewards', () => {
 });
 
 describe('submitters', () => {
-  it('share a donor fairly, however much one of them wants', async () => {
+  it('share a donor fairly, however much work one of them has', async () => {
     const world = new World();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 50 });
     await world.clock.advance(3_000);

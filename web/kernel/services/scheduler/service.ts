@@ -1,4 +1,11 @@
-// Decides what this tab works on next and, while this tab is the steward, keeps the queue filled.
+// The scheduler service: decides what this tab works on next and, while this tab is a job's steward, keeps the queue filled.
+//
+//   planning/       sizes and appends parts, and allocates members
+//   donor/          claims and runs parts
+//   commit/         stores and announces results
+//   balancing/      work shedding, migration and speculative execution
+//   checkpoints/    saves the states of unfinished items
+//   verification/   votes, spot checks and audits
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
@@ -16,7 +23,7 @@ import { standingHere, standingOf } from './standing.ts';
 import { Stewardship } from './stewardship.ts';
 import { Worker } from './worker.ts';
 
-/** Published from time to time even without a cause, so that the rate falls to 0 when nothing is given any more. */
+/** The totals are republished periodically, so that the rate falls to 0 when work stops. */
 const givenIdleMs = 1_000;
 
 export const schedulerService: ServiceFactory<typeof schedulerContract> = (context): Service<typeof schedulerContract> => {
@@ -49,10 +56,10 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
   const worker = new Worker(context, changed, words);
   const stewardship = new Stewardship(context, words, worker.declines);
   let members: readonly Member[] = [];
-  /** The job that the person computes although they use the machine. */
+  /** The job that the donor runs even while using the machine. */
   let forcedJob: JobId | undefined;
   let jobsKnown: ReadonlyMap<JobId, JobSummary> = new Map();
-  // The person's own choice outranks what a steward, who cannot know it, may have said.
+  // The donor's own filter overrides an allocation, because the steward cannot know it.
   const allocated = (job: JobId) => (worker.declines(job) ? false : words.allocated(job));
   const here = (job: JobId) => standingHere(context, job, jobsKnown.has(job), allocated(job), () => worker.exclusionOf(job));
 
@@ -82,7 +89,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
         query: ({ job }) => ({ items: worker.mover.items(job) }),
         delete: ({ job, item }, { identity }) => {
           const manifest = jobsKnown.get(job)?.manifest;
-          if (manifest?.submitter !== identity) throw new FaultError('refused', 'Only who has submitted the job moves its items.');
+          if (manifest?.submitter !== identity) throw new FaultError('refused', 'Only the submitter of a job can move its items.');
           return { left: worker.mover.move(job, item) };
         },
       },

@@ -1,4 +1,4 @@
-// How many items a part gets, so that it takes about `partTargetMs`. Pure.
+// Sizes parts so that each takes about `partTargetMs`. Pure.
 import { partBytesMax, partTargetMs, recordItemsMax, segmentBytes } from '../../limits.ts';
 import type { InputBatch, JobInput } from '../../protocol/job-manifest.ts';
 
@@ -12,10 +12,7 @@ export interface Measured {
 export const measuredMax = 16;
 /** What an item costs besides its own time, to be packed, hashed and stored. This limits parts whose items take no time. */
 const itemOverheadMs = 0.005;
-/**
- * The next part may have three times as many items as the last few together, or eight times if these took less than this, which is too
- * short to tell.
- */
+/** The next part may have three times as many items as the last few together, or eight times if those took less than this, which is too short to measure. */
 const briefMs = 100;
 const growBrief = 8;
 const growLonger = 3;
@@ -36,7 +33,7 @@ const grownFrom = 4;
  * @param rttMs the round trip between members
  */
 export function partItems(recent: readonly Measured[], remaining: number, workers: number, rttMs: number, partMs = partTargetMs): number {
-  // A single worker has nobody to wait for.
+  // A single worker has no others to wait for.
   const share = Math.max(1, Math.ceil(remaining / (workers === 1 ? 1 : 2 * Math.max(1, workers))));
   const known = recent.slice(-measuredMax).filter(({ items }) => items > 0);
   // An unmeasured item may take an hour.

@@ -1,10 +1,10 @@
 // Checks that this tab makes outside the queue (rule 14):
 //
-//   spot check     after a part that it was believed alone, now and then one that somebody else was, drawn by chance
-//   closing check  before a job ends, everybody's latest lone answer; donors take turns in an order drawn for each
-//   comparison     the job's comparator, over this tab's answer and one that differs
+//   spot check     after a lone result of its own counted, sometimes recompute another donor's
+//   closing check  before a job ends, recompute each donor's latest lone result, in a drawn order
+//   comparison     run the job's comparator on this tab's result and a differing one
 //   second run     a quorum contradicts the submitter's machine, which is this one
-//   tie            answers reach no quorum, and no further donor is there to break the tie
+//   tie            the results reach no quorum, and no further donor can break the tie
 import { backOffMs } from '../../lib/back-off.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
@@ -21,14 +21,14 @@ import type { RoundPiece } from './commit-plan.ts';
 import type { Committer } from './committer.ts';
 import { wantsWork } from './open-jobs.ts';
 
-/** What each donor gets for a closing check before the next one steps in, besides twice the time of the part. */
+/** The time that each donor gets for a closing check before the next one steps in, plus twice the time of the part. */
 const turnMs = 3_000;
 const turnMsMax = 600_000;
 const retryMsMax = 60_000;
 const dutiesMax = 4_096;
-/** A further donor gets more time to turn up where an item would fail without any tie-breaker having tried it. */
+/** A further donor gets more time to appear if an item would fail without any tie-breaker having tried it. */
 const tieMs = { decisive: 5_000, other: 500 };
-/** Standings of a member who will get to a tied part. */
+/** The exclusion codes of a member that will eventually run a tied part. */
 const willing: readonly string[] = ['', 'other-jobs', 'about-to', 'none-free'];
 
 export class SpotChecks {
@@ -41,7 +41,7 @@ export class SpotChecks {
     private readonly runs: CheckRuns,
   ) {}
 
-  /** This tab has just been believed alone. */
+  /** Called after a lone result of this tab has counted. */
   async maybe(job: JobSummary): Promise<void> {
     const { random } = this.context.platform;
     if (random.fraction() >= checkedShare) return;
@@ -80,7 +80,7 @@ export class SpotChecks {
     }
   }
 
-  /** Does `work` once it has been asked for over `waitMs`, and again later if it fails. */
+  /** Runs `work` once, `waitMs` after the first call with this key, and retries with backoff if it fails. */
   async #once(key: string, waitMs: number, work: () => Promise<boolean>): Promise<void> {
     const { clock } = this.context.platform;
     const duty = this.#duties.get(key) ?? { dueAt: clock.now() + waitMs, tries: 0 };
@@ -99,7 +99,7 @@ export class SpotChecks {
     return (await this.#poll.willing).some((identity) => !answered.includes(identity) && !job.caught?.includes(identity));
   }
 
-  /** Those who will get to the job's parts. A donor that does not answer is taken to be one. */
+  /** The donors that will eventually run the job's parts. One that does not respond is assumed to. */
   async #willingAmong(job: JobSummary, donors: readonly IdentityId[]): Promise<readonly IdentityId[]> {
     const reply = await this.context.ask(schedulerContract, 'standings', 'query', { job: job.id });
     if (!reply.ok) return donors;

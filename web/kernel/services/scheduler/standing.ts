@@ -1,4 +1,4 @@
-// How a job is doing in this group: what every member's own kernel says about it, together with the ledger. Any member can answer this.
+// Reports a job's status in this group: what each member reports about it, combined with the ledger. Any member can serve this.
 import type { JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
@@ -33,7 +33,7 @@ export async function standingHere(
   return { known, allocated, claimed, runs, excludedBy: claimed > 0 && code !== 'no-storage' ? '' : code };
 }
 
-/** Asks every member. For those that do not answer in time, `standing` is null. @throws FaultError 'not-found' */
+/** Queries every member. `standing` is null for those that do not respond in time. @throws FaultError 'not-found' */
 export async function standingOf(
   context: ServiceContext<S>,
   job: JobId,
@@ -47,7 +47,7 @@ export async function standingOf(
   });
   const { jobs } = unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body;
   const summary = jobs.find(({ id }) => id === job);
-  if (summary === undefined) throw new FaultError('not-found', 'This job is not known here.');
+  if (summary === undefined) throw new FaultError('not-found', 'The job was not found in this tab.');
   const root =
     summary.sharding && unwrap(await context.ask(ledgerContract, 'leases', 'query', { job, groups: [context.self.group()] })).body;
   const { records } = unwrap(await context.ask(queueContract, 'records', 'query', { job })).body;

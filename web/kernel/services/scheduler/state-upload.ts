@@ -1,4 +1,4 @@
-// Turns the pieces of an item's state into objects, and counts the bytes: for the donor's upload allowance, and to show a hand-over's progress.
+// Uploads the chunks of an item's state as objects, and counts the bytes for the upload budget and the handover progress.
 import type { ObjectId } from '../../lib/ids.ts';
 import { putSegmentsInFlightMax, segmentBytes } from '../../limits.ts';
 import { checkpointType } from '../../protocol/checkpoint.ts';
@@ -17,7 +17,7 @@ interface Settings extends Pick<JobManifest, 'name' | 'expires'> {
 type Stored = { readonly id: ObjectId; readonly copies: number } | undefined;
 
 export class StateUpload {
-  /** How much of the piece under way has arrived. */
+  /** How much of the current chunk has been uploaded. */
   sentBytes = 0;
 
   constructor(
@@ -26,7 +26,7 @@ export class StateUpload {
     private readonly share: UploadShare,
   ) {}
 
-  /** `mark` makes it a new object even if an equal one was dropped before. Undefined if nobody takes it. */
+  /** `mark` makes the object new even if an equal one was dropped before. Undefined if no store accepts it. */
   async store(mark: string, piece: Uint8Array): Promise<ObjectId | undefined> {
     const { expires, submitter: owner } = this.manifest;
     const settings = { name: '', type: `${checkpointType};${mark}`, expires, owner };

@@ -1,4 +1,4 @@
-// What the steward of a job appends (rules 7 and 8): items that nobody has decided and that no living record covers. Pure.
+// Plans what a job's steward appends (rules 7 and 8): items that are undecided and that no live record covers. Pure.
 import type { EventId, IdentityId } from '../../lib/ids.ts';
 import type { Said } from '../../protocol/votes.ts';
 import type { InputBatch } from '../../protocol/job-manifest.ts';
@@ -11,7 +11,7 @@ export interface Undecided {
   readonly range: Range;
   readonly round: number;
   readonly failedBy: readonly IdentityId[];
-  /** Somebody has computed exactly these items, so that others must compute them together as well (rule 14). */
+  /** Set if a donor has voted on exactly these items, so others must compute them together as well (rule 14). */
   readonly said?: Said | undefined;
   readonly shard?: EventId | undefined;
 }
@@ -23,7 +23,7 @@ export interface Situation {
   readonly undecided: readonly Undecided[];
   /** The ranges of all records that are not lost, in any order. */
   readonly queued: readonly Range[];
-  /** How many of those nobody owns. */
+  /** How many of those are unclaimed. */
   readonly waiting: number;
   /** How many workers all members together may run. */
   readonly workers: number;
@@ -47,21 +47,18 @@ const retryItems = 8;
 const rangesPerAppendMax = 1_024;
 
 const partsAheadMin = 8;
-/**
- * How many parts should be waiting, so that no core is idle between two looks of the steward. While fewer than `measuredMax` parts were
- * measured, the size of the next ones is still a guess, so a single worker has fewer waiting: they are short, and later ones are not.
- */
+/** How many parts should be waiting, so that no core idles between two checks of the steward. Until `timingsMax` parts have been measured, their size is still a guess, so a single worker gets fewer: early parts are short, and later ones are not. */
 export const partsAhead = (workers: number, measured: number) =>
   Math.min(rangesPerAppendMax, Math.max(measured < measuredMax ? 1 : partsAheadMin, 4 * Math.max(1, workers)));
 
-/** A part that nobody finishes gets this long, plus twice what four items, or the largest part that a steward makes, should take. */
+/** An unfinished part gets this long, plus twice the expected time of four items or of the largest part that a steward makes. */
 const patienceMs = 60_000;
 const itemsTogether = 4;
 const partsTogether = 3;
 
 /**
  * How long a record may stay undecided, while there are workers, before it no longer counts as queued (rule 7). Its holders and its owner
- * might answer and renew for ever and do nothing else. Appending the items again costs work, but never results.
+ * might respond and renew for ever without making progress. Appending the items again costs work, but never results.
  */
 export function patienceWith(items: number, itemMsMax: number, recent: readonly Measured[], partItemsMin = 1): number {
   const measured = recent.filter((one) => one.items > 0).map((one) => one.tookMs / one.items);
@@ -69,11 +66,11 @@ export function patienceWith(items: number, itemMsMax: number, recent: readonly 
   return patienceMs + 2 * Math.min(items * itemMs, Math.max(itemsTogether * partItemsMin * itemMs, partsTogether * partTargetMs));
 }
 
-/** Whether the part that a record stands for was split (rule 14). Its pieces need records of their own. */
+/** Whether a record's part was split (rule 14). The resulting ranges need their own records. */
 export const wasSplit = ([first, end]: Range, undecided: readonly Undecided[]): boolean =>
   undecided.some(({ range, said }) => said?.split && first <= range[0] && range[1] <= end && range[1] - range[0] < end - first);
 
-/** Appends nothing while half of what should be waiting is waiting, so that appends come in batches. */
+/** Appends nothing while at least half of the target number of parts is waiting, so that appends come in batches. */
 export function planAppends(situation: Situation): Append[] {
   const ahead = partsAhead(situation.workers, situation.recent.length);
   if (2 * situation.waiting >= ahead) return [];

@@ -1,4 +1,4 @@
-// The steward's work (rule 8): looks at each open job, and appends parts if some are missing and it is this tab's turn.
+// The steward's loop (rule 8): checks each active job, and appends missing parts once this tab's rank is due.
 import type { GroupId, JobId, PeerId, RecordId } from '../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { rendezvousRank } from '../../lib/rendezvous.ts';
@@ -20,19 +20,16 @@ import { patienceWith, planAppends, wasSplit, type Append, type Undecided } from
 import { withoutOvertaken } from './overtaking.ts';
 
 const lookEveryMs = 1_000;
-/** How soon the first steward looks again after items were decided, because short parts are used up quickly. */
+/** How soon the first steward checks again after items were decided, because short parts are used up quickly. */
 const lookSoonMs = 15;
 const appendTimeoutMs = 30_000;
 const lookupMax = 10_000;
-/** A tab that has just come, or moved here from another group, knows no records yet, and lets others act. */
+/** A tab that has just started or changed groups knows no records yet, and lets others act. */
 const warmUpMs = 2_000;
-/** How long others do not count on a member they have just met. By then it knows what there is. */
+/** How long others leave a new member out of the ranking. By then it has caught up. */
 const newcomerMs = warmUpMs / 2;
 const metMax = 4_096;
-/**
- * Whoever submits a job appends its first parts right away. Others who hear of the job before its parts leave it to the submitter for this
- * long. Otherwise a single late message would make everything be queued and run twice.
- */
+/** The submitter appends a job's first parts itself. Others that learn of the job before its parts wait this long. Otherwise a single late message would cause everything to be queued and run twice. */
 const submitterFirstMs = stewardDelayMs;
 /** Stewards further down take no measurements, because they will hardly ever act. */
 const measuringRanks = 3;
@@ -42,11 +39,11 @@ const lookBackItems = 4_096;
 interface Care {
   readonly knownAt: number;
   readonly recent: Measured[];
-  /** Since when each record has been here while there were workers. */
+  /** Since when each record has existed while there were workers. */
   readonly since: Map<RecordId, number>;
-  lookedAt: number;
+  checkedAt: number;
   /** Since when parts have been missing; undefined while none are. */
-  needSince: number | undefined;
+  missingSince: number | undefined;
   busy: boolean;
 }
 
@@ -54,16 +51,15 @@ export class Stewardship {
   readonly #cares = new Map<JobId, Care>();
   #jobs = new Map<JobId, JobSummary>();
   #members: readonly Member[] = [];
-  /** When each peer was first seen. */
   readonly #metAt = new Map<PeerId, number>();
   #groups: GroupsView | undefined;
   #lone: GroupId | undefined;
   #ownWorkers = 0;
   #startedAt = Infinity;
-  /** Since when this tab knows which jobs there are. Reading a ledger may take long. */
+  /** When the job list first arrived. Loading a ledger may take long. */
   #knowsSince = Infinity;
   #group: GroupId | undefined;
-  /** When this tab came to this group. */
+  /** When this tab joined its current group. */
   #cameAt = -Infinity;
   #tick: Cancel | undefined;
   readonly #soon = new Map<JobId, Cancel>();
@@ -108,7 +104,7 @@ export class Stewardship {
   }
 
   setGroups(view: GroupsView): void {
-    // Until the directory places it, a tab is a group of its own. Nobody will ever answer for that group later.
+    // Until the directory places it, a tab is its own group. That group ceases to exist afterwards.
     if (this.#groups === undefined && this.#members.length <= 1) this.#lone = view.group;
     this.#groups = view;
   }
@@ -130,7 +126,7 @@ export class Stewardship {
     this.#schedule();
   }
 
-  /** Items have been decided: measures how long they took, and looks whether parts are running out. */
+  /** Measures how long the decided items took, and checks whether parts are running out. */
   async decided(job: JobId, ranges: readonly Range[]): Promise<void> {
     if (!this.#isOpen(job)) return;
     const rank = this.#rank(job);
@@ -139,11 +135,11 @@ export class Stewardship {
     if (rank === 0) this.#lookSoon(job);
   }
 
-  /** The submitter hands over its job, so the first parts are appended now, whoever's turn it is. Returns how many parts are waiting. */
+  /** Called on the submitter: appends the first parts now, regardless of rank. Returns how many parts are waiting. */
   async submit(job: JobId): Promise<number> {
     if (!this.#jobs.has(job)) {
       const known = unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(({ id }) => id === job);
-      if (known === undefined) throw new FaultError('not-found', 'That job is not known here.');
+      if (known === undefined) throw new FaultError('not-found', 'The job was not found in this tab.');
       this.#jobs.set(job, known);
       this.#schedule();
     }
@@ -176,15 +172,15 @@ export class Stewardship {
           knownAt: this.context.platform.clock.now(),
           recent: [],
           since: new Map(),
-          lookedAt: -Infinity,
-          needSince: undefined,
+          checkedAt: -Infinity,
+          missingSince: undefined,
           busy: false,
         }),
       );
     return care;
   }
 
-  /** Whether this tab has just started, come to this group, or heard which jobs there are. */
+  /** Whether this tab has just started, joined this group, or received the job list. */
   get #isNew(): boolean {
     return this.context.platform.clock.now() - Math.max(this.#startedAt, this.#cameAt, this.#knowsSince) < warmUpMs;
   }
@@ -202,7 +198,7 @@ export class Stewardship {
     );
   }
 
-  /** Only while there is a job to look after. */
+  /** The timer runs only while there is an active job. */
   #schedule(): void {
     if (this.#startedAt === Infinity || ![...this.#jobs.keys()].some((id) => this.#isOpen(id))) return;
     this.#tick ??= this.context.platform.clock.after(lookEveryMs / 4, () => {
@@ -210,7 +206,7 @@ export class Stewardship {
       this.#schedule();
       const now = this.context.platform.clock.now();
       for (const id of this.#jobs.keys()) {
-        if (this.#isOpen(id) && now - this.#careFor(id).lookedAt >= lookEveryMs) void this.#look(id);
+        if (this.#isOpen(id) && now - this.#careFor(id).checkedAt >= lookEveryMs) void this.#look(id);
       }
     });
   }
@@ -231,7 +227,7 @@ export class Stewardship {
     const care = this.#careFor(job);
     if (care.busy || !this.#isOpen(job) || this.#isNew) return;
     care.busy = true;
-    care.lookedAt = clock.now();
+    care.checkedAt = clock.now();
     try {
       await this.#rehome(job);
       const planned = await this.#plan(job, care);
@@ -240,14 +236,14 @@ export class Stewardship {
       if (this.#rank(job) === 0) this.#allocator.decide(job, queued + countOf(plan));
       else this.#allocator.leave(job);
       if (plan.length === 0) {
-        care.needSince = undefined;
+        care.missingSince = undefined;
         return;
       }
       if (queued === 0 && this.#isBeingSubmitted(job, care)) return;
-      care.needSince ??= clock.now();
-      // Each steward gives those before it time to act. If one of them did, the parts are there.
-      if (clock.now() - care.needSince < this.#rank(job) * stewardDelayMs) return;
-      care.needSince = undefined;
+      care.missingSince ??= clock.now();
+      // Each steward gives the higher-ranked ones time to act. If one of them did, no parts are missing.
+      if (clock.now() - care.missingSince < this.#rank(job) * stewardDelayMs) return;
+      care.missingSince = undefined;
       await this.#append(job, plan);
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
@@ -314,7 +310,7 @@ export class Stewardship {
     return reply.ok ? success(reply.value.body.batches) : reply;
   }
 
-  /** Records that are not lost, and have not been waiting for longer than parts do. */
+  /** The records that are neither lost nor overdue. */
   #promising(records: readonly RecordView[], care: Care, itemMs: number, partItemsMin: number): RecordView[] {
     const now = this.context.platform.clock.now();
     const before = new Map(care.since);
@@ -355,7 +351,7 @@ export class Stewardship {
     const byEvent = new Map<string, { items: number; tookMs: number }>();
     const first = reply.value.body.spans[0]?.event;
     for (const { event, range, tookMs } of reply.value.body.spans) {
-      // If only a few spans were asked for, only the event that begins there is new.
+      // If only a few spans were requested, only the event that begins there is new.
       if (max <= measuredMax && event !== first) continue;
       byEvent.set(event, { items: (byEvent.get(event)?.items ?? 0) + range[1] - range[0], tookMs });
     }

@@ -1,4 +1,4 @@
-// Which items of a claimed part are still to be computed, as the ledger here knows.
+// Looks up which items of a claimed part are still undecided in the local ledger.
 import { ledgerContract, type LongItem } from '../../protocol/contracts/ledger.ts';
 import type { Claim } from '../../protocol/contracts/queue.ts';
 import type { Range } from '../../protocol/schemas.ts';
@@ -9,7 +9,7 @@ export const piecesMax = 1_024;
 
 export interface Left {
   readonly pieces: Undecided[];
-  /** Those that were interrupted again and again. */
+  /** The items that were interrupted repeatedly. */
   readonly long: readonly LongItem[];
 }
 
@@ -22,7 +22,7 @@ export async function undecidedOf(bus: Bus, { job, range }: Claim): Promise<Left
     scope: 'runnable',
   });
   if (!reply.ok) return undefined;
-  // Clipped, because a ledger may answer with the whole undecided stretch that touches the range.
+  // Clipped, because the ledger may return a whole undecided span that only touches the range.
   const { undecided, long } = reply.value.body;
   const pieces = undecided.flatMap((piece) => {
     const [first, end]: Range = [Math.max(piece.range[0], range[0]), Math.min(piece.range[1], range[1])];

@@ -1,5 +1,4 @@
-// Says in the ledger that a job's code cannot be loaded here. Once, because others must say it too before the job fails; again if they get
-// nothing done either; at once if there are no others.
+// Reports in the ledger that a job's code cannot be loaded here. It reports once, because others must confirm before the job fails. It reports again if they make no progress either, and soon if there are no others.
 import type { JobId } from '../../lib/ids.ts';
 import { itemAttemptsMax } from '../../limits.ts';
 import type { Clock } from '../../platform.ts';
@@ -13,7 +12,7 @@ const aloneAgainMs = 1_000;
 export const unloadableAvoidMs = 10 * 60_000;
 
 export class Unloadable {
-  /** How often this tab has said so of a job, and when it last did. */
+  /** How often this tab has reported each job, and when it last did. */
   readonly #said = new Map<JobId, { readonly times: number; readonly at: number }>();
 
   constructor(
@@ -27,7 +26,7 @@ export class Unloadable {
     for (const id of this.#said.keys()) if (!jobs.has(id)) this.#said.delete(id);
   }
 
-  /** `others`: somebody else may try it. */
+  /** `hasOtherDonors`: another donor may try the job. */
   async report(job: JobId, message: string, others: boolean): Promise<void> {
     const now = this.clock.now();
     const said = this.#said.get(job) ?? { times: 0, at: -Infinity };

@@ -3,7 +3,7 @@ import { UploadShare } from './upload-share.ts';
 
 const MiB = 2 ** 20;
 
-/** How much goes out in so many hours if a state of this size is sent whenever it may be. */
+/** The total upload in this many hours if a state of this size is sent whenever allowed. */
 function sentIn(hours: number, bytes: number, uploadMiBPerDay: number): number {
   let now = 0;
   let sent = 0;
@@ -19,7 +19,7 @@ function sentIn(hours: number, bytes: number, uploadMiBPerDay: number): number {
   return sent / MiB;
 }
 
-test('somebody who is there for an hour can use most of the day, and nobody uses much more than the day has', () => {
+test('one hour can use most of the daily budget, and a day not much more than all of it', () => {
   expect(sentIn(1, 3 * MiB, 10_240)).toBeGreaterThan(600);
   expect(sentIn(24, 3 * MiB, 10_240)).toBeLessThan(2 * 1_024);
 });
@@ -36,7 +36,7 @@ test('a small state can be sent every ten seconds, a large one every few minutes
   expect(share.freeAt).toBeLessThan(300_000);
 });
 
-test('hand-overs may overdraw the share once more, and never the allowance of the day', () => {
+test('handovers may overdraw the budget up to double, but never the daily allowance', () => {
   let uploadedMiB = 0;
   const share = new UploadShare(
     () => 0,

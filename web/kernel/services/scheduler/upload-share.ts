@@ -1,10 +1,9 @@
-// How often states may be sent: they have a tenth of what the donor lets go out in a day. It lasts the whole day, because the less is left of
-// it, the longer a state waits for the next one.
+// Rate-limits checkpoint uploads to a tenth of the donor's daily upload allowance. The budget lasts the whole day, because the less of it remains, the longer the pause between uploads.
 const share = 0.1;
-/** A hand-over cannot wait for its turn, so it may overdraw the share, up to this part of the allowance. */
+/** A handover cannot wait, so it may overdraw the budget, up to this share of the allowance. */
 const shareMax = 0.2;
 const dayMs = 24 * 3_600_000;
-/** What is left would last so long if it went on at the same rate. */
+/** The rate is set so that the remaining budget would last this long. */
 const lastsMs = 3_600_000;
 
 export class UploadShare {

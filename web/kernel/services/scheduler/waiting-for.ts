@@ -1,4 +1,4 @@
-// Why nothing runs in this tab, in a sentence for its person. Pure.
+// Explains to the donor why nothing runs in this tab. Pure.
 import type { JobId } from '../../lib/ids.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { isOpen, wantsWork } from './open-jobs.ts';
@@ -6,29 +6,29 @@ import { isOpen, wantsWork } from './open-jobs.ts';
 export interface WaitingFacts {
   /** Whether any worker may run. */
   readonly mayRun: boolean;
-  /** Why none may; undefined until the machine has been looked at. */
+  /** Why none may; undefined until the first resource state is published. */
   readonly reason: string | undefined;
-  readonly inHand: number;
+  readonly claimed: number;
   readonly jobs: readonly JobSummary[];
-  /** Whether the person has chosen not to run it. */
+  /** Whether the donor has chosen not to run the job. */
   isExcluded(job: JobSummary): boolean;
-  /** Why the job is left alone for a while; undefined if it is not. */
-  restOf(job: JobId): string | undefined;
-  /** How many parts could be claimed when the queue was last asked. */
+  /** Why the job is in backoff; undefined if it is not. */
+  backoffReasonOf(job: JobId): string | undefined;
+  /** How many parts were claimable at the last claim attempt. */
   readonly claimable: number;
 }
 
 /** '' while something runs. */
-export function waitingFor({ mayRun, reason, inHand, jobs, isExcluded, restOf, claimable }: WaitingFacts): string {
+export function waitingFor({ mayRun, reason, claimed, jobs, isExcluded, backoffReasonOf, claimable }: WaitingFacts): string {
   if (!mayRun) return reason ?? 'This tab is still starting.';
-  if (inHand > 0) return '';
+  if (claimed > 0) return '';
   const all = jobs.filter(isOpen);
   const open = all.filter((job) => !isExcluded(job));
-  if (open.length === 0 && all.length > 0) return 'The jobs that wait are none of those you chose to run.';
+  if (open.length === 0 && all.length > 0) return 'Your settings exclude all waiting jobs.';
   if (open.length === 0) return jobs.some(({ state }) => state === 'paused') ? 'All waiting jobs are paused.' : 'No job is waiting.';
   const wanting = open.filter(wantsWork);
-  if (wanting.length === 0) return 'The open jobs wait for more input.';
-  const rests = wanting.flatMap(({ id }) => restOf(id) ?? []);
+  if (wanting.length === 0) return 'The open jobs are waiting for more input.';
+  const rests = wanting.flatMap(({ id }) => backoffReasonOf(id) ?? []);
   if (rests.length === wanting.length) return rests[0]!;
-  return claimable > 0 ? 'Asking for a part to work on.' : 'Others are working on all parts there are.';
+  return claimable > 0 ? 'Requesting a part to work on.' : 'All parts are claimed by other donors.';
 }

@@ -1,8 +1,8 @@
-// The donor's loop: claims parts ahead of need, runs them, commits their results, and gives back the rest.
+// The donor's loop: claims parts ahead of need, runs them, commits their results, and releases the rest.
 //
 //   claim --> look up what is undecided --> run (the executor fetches while it waits for a slot) --> commit --> done / release
 //
-// Claiming goes on while other parts run and commit. A part that ends early first commits its finished items.
+// Claiming continues while other parts run and commit. A part that ends early first commits its finished items.
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import type { Cancel } from '../../platform.ts';
 import { executorContract, type Running } from '../../protocol/contracts/executor.ts';
@@ -43,12 +43,12 @@ const claimsAskedMax = 4;
 /** How many parts may be committing while others run. With more than that, no further ones are claimed. */
 const commitsMax = (workers: number) => 2 * workers + 4;
 const elsewhereAvoidMs = 3_000;
-/** How long parts that were given away are left to others. */
+/** How long parts that were shed are left to others. */
 const givenAvoidMs = 2_000;
 /** An item that was stopped sooner says nothing about how long items take. */
 const longItemMsMin = 5_000;
 const troubleAvoidMs = 1_000;
-/** How long a part that waits for somebody else's answer is left to others. */
+/** How long a part that waits for another donor's result is left to others. */
 const sealedAvoidMs = 30_000;
 
 interface InHand extends Givable {
@@ -58,9 +58,9 @@ interface InHand extends Givable {
   phase: 'running' | 'committing';
   /** The claim was lost or the job stopped. Finished items may still be committed, unless the job has ended. */
   stopping: boolean;
-  /** It has not begun and is left to others. */
-  given: boolean;
-  mine: readonly Undecided[] | undefined;
+  /** The whole part was shed, and is left to others. */
+  isShed: boolean;
+  runnable: readonly Undecided[] | undefined;
   workerMs: number;
 }
 
@@ -130,10 +130,10 @@ export class Worker {
     this.#giver = new Giver(context, {
       allowed: () => this.#allowed(),
       members: () => this.#members,
-      // Only answers about the same range are compared, so such a part stays whole.
-      inHand: () => [...this.#inHand.values()].filter(({ job }) => !isVoted(job.manifest)),
+      // Only results for the same range are compared, so the parts of checked jobs are never split.
+      claimedParts: () => [...this.#inHand.values()].filter(({ job }) => !isVoted(job.manifest)),
       release: (which) => {
-        for (const one of which) one.given = true;
+        for (const one of which) one.isShed = true;
         this.#stopRuns((one) => which.includes(one));
       },
     });
@@ -153,7 +153,7 @@ export class Worker {
     this.#pace.stop();
     for (const one of this.#inHand.values()) {
       one.stopping = true;
-      // A part that has not begun has nothing to commit, so others may have it before this tab is gone.
+      // A part that has not started has nothing to commit, so it can be released before this tab closes.
       if (one.phase === 'running' && !this.#giver.hasBegun(one.claim.record)) this.#end(one.claim, 'release', 0);
     }
     if (this.#inHand.size > 0) void this.context.ask(executorContract, 'runs', 'delete', { records: null });
@@ -178,7 +178,7 @@ export class Worker {
     this.#resources = state;
     if (!chosen) this.#stopRuns(({ job }) => this.#excluded(job) !== '');
     this.#checking.look(this.#jobs, this.#members);
-    // The executor stops its workers by itself. This returns the parts that are only waiting for a slot.
+    // The executor stops its workers by itself. This releases the parts that are only waiting for a slot.
     const after = this.#allowed();
     if (after === 0 && before > 0) this.#stopRuns(() => true);
     else if (after < before) this.#giveBackAhead(2 * after);
@@ -187,7 +187,7 @@ export class Worker {
   }
 
   setJobs(jobs: ReadonlyMap<JobId, JobSummary>): void {
-    // The parts of a new job may have been heard of before the job was.
+    // A new job's parts may have been announced before the job itself.
     if ([...jobs.keys()].some((id) => !this.#jobs.has(id))) this.#pace.heard(1);
     for (const one of this.#inHand.values())
       if (jobs.get(one.job.id)?.sharding?.version !== this.#jobs.get(one.job.id)?.sharding?.version) void this.#stopIfRevoked(one);
@@ -210,7 +210,7 @@ export class Worker {
     this.#pump();
   }
 
-  /** The queue could not renew these claims, so somebody else may own the parts by now. */
+  /** The queue could not renew these claims, so another donor may own the parts by now. */
   claimsLost(records: readonly RecordId[]): void {
     const lost = new Set(records);
     this.#stopRuns(({ claim }) => lost.has(claim.record));
@@ -221,15 +221,15 @@ export class Worker {
     return { claimed: this.#inHand.size, running: Math.min(runningNow, this.#allowed()) };
   }
 
-  /** Why nothing runs here, in a sentence for people; '' while something does. */
+  /** A message for the donor that says why nothing runs here; '' while something does. */
   waitingFor(): string {
     return waitingFor({
       mayRun: this.#allowed() > 0,
       reason: this.#resources?.reason.sentence,
-      inHand: this.#inHand.size,
+      claimed: this.#inHand.size,
       jobs: [...this.#jobs.values()],
       isExcluded: (job) => this.#excluded(job) !== '',
-      restOf: (id) => this.#resting.of(id)?.why,
+      backoffReasonOf: (id) => this.#resting.of(id)?.why,
       claimable: this.#waiting,
     });
   }
@@ -240,15 +240,15 @@ export class Worker {
     return exclusionOf({
       self: this.context.self.identity,
       job,
-      wanted: job !== undefined && wantsWork(job),
+      hasWork: job !== undefined && wantsWork(job),
       resources: this.#resources,
-      leftAlone: this.#resting.of(id)?.code,
+      backoff: this.#resting.of(id)?.code,
       others: this.#inHand.size,
       claimable: this.#waiting,
     });
   }
 
-  /** Whether the person has chosen not to run such a job, or allows less memory than it needs. */
+  /** Whether the donor has excluded the job, or allows less memory than it needs. */
   declines = (id: JobId): boolean => this.#jobs.has(id) && this.#excluded(this.#jobs.get(id)!) !== '';
 
   readonly #excluded = (job: JobSummary) => shutOut(job, this.#resources, this.context.self.identity);
@@ -263,7 +263,7 @@ export class Worker {
     return this.#running ? (this.#resources?.workersAllowed ?? 0) : 0;
   }
 
-  /** Keeps `count` parts in hand. Of those that have not begun, the latest are given back first. */
+  /** Retains `count` claimed parts. Of those that have not started, the latest are released first. */
   #giveBackAhead(count: number): void {
     const running = [...this.#inHand.values()].filter(({ phase, stopping }) => phase === 'running' && !stopping);
     const ahead = running.filter(({ claim }) => !this.#giver.hasBegun(claim.record));
@@ -296,7 +296,7 @@ export class Worker {
     });
   }
 
-  /** Claims as many parts as there is room for: those that run, and as many ahead. */
+  /** Claims up to two parts per worker: one to run, and one ahead. */
   #pump(): void {
     const workers = this.#allowed();
     // While this tab is finishing, it begins nothing new.
@@ -307,7 +307,7 @@ export class Worker {
     if (phases.length - running > commitsMax(workers)) return;
     for (let room = 2 * workers - running - this.#asking; room > 0 && this.#asking < claimsAskedMax; room--) {
       const preference = this.#preference();
-      // If there is no job to ask for, the claiming stops. It starts again with a new job, or with the poll once a job has rested.
+      // With no eligible job, claiming stops. A new job restarts it, as does the poll once a backoff has ended.
       if (preference.length === 0) {
         this.#waiting = 0;
         return;
@@ -350,12 +350,12 @@ export class Worker {
       debit: this.#share.took(submitter, passedOver),
       phase: 'running',
       stopping: false,
-      given: false,
-      mine: undefined,
+      isShed: false,
+      runnable: undefined,
       workerMs: 0,
       shortenedTo: undefined,
-      givenFrom: undefined,
-      giving: undefined,
+      shedFrom: undefined,
+      shedding: undefined,
     };
     this.#inHand.set(claim.record, one);
     this.changed();
@@ -382,7 +382,7 @@ export class Worker {
     return this.#share.order(wanting);
   }
 
-  /** Takes one claimed part to its end. */
+  /** Runs and commits one claimed part, then ends its claim. */
   async #work(one: InHand): Promise<void> {
     const { claim, job } = one;
     const found = await undecidedOf(this.context, claim);
@@ -390,14 +390,14 @@ export class Worker {
     const { pieces } = found;
     if (pieces.length === 0 || wasSplit(claim.range, pieces)) return this.#end(claim, 'done', 0);
     const checked = isVoted(job.manifest);
-    const mine = checked ? this.#checking.mine(job.id, pieces) : this.#passingOver.mine(claim.record, found);
-    if (mine.length === 0) return this.#end(claim, 'release', checked ? sealedAvoidMs : elsewhereAvoidMs);
-    const resumption = checked ? this.#checking.resumption(job, mine) : undefined;
-    const saving = await this.#savings.follow(claim, job.manifest, mine, resumption);
-    if (one.stopping || resumption?.interrupted || this.#allowed() === 0) return this.#end(claim, 'release', one.given ? givenAvoidMs : 0);
-    one.mine = mine;
-    const ranges = mine.map(({ range }): [number, number] => [range[0], range[1]]);
-    const kept = () => (one.shortenedTo === undefined ? mine : before(mine, one.shortenedTo));
+    const runnable = checked ? this.#checking.mine(job.id, pieces) : this.#passingOver.mine(claim.record, found);
+    if (runnable.length === 0) return this.#end(claim, 'release', checked ? sealedAvoidMs : elsewhereAvoidMs);
+    const resumption = checked ? this.#checking.resumption(job, runnable) : undefined;
+    const saving = await this.#savings.follow(claim, job.manifest, runnable, resumption);
+    if (one.stopping || resumption?.interrupted || this.#allowed() === 0) return this.#end(claim, 'release', one.isShed ? givenAvoidMs : 0);
+    one.runnable = runnable;
+    const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
+    const kept = () => (one.shortenedTo === undefined ? runnable : before(runnable, one.shortenedTo));
     const handIn = this.#handIn(one, kept, resumption);
     const endEarly = checked
       ? async () => undefined
@@ -427,26 +427,26 @@ export class Worker {
     if (ended !== 'no-engine')
       this.receipts.add(job, { ended, cpuMs: workerMs, items: handIn.items, failed: handIn.failed, bytes: handIn.bytes });
     if (interrupted !== null && interrupted.ranMs >= longItemMsMin && this.#allowed() === 0 && !this.#hasEnded(job.id)) {
-      const round = mine.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])?.round ?? 0;
+      const round = runnable.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])?.round ?? 0;
       await this.#committer.announce(job.id, { kind: 'interrupted', ...interrupted, round });
     }
     if (ended === 'unloadable') await this.#unloadable.report(job.id, message, this.#passingOver.othersMayTry({ failedBy: [] }));
     else if (ended === 'no-engine') this.#resting.leaveFor(job.id, unloadableAvoidMs, 1, ended, message);
     else if (ended === 'no-data') this.#resting.leave(job.id, 'no-data', message === '' ? 'Waiting for input data from others.' : message);
-    else if (ended === 'died') this.#resting.leave(job.id, 'broken', message === '' ? 'The last part broke its sandbox.' : message);
+    else if (ended === 'died') this.#resting.leave(job.id, 'broken', message === '' ? 'The last part crashed its sandbox.' : message);
     else if (committed) this.#resting.end(job.id);
-    // Until the part given away has been appended, this one stands for all items.
-    await one.giving;
-    const wanted = one.givenFrom === undefined ? pieces : before(pieces, one.givenFrom);
-    // A checked part stays in the queue until enough people have computed it.
+    // Until the shed tail has been appended, this part covers all items.
+    await one.shedding;
+    const wanted = one.shedFrom === undefined ? pieces : before(pieces, one.shedFrom);
+    // A checked part stays in the queue until enough donors have computed it.
     if (checked && committed) return this.#end(claim, (await this.#checking.settles(claim)) ? 'done' : 'release', sealedAvoidMs);
     const complete = ended === 'finished' && handIn.isComplete && !failures && itemsOf(kept()) === itemsOf(wanted);
-    // If it stopped without being asked to and has no results, it would only be claimed again at once.
+    // A part that stopped by itself without results must not be reclaimed immediately.
     const free = ended === 'stopped' && (committed || one.stopping || this.#allowed() === 0);
     await this.#finish(one, complete, failures, free);
   }
 
-  /** Hands in the results of a part in hand; `kept` are the items that still belong to this tab. */
+  /** `retained` returns the items that still belong to this tab. */
   #handIn({ claim, job }: InHand, kept: () => readonly Undecided[], resumption: Resumption | undefined): HandIn {
     const handIn: HandIn = new HandIn({
       isOver: () => this.#hasEnded(job.id),
@@ -467,14 +467,14 @@ export class Worker {
 
   /** 'done' only if every item of the record is decided. What failed or did not run stays for others. */
   async #finish(one: InHand, complete: boolean, failures: boolean, freeAtOnce: boolean): Promise<void> {
-    const { claim, givenFrom } = one;
+    const { claim, shedFrom } = one;
     const undecided = complete ? [] : (await undecidedOf(this.context, claim))?.pieces;
-    const left = undecided === undefined || givenFrom === undefined ? undecided : before(undecided, givenFrom);
+    const left = undecided === undefined || shedFrom === undefined ? undecided : before(undecided, shedFrom);
     if (left?.length === 0) return this.#end(claim, 'done', 0);
-    // The end has parts of its own. What is left of the beginning gets one too, so that nobody claims both with this one.
+    // The tail has its own parts. The rest of the head gets one too, so that claiming this record does not rerun the tail.
     const isShared = left !== undefined && itemsOf(left) < itemsOf(undecided!);
     if (isShared && (await this.#giver.append(claim.job, left, 1))) return this.#end(claim, 'done', 0);
-    if (one.given) return this.#end(claim, 'release', givenAvoidMs);
+    if (one.isShed) return this.#end(claim, 'release', givenAvoidMs);
     if (freeAtOnce) return this.#end(claim, 'release', 0);
     const elsewhere = failures && left?.some((piece) => this.#passingOver.othersMayTry(piece)) === true;
     return this.#end(claim, 'release', elsewhere ? elsewhereAvoidMs : failures ? 0 : troubleAvoidMs);

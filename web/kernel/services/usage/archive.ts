@@ -1,4 +1,4 @@
-// Statements outlive their jobs: a job is gone after two weeks, and a month's sum is wanted later than that.
+// Stores usage statements beyond the life of their jobs: a job is gone after two weeks, but monthly totals are needed later than that.
 import * as v from 'valibot';
 import type { Platform, WriteOp } from '../../platform.ts';
 import { statementSchema } from '../../protocol/contracts/usage.ts';
@@ -10,7 +10,7 @@ const statementsMax = 20_000;
 
 export const signedBytesMax = 4 * 1024 * 1024;
 
-/** `events`: how many the job had when the statement was made. `signed`: a final statement, as it is passed on. */
+/** `events`: how many the job had when the statement was made. `signed`: a final statement in its wire form. */
 const entrySchema = v.object({
   statement: statementSchema,
   events: natural,
@@ -47,6 +47,6 @@ export class Archive {
       writes.push({ table: 'meta', key: prefix + id, delete: true });
     }
     const written = await storage.write(writes);
-    if (!written.ok) report('warning', `A usage statement could not be kept: ${written.fault.message}`);
+    if (!written.ok) report('warning', `A usage statement could not be saved: ${written.fault.message}`);
   }
 }

@@ -10,7 +10,7 @@ const retryMs = 10_000;
 
 export interface Term<T> {
   readonly value: T;
-  /** Something was out of reach, so the value counts only until a later read replaces it. */
+  /** Some data was unreachable, so the value counts only until a later read replaces it. */
   readonly isProvisional?: boolean;
 }
 
@@ -22,7 +22,7 @@ export class DeliveryFold<T> {
 
   constructor(
     private readonly clock: Clock,
-    /** Undefined if the bundle is out of reach. */
+    /** Undefined if the bundle is unreachable. */
     private readonly read: (delivery: CountedDelivery) => Promise<Term<T> | undefined>,
     private readonly merge: (values: readonly T[]) => T,
   ) {}

@@ -1,10 +1,10 @@
-// Something that is read from each of a job's result objects, once, a few at a time.
+// Reads and caches one value from each of a job's result objects, a few at a time.
 import { atMost } from '../../lib/at-most.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
 
 const atOnce = 8;
-/** An object that nobody gave is left alone for this long, so that the others get their turn. */
+/** An unavailable object is skipped for this long, so that it does not hold up the others. */
 const retryMs = 10_000;
 
 export class Fetched<T> {

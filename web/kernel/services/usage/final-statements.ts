@@ -1,5 +1,5 @@
 // A cancel drops a job's events, so tabs can no longer converge on its statement by folding them. Instead the submitter signs the statement
-// of what had reached it, and everybody adopts that. It is pushed once, and pulled by whoever missed it.
+// of what had reached it, and all tabs adopt that. It is pushed once, and pulled by tabs that missed it.
 import * as v from 'valibot';
 import { GroupCaller } from '../../group-caller.ts';
 import { concatBytes, equalBytes, hexOf } from '../../lib/bytes.ts';
@@ -17,12 +17,12 @@ import { callsIn } from './statement.ts';
 const pullEveryMs = 10_000;
 const pullsRememberedMax = 1_000;
 const membersPulledMax = 3;
-/** Anybody can cancel jobs and sign statements, so those in which this person has no part share a quota. */
+/** Anybody can cancel jobs and sign statements, so those that do not involve this identity share a quota. */
 const foreignBytesMax = 16 * 1024 * 1024;
 
 const tagged = (bytes: Uint8Array): Uint8Array => concatBytes([encodeWire('lull statement v1'), bytes]);
 
-/** The submitter signs again as bundles and readings arrive, perhaps in several browsers. The most complete statement wins. */
+/** The submitter signs again as bundles and measurements arrive, possibly in several browsers. The most complete statement wins. */
 const supersedes = (a: Statement, ofA: SignedStatement, b: Statement, ofB: SignedStatement): boolean =>
   (callsIn(a) - callsIn(b) ||
     (b.unread ?? 0) - (a.unread ?? 0) ||
@@ -40,7 +40,7 @@ export class FinalStatements {
     this.#groups = new GroupCaller(context);
   }
 
-  /** Signs the statement of an own job, and tells the members and the job's home if it is news. */
+  /** Signs the statement of one of this identity's jobs. If it is newer, pushes it to the members and the job's home. */
   async issue(job: JobSummary, statement: Statement): Promise<void> {
     const { context } = this;
     const bytes = encodeWire(statement);
@@ -59,7 +59,7 @@ export class FinalStatements {
       throw new FaultError('refused', "The statement is not signed by the job's submitter.");
     const statement = decodeWire(signed.bytes);
     if (!v.is(statementSchema, statement) || statement.id !== job.id || statement.lines.some(({ taker }) => taker !== submitter))
-      throw new FaultError('refused', 'The statement is not of this job.');
+      throw new FaultError('refused', 'The statement does not belong to this job.');
     await this.#keep(job, statement, signed);
   }
 
@@ -68,7 +68,7 @@ export class FinalStatements {
     return signed && held && equalBytes(signed.signature, held) ? undefined : signed;
   }
 
-  /** Asks a few members, the submitter first, and the job's home. */
+  /** Queries a few members, the submitter first, and the job's home. */
   async pull(job: JobSummary): Promise<void> {
     const { context } = this;
     const { clock, random } = context.platform;
@@ -102,7 +102,7 @@ export class FinalStatements {
     const isParty = manifest.submitter === identity || kept?.statement.lines.some(({ giver }) => giver === identity) === true;
     const heldBytes = () => [...archive.entries.values()].reduce((sum, entry) => sum + (entry.signed?.bytes.length ?? 0), 0);
     if (!isParty && heldBytes() + signed.bytes.length > foreignBytesMax)
-      throw new FaultError('overloaded', 'This tab has no room for more statements.');
+      throw new FaultError('overloaded', 'This tab cannot store any more statements.');
     await archive.keep({ ...statement, final: true }, events, signed);
     return true;
   }

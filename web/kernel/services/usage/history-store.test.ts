@@ -4,7 +4,7 @@ import { unwrap } from '../../lib/outcome.ts';
 import { TestGroup } from '../../testing/test-group.ts';
 import { HistoryStore } from './history-store.ts';
 
-test('histories outlive their page, for the 32 subjects that were watched last', async () => {
+test('persists the histories of the 32 most recently watched jobs and apps', async () => {
   const group = new TestGroup({ seed: 'histories', script: () => 'hang' });
   const { clock } = group;
   const { storage } = await group.start('tab');

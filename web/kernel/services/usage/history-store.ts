@@ -1,4 +1,4 @@
-// Keeps the histories of the fault detector across reloads, for the jobs and apps that were watched last.
+// Persists the anomaly detector's histories across reloads, for the most recently watched jobs and apps.
 import * as v from 'valibot';
 import type { Platform, WriteOp } from '../../platform.ts';
 import { measures } from '../../protocol/contracts/usage.ts';
@@ -8,7 +8,7 @@ import { binMs, binsMax } from './faults/history.ts';
 
 const prefix = 'series/';
 const subjectsMax = 32;
-/** Of one job or app: the longest. */
+/** Per job or app. The longest series are retained. */
 const seriesMax = 32;
 
 const pointSchema = v.object({ at: amount, value: v.pipe(v.number(), v.finite()) });
@@ -53,7 +53,7 @@ export class HistoryStore {
     if (!written.ok) report('warning', `The history of the fault detector could not be saved: ${written.fault.message}`);
   }
 
-  /** The oldest first. One that cannot be read is learned again. */
+  /** Oldest first. An unreadable history is learned again. */
   #entries(): Promise<Map<string, Entry>> {
     return (this.#opening ??= this.platform.storage.entries('meta', prefix).then((stored) => {
       const entries = (stored.ok ? stored.value : []).flatMap(([, entry]) => (v.is(entrySchema, entry) ? [entry] : []));

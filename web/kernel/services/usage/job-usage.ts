@@ -1,4 +1,4 @@
-// Gathers what is known of one job's parts: events from the ledger, and readings from the result objects.
+// Collects one job's usage: events from the ledger, and measurements from the result objects.
 import { convictedBy } from '../../lib/evidence.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
@@ -17,10 +17,10 @@ import { mergeTallies } from './tally.ts';
 
 /** A tab that begins to watch a long job looks back this many parts. */
 const lookBackParts = 4_096;
-/** How many parts are judged before the page has its turn again. */
+/** How many parts are analysed before yielding to the event loop. */
 const partsPerTurn = 64;
 
-/** Some measures, and how many of the job's parts they have seen. */
+/** Detectors for some measures, and how many of the job's parts they have seen. */
 interface Watch {
   readonly detector: Detector;
   readonly overdue: Overdue;
@@ -34,7 +34,7 @@ export class JobUsage {
   #next = 0;
   readonly #meters: Meters;
   readonly shards: ShardUsage;
-  // A steward judges the times in this group's events, so that it need not wait for readings or bundles.
+  // A steward analyses only the times in this group's events, so that it need not wait for measurements or bundles.
   readonly #local = watchOf(new Detector(['time']));
   #all: Promise<Watch> | undefined;
 
@@ -82,7 +82,7 @@ export class JobUsage {
   /** Brings the series up to date, and saves their histories. */
   async sample(until: number): Promise<Watch> {
     const watch = await (this.#all ??= this.histories.load(this.job).then((kept) => watchOf(new Detector(measures, kept))));
-    // Half of the time is left for the readings.
+    // Half of the time is left for the measurements.
     const delivered = await this.shards.takeDeliveredParts((this.platform.clock.now() + until) / 2);
     await this.histories.save(this.job, (await this.#judge(watch, delivered, until)).histories());
     return watch;
@@ -92,7 +92,7 @@ export class JobUsage {
     return (await this.#judge(this.#local, await this.shards.takeLocalParts())).slow();
   }
 
-  /** Shows the detector the parts that are new to it, after fetching their readings if there is a time to `fetchUntil`. */
+  /** Feeds new parts to the detector. With `fetchUntil`, fetches their measurements first. */
   async #judge(watch: Watch, ofShards: readonly ComputedPart[], fetchUntil?: number): Promise<Detector> {
     const { readings } = this.#meters;
     await this.#readParts();

@@ -10,7 +10,7 @@ import { TestGroup } from '../../testing/test-group.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { Meters } from './meters.ts';
 
-test('of the receipts in a result, those that are forged or of another job are dropped', async () => {
+test('drops receipts that are forged or belong to another job', async () => {
   const group = new TestGroup({ seed: 'receipts', script: () => 'hang' });
   const { clock } = group;
   const { bus } = (await group.start('finisher')).kernel;

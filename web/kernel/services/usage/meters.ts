@@ -1,4 +1,4 @@
-// Reads what some parts have used from their result objects.
+// Reads the measured usage of parts from their result objects.
 import type { IdentityId, JobId, ObjectId } from '../../lib/ids.ts';
 import { FileUses, type FileUse } from '../../lib/metered.ts';
 import { filesInBlob, receiptsInBlob } from '../../lib/result-blob.ts';
@@ -50,7 +50,7 @@ export class Meters {
     });
   }
 
-  /** With `giver`, only that person's readings are fetched, unless items can move: then their receipts may be in anybody's result. */
+  /** With `giver`, only that donor's measurements are fetched, unless items can move: then their receipts may be in any result. */
   async lines(manifest: JobManifest, credits: readonly Credit[], giver: IdentityId | undefined, until: number): Promise<Term<Lines>> {
     const wanted = giver === undefined || hasCheckpoints(manifest) ? credits : credits.filter(({ part }) => part.by === giver);
     await this.readings.fetch(resultsOf(wanted), until);

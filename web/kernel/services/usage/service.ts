@@ -1,4 +1,4 @@
-// Makes statements when somebody asks, and files those of jobs that have come to rest and of apps.
+// The usage service: builds statements on request, and archives those of apps and of jobs that have gone quiet.
 import { atMost } from '../../lib/at-most.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
@@ -19,7 +19,7 @@ import { HistoryStore } from './history-store.ts';
 import { JobUsage } from './job-usage.ts';
 import { callsIn } from './statement.ts';
 
-/** How long one question waits for readings. The next goes on where it stopped. */
+/** How long one request waits for measurements. The next one continues where it stopped. */
 const fetchMsMax = 8_000;
 const fileEveryMs = 60_000;
 const jobsInMemoryMax = 32;
@@ -70,7 +70,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     const { id, manifest, events, state, partial } = job;
     const filed = await archive();
     if (cancelledHere.has(id) && !partial) {
-      // The first does not wait for readings, in case the page is about to close.
+      // The first statement does not wait for measurements, in case the page is about to close.
       if (!filed.entries.get(id)?.signed) void finals.issue(job, await usageOf(id).statement(manifest, undefined, 0, false));
       return finals.issue(job, await usageOf(id).statement(manifest, undefined, until, true));
     }
@@ -80,12 +80,12 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     if (before?.events === events && before.statement.pending === 0 && !before.statement.unread && !cancelled) return;
     const made = { ...(partial && { unread: 1 }), ...(await usageOf(id).statement(manifest, party, until, readsBundles)) };
     const kept = filed.entries.get(id);
-    // A cancel drops the events, and readings leave with their holders. Neither takes away what was known.
+    // A cancel drops the events, and measurements leave with their holders. Neither may shrink the archived statement.
     if (kept !== undefined && (cancelled || kept.events === events)) {
       const more = callsIn(made) - callsIn(kept.statement);
       if (more < 0 || (more === 0 && made.pending >= kept.statement.pending && made.unread === kept.statement.unread)) return;
     }
-    // After a reload the bundles are read anew. Until that has caught up, the earlier lines stand.
+    // After a reload the bundles are read again. Until that has caught up, the earlier lines stand.
     const isBehind = kept !== undefined && made.unread !== undefined && callsIn(made) < callsIn(kept.statement);
     await filed.keep(isBehind ? { ...kept.statement, unread: made.unread } : made, events);
   }
@@ -108,7 +108,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     return samples;
   }
 
-  /** An app's counters are with its keepers. While they do not answer, the last statement stands. */
+  /** An app's counters are with its keepers. While they do not respond, the last statement stands. */
   async function updateApp({ id, manifest: { name }, history, problem }: AppView): Promise<void> {
     const filed = await archive();
     const ended = history.members.length === 0;
@@ -125,7 +125,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     await histories.save(id, samples.detector.histories());
   }
 
-  /** Unasked, only the submitter reads bundles, and goes on for as long as that makes progress. */
+  /** In the background only the submitter reads bundles, and continues while that makes progress. */
   async function fileJob(job: JobSummary): Promise<void> {
     const isOwn = job.manifest.submitter === self.identity;
     for (let before = Infinity; unwatch.length > 0;) {
@@ -136,14 +136,14 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     }
   }
 
-  /** Nobody has asked, so only the readings of what this person gave or took are fetched. */
+  /** Runs in the background, so it fetches only the measurements of work that this identity donated or submitted. */
   async function file(which: (job: JobSummary, filedEvents: number | undefined) => boolean): Promise<void> {
     try {
       const { entries } = await archive();
       const jobs = await allJobs();
       for (const job of jobs)
         if ((job.committed + job.failed > 0 || cancelledHere.has(job.id)) && which(job, entries.get(job.id)?.events)) await fileJob(job);
-      // Only a job that lasts has a rhythm to learn.
+      // Only a long-running job has a cycle to learn.
       for (const { id, manifest, state } of jobs)
         if (state === 'running' && manifest.submitter === self.identity && clock.wall() - manifest.createdAt > binMs)
           await usageOf(id).sample(deadline());
@@ -176,7 +176,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
           const until = deadline();
           for (const job of jobs) await update(job, party, until);
           await pullFinals(jobs.filter(({ id }) => !cancelledHere.has(id)));
-          // It may be an app that this tab has not heard of yet. Asking for it makes it known.
+          // It may be an app that this tab does not know yet. Requesting its usage registers it.
           if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isAsked))
             await context.ask(appsContract, 'usage', 'get', { app: of });
           await Promise.all(apps.filter(isAsked).map(updateApp));
@@ -186,7 +186,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
       finals: {
         insert: async ({ job: id, data, signature }, { buffers }) => {
           const job = (await allJobs()).find((one) => one.id === id);
-          if (job?.state !== 'cancelled') throw new FaultError('not-found', 'No cancelled job of that id is known here.');
+          if (job?.state !== 'cancelled') throw new FaultError('not-found', 'This tab knows no cancelled job with that id.');
           await finals.adopt(job, { bytes: buffers[data]?.slice() ?? new Uint8Array(0), signature });
           return {};
         },

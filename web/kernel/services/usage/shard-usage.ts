@@ -100,7 +100,7 @@ export class ShardUsage {
     );
   }
 
-  /** This group's bundles come first: they are near, and most likely hold this person's work. */
+  /** This group's bundles come first: they are near, and most likely hold this donor's work. */
   async #sum<T>(fold: DeliveryFold<T>, until: number): Promise<{ value: T; unread: number }> {
     const distance = ({ group }: CountedDelivery) => Number(group !== this.bus.self.group());
     return fold.sum(

@@ -23,7 +23,7 @@ const reading: Reading = { by: giver, used: { calls: 10, outputBytes: 1_000, mem
 const lineOf = (said: ComputedPart, items: number, read: Reading) =>
   linesOf(manifest, [{ part: said, ranges: [[0, items]] }], new Map([[part.result, read]]))[0]!;
 
-test('a part of which some items count is counted by that share, but for its peaks', () => {
+test('credits a partly counted part proportionally, except for its peaks', () => {
   expect(lineOf(part, 4, reading)).toEqual({
     month: '1970-01',
     giver,
@@ -32,7 +32,7 @@ test('a part of which some items count is counted by that share, but for its pea
   });
 });
 
-test('a giver cannot claim more time, or a later month, than the taker has signed for', () => {
+test('a donor cannot claim more time, or a later month, than the submitter signed for', () => {
   expect(lineOf({ ...part, at: 1e300, tookMs: 1e300 }, 10, reading)).toMatchObject({ month: '1970-02', used: { cpuMs: 1_000 } });
 });
 
@@ -49,19 +49,19 @@ const receipt = (by: typeof ann, step: number, changes: Partial<Checkpoint> = {}
 });
 
 test.each([
-  ['each stretch goes to its donor', [receipt(ann, 10), receipt(bob, 30), receipt(ann, 35)], [15, 20]],
+  ['each donor is credited for its own time', [receipt(ann, 10), receipt(bob, 30), receipt(ann, 35)], [15, 20]],
   ['a receipt counts once', [receipt(ann, 10), receipt(ann, 10)], [10]],
-  ['one of another round is void', [receipt(ann, 10, { round: 7 })], []],
-  ['so is one of an item that was decided elsewhere', [receipt(ann, 10, { item: 4 })], []],
-  ["all stretches together stay within the item's time limit", [receipt(ann, 1e9), receipt(bob, 2e9)], [25, 25]],
-])('of an item that moved, %s', (_, receipts, cpuMs) => {
+  ['a receipt of another round is void', [receipt(ann, 10, { round: 7 })], []],
+  ['a receipt of an item that was decided elsewhere is void', [receipt(ann, 10, { item: 4 })], []],
+  ["all receipts together stay within the item's time limit", [receipt(ann, 1e9), receipt(bob, 2e9)], [25, 25]],
+])('for a migrated item, %s', (_, receipts, cpuMs) => {
   const credit = { part, ranges: [[0, 4]] as [number, number][] };
-  // As if a second voter had gone on from the same checkpoints.
+  // As if a second voter had resumed from the same checkpoints.
   const lines = linesOf(manifest, [credit, credit], new Map([[part.result, { ...reading, receipts }]]));
   expect(lines.filter((line) => line.giver !== giver).map(({ used }) => used.cpuMs)).toEqual(cpuMs);
 });
 
-test('a donor whose answer is checked by intervals is not credited again for the state that the check goes on from', () => {
+test('does not credit a donor again for the state that an interval check resumes from', () => {
   const first = { ...part, event: eventId('d'.repeat(64)), by: ann, result: objectId('2'.repeat(64)) };
   const credits = [first, part].map((one) => ({ part: one, ranges: [[0, 1]] as [number, number][] }));
   const lines = linesOf(manifest, credits, new Map([[part.result, { ...reading, receipts: [receipt(ann, 40, { since: 0 })] }]]));
@@ -69,15 +69,15 @@ test('a donor whose answer is checked by intervals is not credited again for the
 });
 
 test.each([
-  ["is somebody else's", { ...reading, by: taker }],
-  ['is of fewer items', { by: giver, used: { calls: 1, outputBytes: 1_000 } }],
+  ['belongs to another donor', { ...reading, by: taker }],
+  ['covers fewer items', { by: giver, used: { calls: 1, outputBytes: 1_000 } }],
   ['is missing, as from an older tab', { by: giver, used: usedInType('application/x-lull-results') }],
   ['is garbled', { by: giver, used: usedInType('application/x-lull-results;u=a.-1') }],
-])('only the time counts if the reading %s', (_, read) => {
+])('only the time counts if the measurement %s', (_, read) => {
   expect(lineOf(part, 10, read).used).toEqual({ calls: 10, cpuMs: 500, users: 1, unmetered: 10 });
 });
 
-test('the reading of a day with 4 GiB and a terabyte of files fits a media type', () => {
+test('the measurement of a day with 4 GiB and a terabyte of files fits in a media type', () => {
   const used = {
     calls: 1,
     inputBytes: 8e6,
@@ -92,7 +92,7 @@ test('the reading of a day with 4 GiB and a terabyte of files fits a media type'
   expect(usedInType(resultType(used))).toEqual(used);
 });
 
-test('of what foreign code passes off as a reading, only plain amounts within bounds are taken', () => {
+test('accepts only plain, bounded amounts in a measurement from untrusted code', () => {
   const file = { path: 'x'.repeat(1e5), opened: 1, readBytes: 1, writtenBytes: 1, more: 1 };
   const { used, files } = meteredIn({
     used: { readBytes: -1, systemCalls: Infinity, filesOpened: '1', cpuMs: 0, inputBytes: 5, processes: 2 },

@@ -1,4 +1,4 @@
-// A job's statement: a fold of the manifest, which the taker has signed, and the deciding events, which the givers have. Pure.
+// Computes a job's statement: a fold of the manifest, signed by the submitter, and the deciding events, signed by the donors. Pure.
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { countItems } from '../../lib/range-list.ts';
 import { addUsed, monthOf, roundUsed, type Used } from '../../lib/used.ts';
@@ -15,21 +15,21 @@ export interface Credit {
   readonly ranges: readonly Range[];
 }
 
-/** What a result object says of itself. */
+/** The usage that a result object reports. */
 export interface Reading {
   readonly by: IdentityId;
   /** Undefined if it was stored by a tab that does not meter. */
   readonly used: Used | undefined;
-  /** Of earlier donors of its items. They are of this job, and their signatures are right. */
+  /** The receipts of its items' earlier donors, verified to be signed and to belong to this job. */
   readonly receipts?: readonly Checkpoint[];
 }
 
 export const itemsOf = ({ range }: Pick<ComputedPart, 'range'>): number => range[1] - range[0];
 
-/** An item counts once for whoever decided it, and once for each who had to agree. So an event that is sent or signed again earns nothing. */
+/** An item counts once for the donor that decided it, and once for each that had to agree. So a resent or re-signed event earns nothing. */
 export function creditsOf(spans: readonly DecidedSpan[], parts: readonly ComputedPart[]): Credit[] {
   const byEvent = new Map(parts.map((part) => [part.event, part]));
-  // Of several events with one answer, every tab must take the same.
+  // Of several events with the same result, every tab must pick the same one.
   const answers = spans.some(({ checked }) => checked) ? parts.toSorted((a, b) => (a.event < b.event ? 1 : -1)) : [];
   const byAnswer = new Map(answers.map((part) => [[part.by, part.result, part.range].join(), part]));
   const counted = new Map<ComputedPart, Range[]>();
@@ -46,7 +46,7 @@ export function creditsOf(spans: readonly DecidedSpan[], parts: readonly Compute
   return [...counted].map(([part, ranges]) => ({ part, ranges }));
 }
 
-/** How much of a reading belongs to the credit. 0 if the reading is somebody else's, or is of fewer items than the event names. */
+/** The share of a measurement that belongs to the credit. 0 if it is another donor's, or covers fewer items than the event. */
 export function shareOf({ part, ranges }: Credit, reading: Reading | undefined): number {
   const metered = reading?.used?.calls ?? 0;
   return reading?.by === part.by && metered >= itemsOf(part) ? countItems(ranges) / metered : 0;
@@ -63,11 +63,11 @@ export function linesOf(
     lines.set(key, { month, giver, taker, ...(team !== undefined && { team }), used: addUsed(lines.get(key)?.used ?? {}, more) });
   };
   const redeemed = new Set<string>();
-  // In one order everywhere, since two answers of a checked item may bring the same receipt.
+  // In the same order everywhere, because two results of a checked item may carry the same receipt.
   for (const credit of credits.toSorted((a, b) => (a.part.event < b.part.event ? -1 : 1))) {
     const { part } = credit;
     const items = countItems(credit.ranges);
-    // Both the date and the time taken are the giver's word, within the bounds that the taker has signed.
+    // The donor reports both the date and the duration, so they are clamped to the bounds that the submitter signed.
     const month = monthOf(Math.min(Math.max(part.at, createdAt), expires));
     const msEach = Math.min(part.tookMs / itemsOf(part), itemMs);
     const reading = readings.get(part.result);
@@ -89,7 +89,7 @@ function earlierStretches(
   redeemed: Set<string>,
 ) {
   const covers = ({ ranges }: Credit, item: number) => ranges.some(([first, end]) => first <= item && item < end);
-  // With 'intervals', the second answer goes on from a state of the first, whose author is credited for that work already.
+  // With 'intervals', the second result resumes from a state of the first, whose author is already credited for that work.
   const isCredited = ({ item, by, since }: Checkpoint) =>
     since !== undefined && credits.some((other) => other !== credit && other.part.by === by && covers(other, item));
   const valid = receipts.filter(({ item, round }) => round === credit.part.round && covers(credit, item));

@@ -1,4 +1,4 @@
-// Who computed what, in one bundle or in many. Pure.
+// Tallies which donor computed what, in one bundle or in many. Pure.
 import { sumEvidence, type Evidence } from '../../lib/evidence.ts';
 import type { ReplyOf } from '../../protocol/contract.ts';
 import type { ledgerContract, TeamGift } from '../../protocol/contracts/ledger.ts';
@@ -23,7 +23,7 @@ export function tallyOf({ spans, parts, caught, evidence, checks }: BundleConten
     contributors: shares.map(({ team: _team, ...share }) => share),
     gifts: shares.flatMap(({ tookMs: _tookMs, team, ...share }) => (team === undefined ? [] : [{ ...share, team }])),
     authors: spans.map(({ range, by, outcome }) => ({ range, by, outcome })),
-    // Nobody is believed alone in a shard, so nothing has to be computed again.
+    // No lone result counts in a shard, so nothing has to be recomputed.
     caught: caught.map((identity) => ({ identity, again: 0 })),
     evidence,
     // What was disputed when the bundle was packed belongs to a later one.

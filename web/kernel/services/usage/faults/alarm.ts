@@ -3,7 +3,7 @@
 import type { Range } from '../../../protocol/schemas.ts';
 import { median, remember } from './robust.ts';
 
-/** However steady a series is, a change of less than a third is not worth a word. */
+/** However steady a series is, a change of less than a third is not worth reporting. */
 export const spreadMin = 0.18;
 // In standard deviations. One sample adds at most 2.5, so it takes three to raise the alarm.
 const allowance = 1.5;
@@ -42,7 +42,7 @@ export class Alarm {
     return this.#sum > 0;
   }
 
-  /** By how much those deviate; 0 if there are none. */
+  /** By how much those samples deviate; 0 if there are none. */
   get suspicion(): number {
     return this.#candidate.deviation;
   }

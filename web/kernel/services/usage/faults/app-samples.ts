@@ -1,4 +1,4 @@
-// Turns an app's counters, which only grow, into samples: what each keeper has added since the last look. Pure.
+// Turns an app's cumulative counters into samples: what each keeper has added since the last poll. Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { addUsed, type Used } from '../../../lib/used.ts';
 import type { UsageLine } from '../../../protocol/usage.ts';

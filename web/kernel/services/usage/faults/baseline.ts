@@ -1,5 +1,4 @@
-// What a series does by itself: a trend, and rhythms such as a day's. The spectrum says roughly where a rhythm is. A bank of narrow filters
-// around that place gives its frequency, size and phase; it works on the samples' own times, so gaps do no harm.
+// Fits the baseline of a series: a trend plus periodic components, such as a daily cycle. The spectrum locates a component roughly, and a bank of narrow filters around it gives its frequency, amplitude and phase. The filters use the samples' own times, so gaps do no harm.
 import { spectralPeaks } from './spectrum.ts';
 
 export interface Point {
@@ -7,20 +6,20 @@ export interface Point {
   readonly value: number;
 }
 export type Curve = (at: number) => number;
-/** `period`: of the dominant rhythm, in the unit of `at`; undefined if there is none. */
+/** `period`: that of the dominant component, in the unit of `at`; undefined if there is none. */
 export type Baseline = Curve & { readonly period?: number | undefined };
 
 const rhythmsMax = 3;
 const peaksTried = 3;
 const binsMax = 256;
-/** Anything slower cannot be told from a trend. */
+/** Anything slower is indistinguishable from a trend. */
 const cyclesMin = 1.5;
-/** A rhythm must explain this many times the variance of one sample. In noise, the best of a few hundred filters explains about 12. */
+/** A component must explain this many times the variance of one sample. In noise, the best of a few hundred filters explains about 12. */
 const significance = 20;
-/** How far past the last sample the trend goes on, as a share of the time observed. */
+/** How far the trend is extrapolated past the last sample, as a share of the time observed. */
 const trendReach = 0.25;
 
-/** `points` are in the order of time. */
+/** `points` must be sorted by time. */
 export function fitBaseline(points: readonly Point[]): Baseline {
   const first = points[0]!.at;
   const span = points.at(-1)!.at - first;
@@ -48,7 +47,7 @@ export function fitBaseline(points: readonly Point[]): Baseline {
 const meanOf = (points: readonly Point[], of: (point: Point) => number): number =>
   points.reduce((sum, point) => sum + of(point), 0) / Math.max(1, points.length);
 
-/** The line of least squares. */
+/** The least-squares line. */
 function trendOf(points: readonly Point[]): Curve {
   const [centre, level] = [meanOf(points, ({ at }) => at), meanOf(points, ({ value }) => value)];
   const slope = meanOf(points, ({ at, value }) => (at - centre) * value) / meanOf(points, ({ at }) => (at - centre) ** 2);

@@ -1,4 +1,4 @@
-// Finds what stands out among a job's parts, without knowing anything of its program. Pure.
+// Finds anomalies among a job's parts, without knowing anything about its program. Pure.
 import { forgetOldest } from '../../../lib/forget-oldest.ts';
 import type { IdentityId } from '../../../lib/ids.ts';
 import type { Used } from '../../../lib/used.ts';
@@ -18,13 +18,13 @@ const donorsMax = 256;
 const slowFactor = 3;
 /** The time of a shorter part is mostly that of starting it. */
 const partMsMin = 20;
-/** A number takes 1 to 9 bytes by its size, which is no news. */
+/** A number takes 1 to 9 bytes depending on its size, which is not an anomaly. */
 const outputBytesMin = 16;
 
 const perItem = (amount: number | undefined, { calls }: Used, least: number): number | undefined =>
   amount === undefined || !calls ? undefined : Math.max(amount / calls, least);
 
-/** Undefined if the part says nothing about it. */
+/** Undefined if the part has no value for the measure. */
 const valueOf: Readonly<Record<Measure, (part: Part, used: Used) => number | undefined>> = {
   time: ({ tookMs, range }) => (tookMs < partMsMin ? undefined : tookMs / (range[1] - range[0])),
   calls: (_, used) => perItem(used.systemCalls, used, 1),
@@ -38,7 +38,7 @@ interface Track {
   readonly donors: Map<IdentityId, { readonly before: Series; readonly elsewhere: Alarms }>;
 }
 
-/** What outlives a page of one donor's series. */
+/** The persisted form of one donor's series. */
 export interface SeriesHistory {
   readonly donor: IdentityId;
   readonly measure: Measure;
@@ -63,7 +63,7 @@ export class Detector {
   }
 
   add(part: Part, used: Used = {}): void {
-    // Beside such a part, a whole one would look slow.
+    // Compared with a partial part, a complete one would look slow.
     if (part.partial) return;
     const { by, at, range } = part;
     for (const { measure, neighbours, donors } of this.#tracks) {
@@ -78,7 +78,7 @@ export class Detector {
     }
   }
 
-  /** This does not wait for an alarm: a slow donor gives few samples, and to be wrong only costs a part on a machine that was idle. */
+  /** Does not wait for an alarm: a slow donor yields few samples, and a false positive only costs one part on an idle machine. */
   slow(): IdentityId[] {
     const donors = this.#tracks.find(({ measure }) => measure === 'time')?.donors ?? [];
     return [...donors].flatMap(([donor, { elsewhere }]) => (Math.exp(elsewhere.more.suspicion) >= slowFactor ? [donor] : []));
@@ -119,7 +119,7 @@ function findingsOf({ measure, donors }: Track, side: keyof Alarms): Finding[] {
   return [...elsewhere, ...joined(before)];
 }
 
-/** What several donors see in the same stretch of the input is one finding, about the program. */
+/** Anomalies of several donors in the same range of the input are one finding, about the program. */
 function joined(findings: readonly Finding[]): Finding[] {
   const groups: Finding[][] = [];
   for (const finding of findings.toSorted((a, b) => a.range[0] - b.range[0])) {

@@ -8,22 +8,22 @@ import { fitBaseline } from './baseline.ts';
 import { Detector } from './detector.ts';
 import { spectralPeaks } from './spectrum.ts';
 
-describe('trend and rhythm', () => {
-  test('the spectrum has its peaks at the rhythms', () => {
+describe('trend and periodicity', () => {
+  test('the spectrum peaks at the periodic components', () => {
     const values = noise('peaks', 256, 0.2).map(
       (value, i) => value + Math.sin((2 * Math.PI * 11 * i) / 256) + Math.sin((2 * Math.PI * 40 * i) / 256),
     );
     expect(new Set(spectralPeaks(values).slice(0, 2))).toEqual(new Set([11, 40]));
   });
 
-  test('the next day is foreseen for a machine that is away eight hours a day', () => {
+  test('predicts the next day for a machine that is away eight hours a day', () => {
     const truth = (hour: number) => 0.002 * hour + Math.sin((2 * Math.PI * hour) / 24);
     const points = noise('nights', 480, 0.1).map((value, at) => ({ at, value: Math.min(value, 0.3) + truth(at) }));
     const baseline = fitBaseline(points.filter(({ at }) => at % 24 < 16));
     for (let hour = 480; hour < 496; hour++) expect(Math.abs(baseline(hour) - truth(hour))).toBeLessThan(0.2);
   });
 
-  test('the dominant rhythm sets the window of the fit', () => {
+  test('the dominant cycle sets the window of the fit', () => {
     const windowFor = (period: number) => {
       let window = 0;
       const points = Array.from({ length: 512 }, (_, at) => ({ at, value: Math.sin((2 * Math.PI * at) / period) }));
@@ -33,12 +33,12 @@ describe('trend and rhythm', () => {
     expect(windowFor(40) / windowFor(20)).toBeCloseTo(2, 1);
   });
 
-  test('a change that lasts is reported once, and then is how things are', () => {
+  test('reports a lasting change once, and then treats it as normal', () => {
     const points = overDays('step', noise('step', 800, 0.1)).map(({ at, value }, i) => ({ at, value: value + (i < 400 ? 0 : 2) }));
     expect(alarmsIn(points)).toEqual([{ sample: 402, side: 'more' }]);
   });
 
-  test('are no alarm, and hide faults unless they are taken out', () => {
+  test('raise no alarm, and hide faults unless they are removed', () => {
     const all = ['a', 'b', 'c', 'd'].map((seed) => overDays(seed, noise(seed, 1_000, 0.15)));
     const found = (fit?: typeof fitBaseline) =>
       shareFound(all.flatMap((points) => faultsFound(points, 2, fit)).filter(({ day }) => day >= 2));
@@ -48,7 +48,7 @@ describe('trend and rhythm', () => {
   });
 });
 
-test('a series with a sample every four minutes finds its daily rhythm, and still knows it after a reload and a night off', () => {
+test('finds a daily cycle from a sample every four minutes, and retains it across a reload and a night off', () => {
   const hourMs = 3_600_000;
   const by = identityId('a'.repeat(64));
   const chance = noise('dense', 8 * 1_440, 0.1);
@@ -84,7 +84,7 @@ describe('among three donors', () => {
   const donors = ['a', 'b', 'c'].map((digit) => identityId(digit.repeat(64)));
   const [odd] = donors;
 
-  /** 300 parts of one item, in turns. */
+  /** 300 parts of one item each, round robin. */
   function detectorWith(differs: (item: number, isOdd: boolean) => Used | false, spread = 0.1): Detector {
     const detector = new Detector(measures);
     for (const [item, chance] of noise('parts', 300, spread).entries()) {
@@ -101,32 +101,32 @@ describe('among three donors', () => {
     ['calls', { systemCalls: 500 }, 10],
     ['memory', { memoryPeakBytes: 4e6 }, 4],
     ['output', { outputBytes: 40 }, 0.1],
-  ])('the one whose %s differs is named, and nobody else', (measure, used, factor) => {
+  ])('reports only the donor whose %s differs', (measure, used, factor) => {
     const findings = findingsWith((item, isOdd) => isOdd && item >= 258 && used);
     expect(findings).toMatchObject([{ donor: odd, measure, than: 'elsewhere', ongoing: true }]);
-    // One may lie beside a stray value of somebody else's.
+    // One may lie beside another donor's outlier.
     expect([13, 14]).toContain(findings[0]!.items);
     expect(findings[0]!.factor / factor).toBeCloseTo(1, 0.7);
   });
 
-  test('two slow parts are enough to be suspected, but not to be named', () => {
+  test('two slow parts make a donor a suspect, but not a finding', () => {
     const detector = detectorWith((item, isOdd) => isOdd && item >= 294 && { cpuMs: 9_000 });
     expect([detector.slow(), detector.findings()]).toEqual([[odd], []]);
   });
 
-  test('one that has recovered is no longer suspected', () => {
+  test('a donor that has recovered is no longer a suspect', () => {
     const detector = detectorWith((item, isOdd) => isOdd && item < 200 && { cpuMs: 9_000 });
     expect(detector.findings()).toMatchObject([{ donor: odd, ongoing: false }]);
     expect(detector.slow()).toEqual([]);
   });
 
-  test('items that are harder for everybody are blamed on nobody', () => {
+  test('blames no donor for items that are harder for all', () => {
     expect(findingsWith((item) => item >= 150 && item < 180 && { cpuMs: 9_000 })).toMatchObject([
       { donor: null, than: 'before', items: 30, range: [150, 180] },
     ]);
   });
 
-  test('a slower machine, items that grow steadily and items that differ widely are no news', () => {
+  test('reports nothing for a slower machine, steadily growing items or widely varying items', () => {
     expect(findingsWith((_, isOdd) => isOdd && { cpuMs: 2_000 })).toEqual([]);
     expect(findingsWith((item) => ({ cpuMs: 100 * 1.02 ** item }))).toEqual([]);
     expect(findingsWith(() => false, 1.5)).toEqual([]);

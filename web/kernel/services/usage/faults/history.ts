@@ -1,4 +1,4 @@
-// The long memory of a series: one median for each half hour, of two weeks. It is small enough to store, and long enough for a daily rhythm.
+// The long-term history of a series: one median per half hour, for two weeks. That is small enough to store, and long enough to show a daily cycle.
 import type { Point } from './baseline.ts';
 import { median, remember } from './robust.ts';
 
@@ -11,7 +11,7 @@ const binOf = ({ at }: Point): number => Math.floor(at / binMs);
 export class History {
   #open: Point[] = [];
 
-  /** `bins`: those that are closed, the oldest first. */
+  /** `bins`: the closed bins, oldest first. */
   constructor(readonly bins: Point[] = []) {}
 
   add(point: Point): void {

@@ -1,5 +1,4 @@
-// Compares each part with the parts that other donors computed just before and behind it in the input. Items that get harder along the
-// input, or a rhythm that all machines share, are then no fault of anybody's.
+// Compares each part with the parts that other donors computed just before and after it in the input. That way no donor is blamed for items that get harder along the input, or for a cycle that all machines share.
 import type { Range } from '../../../protocol/schemas.ts';
 import type { Alarms } from './alarm.ts';
 import { median, middle, remember, spreadOf } from './robust.ts';
@@ -7,7 +6,7 @@ import { median, middle, remember, spreadOf } from './robust.ts';
 const recentMax = 256;
 
 interface Sample {
-  /** Each donor has a pair of its own, which also tells donors apart. */
+  /** Each donor has its own pair of alarms, which also identifies it. */
   readonly donor: Alarms;
   readonly range: Range;
   readonly value: number;
@@ -15,7 +14,7 @@ interface Sample {
 
 export class Neighbours {
   readonly #recent: Sample[] = [];
-  /** Samples behind which nobody else has computed anything yet. */
+  /** Samples after which no other donor has computed anything yet. */
   #waiting: Sample[] = [];
   /** Differences between one sample of a donor and the next: how much items vary on one machine. */
   readonly #steps: number[] = [];
@@ -33,17 +32,17 @@ export class Neighbours {
     const { donor, range, value } = sample;
     const [before, behind] = [this.#nearest(sample, -1), this.#nearest(sample, 1)];
     if (behind.length === 0) return false;
-    // One side will do only if the others were at work meanwhile, and did not come long after.
+    // One side is enough only if the other donors were working at the same time, not long afterwards.
     if (before.length === 0 && sample !== this.#recent.at(-1)) return true;
     const usual = [before, behind].filter((side) => side.length > 0).flatMap(middle);
     const [spread, deviation] = [spreadOf(this.#steps), value - median([...before, ...behind])];
     donor.more.add(range, value - Math.max(...usual), spread, deviation);
-    // Of only two donors, naming the higher one says it all.
+    // With only two donors, reporting the higher one is enough.
     if (before.length > 1) donor.less.add(range, Math.min(...usual) - value, spread, deviation);
     return true;
   }
 
-  /** One value of each other donor, so that a fast one has no more say than the rest. */
+  /** One value per other donor, so that a fast one has no more weight than the rest. */
   #nearest(sample: Sample, side: 1 | -1): number[] {
     const nearest = new Map<Alarms, { distance: number; value: number }>();
     for (const { donor, range, value } of this.#recent) {

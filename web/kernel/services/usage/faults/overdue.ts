@@ -15,13 +15,13 @@ const partsMin = 16;
 const partsMax = 512;
 /** Progress is reported in batches, so the yardstick is the longest whole part. It assumes nothing about how times are distributed. */
 const longestFactor = 3;
-/** A donor who gives a tenth of the time rests nine times as long as an item took. */
+/** A donor who gives a tenth of the time pauses nine times as long as an item took. */
 const usualFactor = 12;
 const overdueMsMin = 10_000;
 
 export class Overdue {
   readonly #parts: { readonly ms: number; readonly itemMs: number }[] = [];
-  /** When each run was first seen as it is now. */
+  /** When each run was first seen at its current progress. */
   #since = new Map<string, number>();
 
   add({ range, tookMs, partial }: Pick<ComputedPart, 'range' | 'tookMs' | 'partial'>): void {

@@ -1,4 +1,4 @@
-// Statistics that a few wild values do not move.
+// Statistics that are robust against outliers.
 
 /** The two values in the middle, which are the same one if their number is odd. */
 export function middle(values: readonly number[]): [lower: number, upper: number] {
@@ -16,7 +16,7 @@ export function spreadOf(errors: readonly number[]): number {
   return (Float64Array.from(errors, Math.abs).toSorted()[Math.floor(0.8 * errors.length)] ?? 0) / 1.28;
 }
 
-/** Appends to a list that keeps only its last `most` entries. */
+/** Appends to a list, retaining only its last `max` entries. */
 export function remember<T>(list: T[], entry: T, most: number): void {
   if (list.push(entry) > most) list.shift();
 }

@@ -1,4 +1,4 @@
-// Compares one machine's samples with its own past, after taking out trend and rhythm.
+// Compares one machine's samples with its own past, after removing trend and periodic components.
 import type { Range } from '../../../protocol/schemas.ts';
 import { Alarm, spreadMin, type Alarms } from './alarm.ts';
 import { fitBaseline, type Baseline, type Point } from './baseline.ts';
@@ -11,22 +11,22 @@ const warmUp = 16;
 const fitEveryMax = 64;
 const levelFrom = 15;
 const spreadFrom = 64;
-/** A change that lasts this long is how things are now. */
+/** A change that lasts this long is the new normal. */
 const normalAfter = 24;
 const batchSamples = 5;
-/** A fit looks back this many periods of the dominant rhythm, so that it follows one that changes, but at no fewer than `windowMin` points. */
+/** A fit looks back this many periods of the dominant cycle, so that it follows a changing one, but at no fewer than `windowMin` points. */
 const windowPeriods = 8;
 const windowMin = 128;
 
 const hourMs = 3_600_000;
-/** A daily rhythm is known after two days. Until then it is allowed for: it may move a value by this much in an hour. */
+/** A daily cycle is known after two days. Until then it is allowed for: it may move a value by this much in an hour. */
 const learningMs = 48 * hourMs;
 const driftPerHour = 0.25;
 
 export class Series implements Alarms {
   readonly more = new Alarm();
   readonly less = new Alarm();
-  /** Faulty samples too: until a rhythm is known, its peaks look like faults. */
+  /** Includes faulty samples: until a cycle is known, its peaks look like faults. */
   #past: (Point & { faulty?: true })[] = [];
   /** By how much the baseline has missed the latest samples. */
   readonly #errors: number[] = [];
@@ -36,7 +36,7 @@ export class Series implements Alarms {
   readonly #batch: number[] = [];
   readonly #batchMedians: number[] = [];
   #baseline: Baseline | undefined;
-  /** Fitted to the history, while the samples in `#past` cover too short a time for a daily rhythm. */
+  /** Fitted to the history, while the samples in `#past` cover too short a time for a daily cycle. */
   #slow: { readonly baseline: Baseline; readonly until: number } | undefined;
   #level = 0;
   #fitIn = warmUp / 2;
@@ -46,7 +46,7 @@ export class Series implements Alarms {
     private readonly fit: typeof fitBaseline = fitBaseline,
   ) {}
 
-  /** Of the dominant rhythm, if one was found. */
+  /** The period of the dominant cycle, if one was found. */
   get periodMs(): number | undefined {
     return this.#baseline?.period;
   }
@@ -63,14 +63,14 @@ export class Series implements Alarms {
     this.#level = median(calm.slice(-levelFrom).map((point) => point.value - (this.#baseline?.(point.at) ?? 0)));
   }
 
-  /** False while there is doubt. */
+  /** Returns false while the samples count towards an alarm. */
   #judge(range: Range, error: number): boolean {
     const alarms = [this.more, this.less];
     const wasRaised = alarms.some(({ raised }) => raised);
     if (this.#past.length > warmUp) {
       const [deviation, spread, drift] = [error - this.#level, Math.max(spreadOf(this.#errors), this.#longRunSpread()), this.#drift()];
       remember(this.#batch, deviation, batchSamples);
-      // A rhythm that is still unknown would pass for noise.
+      // A cycle that is still unknown would pass for noise.
       if (drift < spreadMin) remember(this.#batchMedians, median(this.#batch), pastMax);
       this.more.add(range, deviation - drift, spread, deviation);
       this.less.add(range, -deviation - drift, spread, deviation);
@@ -93,14 +93,14 @@ export class Series implements Alarms {
     return spreadOf(earlier) / (1.25 * Math.sqrt(1 / batchSamples + 1 / levelFrom));
   }
 
-  /** How far an unknown rhythm can have moved since the level was taken. */
+  /** How far an unknown cycle can have moved since the level was taken. */
   #drift(): number {
     const { at } = this.#past.at(-1)!;
     const levelAt = this.#past.at(-1 - this.#doubtful.length - Math.ceil(levelFrom / 2))!.at;
     return this.#slow === undefined && spanOf(this.#past) < learningMs ? (driftPerHour * (at - levelAt)) / hourMs : 0;
   }
 
-  /** If the change came as a step, the past is moved by as much, so that its rhythm is still of use. */
+  /** If the change came as a step, the past is shifted by as much, so that its cycle remains usable. */
   #accept(): void {
     const [first, last] = [median(this.#doubtful.slice(0, 3)) - this.#level, median(this.#doubtful.slice(-3)) - this.#level];
     const step = Math.abs(first - last) < Math.abs(first) / 2 ? median(this.#doubtful) - this.#level : 0;
@@ -121,7 +121,7 @@ export class Series implements Alarms {
     this.#fitIn = Math.min(fitEveryMax, this.#past.length / 8);
   }
 
-  /** Twice: the second time without the faults and strays that the first fit shows, and within the window that its dominant rhythm sets. */
+  /** Fits twice: the second time without the outliers that the first fit reveals, and within the window that its dominant cycle sets. */
   #robustFit(points: readonly Point[]): Baseline {
     const rough = this.fit(points);
     const errors = points.map(({ at, value }) => Math.abs(value - rough(at)));

@@ -1,4 +1,4 @@
-// The maximum entropy spectrum of evenly spaced values. It finds a rhythm in fewer cycles than a periodogram needs.
+// The maximum entropy spectrum of evenly spaced values. It finds a periodic component in fewer cycles than a periodogram needs.
 
 /** Burg's method: the coefficients, 1 first, of the filter that predicts the values best, forwards and backwards. */
 function burg(values: readonly number[], order: number): number[] {

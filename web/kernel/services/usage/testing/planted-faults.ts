@@ -1,4 +1,4 @@
-// Series with a trend and a daily rhythm, faults planted in them, and how many of those are found. For the tests and the benchmark.
+// Generates series with a trend and a daily cycle, plants faults in them, and counts how many are found. Used by the tests and the benchmark.
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import type { fitBaseline, Point } from '../faults/baseline.ts';
 import { Series } from '../faults/series.ts';
@@ -8,7 +8,7 @@ const faultSamples = 10;
 const faultEvery = 200;
 const faultsApart = 20;
 
-/** Normal noise, in which one value in a hundred is a stray of up to twenty times. */
+/** Normal noise in which one value in a hundred is an outlier of up to twenty times. */
 export function noise(seed: string, samples: number, spread: number): number[] {
   const { fraction } = seededRandom(`${seed} noise`);
   const normal = () => Math.sqrt(-2 * Math.log(1 - fraction())) * Math.cos(2 * Math.PI * fraction());
@@ -28,7 +28,7 @@ export function overDays(seed: string, values: readonly number[]): Point[] {
 
 export const shareFound = (faults: readonly { found: boolean }[]): number => faults.filter(({ found }) => found).length / faults.length;
 
-/** A baseline that knows of no trend or rhythm, to compare with. */
+/** A baseline without trend or cycle, for comparison. */
 export const flat: typeof fitBaseline = () => () => 0;
 
 /** The samples at which an alarm is raised. */
@@ -43,7 +43,7 @@ export function alarmsIn(points: readonly Point[], fit?: typeof fitBaseline): { 
 
 /** Plants faults of ten samples, and says of each whether it was found while it lasted. */
 export function faultsFound(points: readonly Point[], factor: number, fit?: typeof fitBaseline): { day: number; found: boolean }[] {
-  // At random places, because faults at even distances are a rhythm.
+  // At random positions, because evenly spaced faults would be a cycle.
   const { fraction } = seededRandom(`faults ${points[0]!.at}`);
   const starts = Array.from(
     { length: points.length / faultEvery },

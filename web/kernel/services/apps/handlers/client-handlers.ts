@@ -1,0 +1,144 @@
+// Handles requests from an app's owner and callers, and lookups in the registry.
+import { FaultError } from '../../../lib/outcome.ts';
+import { passStatement, type AppId } from '../../../protocol/app.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { WithBuffers, type Handlers } from '../../../service.ts';
+import { Caller } from '../caller.ts';
+import type { KeeperNeeds } from '../keeper.ts';
+import type { Keepers } from '../keepers.ts';
+import { hasEnded, opened, revised, toldOf } from '../known.ts';
+import type { OperatorRules } from '../operator-rules.ts';
+import type { Owner } from '../owner.ts';
+import { olderMember, type Primaries, type Redirect } from '../primaries.ts';
+import { keeperForOwner, verifyCalls } from './guards.ts';
+
+export interface AppClientHandlerDeps extends Pick<KeeperNeeds, 'context' | 'registry' | 'hindrance' | 'whyDenied'> {
+  readonly keepers: Keepers;
+  readonly owner: Owner;
+  readonly primaries: Primaries;
+  readonly rules: OperatorRules;
+  /** Resolves once the stored apps and logs are loaded. */
+  loaded(): Promise<unknown>;
+}
+
+type ClientResource = 'apps' | 'owned' | 'revisions' | 'moves' | 'calls' | 'usage';
+
+const noBytes = new Uint8Array(0);
+
+export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handlers<typeof appsContract>, ClientResource> {
+  const { context, registry, keepers, owner, primaries, rules, hindrance, whyDenied, loaded } = deps;
+  const { self, platform } = context;
+  const { signer } = platform;
+  const { running } = keepers;
+  const callers = new Map<AppId, Caller>();
+
+  /** @throws FaultError if retrying is pointless */
+  const redirect = (id: AppId): Redirect => {
+    const keeper = running.get(id);
+    if (keeper?.isHopeless) throw new FaultError('refused', keeper.problem);
+    const primary = keeper?.primary ?? registry.get(id)?.standing?.primary ?? null;
+    return { primary: primary === self.peer ? null : primary, why: keeper === undefined ? '' : (whyDenied(keeper.app) ?? keeper.problem) };
+  };
+
+  const whyNotCalled = (id: AppId) => {
+    const known = registry.get(id);
+    return known && rules.whyNotCalled(known);
+  };
+
+  return {
+    apps: {
+      create: async ({ manifest }) => ({ app: (await owner.host({ ...manifest, owner: self.identity })).id }),
+      delete: ({ app }) => owner.end(app).then(() => ({})),
+      replace: ({ app, ...options }) => owner.restart(app, options).then(() => ({})),
+      query: async (received) => {
+        const app = await opened(platform, { ...received, standing: null });
+        await loaded();
+        const isWelcome = (hindrance(app) ?? 'store') === 'store' && whyDenied(app) === undefined && app.manifest.network === self.network;
+        return { keeps: isWelcome && (await keepers.promise(app.id)) };
+      },
+      update: (received, call) => registry.hear(received, call).then(() => ({})),
+      get: ({ app }) => toldOf(registry.get(app) ?? registry.living(app)),
+      lookup: async ({ app }) => {
+        const known = registry.get(app);
+        await (known === undefined ? registry.find(app) : registry.refresh(known));
+        return { manifest: registry.living(app).manifest };
+      },
+    },
+    owned: {
+      lookup: async () => {
+        await context.ask(membershipContract, 'members', 'lookup', {});
+        await registry.findOwn(registry.people.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
+        return {};
+      },
+      query: (_, { identity }) => ({
+        apps: registry.all.filter((app) => app.manifest.owner === identity && !hasEnded(app)).map(({ id }) => id),
+      }),
+    },
+    revisions: {
+      create: async ({ app, change }) => ({ manifest: await owner.change(app, change) }),
+      submit: async ({ app, revision }, call) => {
+        const keeper = keeperForOwner(running, app, call);
+        if (keeper?.replica.raft.leads !== true) return { done: false, ...redirect(app) };
+        if (keeper.hasOlderMember) return { done: false, primary: null, why: olderMember };
+        const next = await revised(platform, keeper.app, revision);
+        const done = await keeper.replica.revise(revision);
+        if (done instanceof FaultError) throw done;
+        if (done) registry.tell(registry.learn({ ...next, standing: null }));
+        return { done: done === true, ...redirect(app) };
+      },
+    },
+    moves: {
+      create: async ({ app, to }) => ({ to: await owner.move(app, to) }),
+      submit: ({ app, to }, call) => {
+        const keeper = keeperForOwner(running, app, call);
+        const leads = keeper?.replica.raft.leads === true;
+        if (leads && to !== self.peer) keeper.moveTo(to);
+        return { done: leads && to === self.peer, ...redirect(app) };
+      },
+    },
+    calls: {
+      create: async ({ app, call, pass }, { buffers }) => {
+        const denial = whyNotCalled(app);
+        if (denial !== undefined) throw new FaultError('refused', denial);
+        const caller = callers.get(app) ?? new Caller(app, context, registry, primaries);
+        callers.set(app, caller);
+        const { ok, data } = await caller.call(buffers[call] ?? noBytes, pass);
+        return new WithBuffers({ ok, data: 0 }, [data]);
+      },
+      submit: async ({ app, calls, pass }, { from }) => {
+        if (calls.caller !== from) throw new FaultError('refused', 'The calls belong to a different tab.');
+        await verifyCalls(signer, app, calls);
+        if (pass !== undefined && !(await signer.verify(pass.key, passStatement(app, calls.identity), pass.signature)))
+          throw new FaultError('refused', 'The pass was issued to a different identity.');
+        // Not a refusal, which would promise that no earlier attempt of these calls was applied.
+        const why = whyNotCalled(app);
+        if (why !== undefined) return { answers: null, primary: null, why };
+        const answers = await running.get(app)?.replica.submit(calls, pass?.key);
+        if (answers instanceof FaultError) throw answers;
+        if (answers === undefined) return { answers: null, ...redirect(app) };
+        const body = { answers: answers.map(({ ok }, data) => ({ ok, data })), primary: self.peer, why: '' };
+        return new WithBuffers(
+          body,
+          answers.map(({ data }) => data),
+        );
+      },
+    },
+    usage: {
+      get: async ({ app }) => {
+        await registry.find(app);
+        if (registry.living(app).manifest.v === 1) return { lines: [] };
+        const { body } = await primaries.ask(
+          app,
+          (peer) => context.ask(appsContract, 'usage', 'query', { app }, { peer }),
+          ({ lines }) => lines !== null,
+        );
+        return { lines: body.lines! };
+      },
+      query: async ({ app }) => {
+        const replica = running.get(app)?.replica;
+        return replica?.raft.isSettled ? { lines: await replica.usage(), primary: self.peer, why: '' } : { lines: null, ...redirect(app) };
+      },
+    },
+  };
+}

@@ -1,0 +1,107 @@
+// Handles the requests that keep an app's replicas consistent: Raft messages, certificates, state comparisons, forks and snapshots.
+import type { ObjectId, PeerId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import type { AppId } from '../../../protocol/app.ts';
+import type { appsContract } from '../../../protocol/contracts/apps.ts';
+import type { Call, Handlers } from '../../../service.ts';
+import type { Keeper, KeeperNeeds } from '../keeper.ts';
+import type { Keepers } from '../keepers.ts';
+import { isCertified, membersOf, type KnownApp } from '../known.ts';
+import type { Owner } from '../owner.ts';
+import { keeperForOwner, verifyCalls } from './guards.ts';
+
+export interface AppReplicationHandlerDeps extends Pick<KeeperNeeds, 'context' | 'registry' | 'forks'> {
+  readonly keepers: Keepers;
+  readonly owner: Owner;
+  /** Resolves once the stored apps and logs are loaded. */
+  loaded(): Promise<unknown>;
+  dropState(app: KnownApp, state: ObjectId, source: PeerId): Promise<void>;
+}
+
+type ReplicationResource = 'certificates' | 'copies' | 'forks' | 'states' | 'log';
+
+export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): Pick<Handlers<typeof appsContract>, ReplicationResource> {
+  const { context, registry, forks, keepers, owner, loaded, dropState } = deps;
+  const { self } = context;
+  const { signer } = context.platform;
+  const { running } = keepers;
+
+  /** @throws FaultError unless the sender leads an app that this tab keeps */
+  const keeperForPrimary = (id: AppId, { from }: Call): Keeper => {
+    const keeper = running.get(id);
+    if (keeper?.primary !== from) throw new FaultError('refused', 'Only the primary of the app can make this request.');
+    return keeper;
+  };
+
+  return {
+    certificates: {
+      get: async ({ app }) => {
+        await loaded();
+        const certificate = registry.certificates.own(registry.living(app));
+        if (certificate === undefined) throw new FaultError('not-found', 'This tab has never been a keeper of the app.');
+        return certificate;
+      },
+      update: async ({ app, certificate }) => {
+        if (!keepers.expects(app)) throw new FaultError('refused', 'This tab is not a keeper of the app.');
+        await registry.certificates.accept(registry.living(app), certificate);
+        registry.remember(app);
+        return {};
+      },
+    },
+    copies: {
+      update: ({ app, condition }, { from }) => {
+        running.get(app)?.hear(from, condition);
+        return {};
+      },
+      query: async ({ app }) => ({ copies: await owner.copies(app) }),
+      get: async ({ app, from }, call) => {
+        const copy = await keeperForOwner(running, app, call)?.replica.stateHash(from, true);
+        if (copy === undefined) throw new FaultError('not-found', 'The app is not running in this tab.');
+        return { peer: self.peer, ...copy };
+      },
+      lookup: async ({ app, index }, call) => {
+        const copy = await keeperForPrimary(app, call).replica.stateHash(index, false);
+        if (copy?.index !== index) throw new FaultError('not-found', 'This replica is not at the requested log index.');
+        return { hash: copy.hash };
+      },
+      replace: ({ app, index }, call) => {
+        keeperForPrimary(app, call).replica.markDiverged(index);
+        return {};
+      },
+    },
+    forks: {
+      get: ({ app, history }) => forks.get(app, history),
+      update: async ({ app: id, lastCall }, { from }) => {
+        const keeper = running.get(id);
+        if (keeper !== undefined && (!isCertified(keeper.app) || (await registry.certificates.verify(keeper.app, from))))
+          forks.compare(id, keeper.label.history, lastCall);
+        return {};
+      },
+    },
+    states: {
+      delete: ({ app, state }, { from }) => {
+        const known = registry.get(app);
+        if (known?.standing?.primary === from) void dropState(known, state, from);
+        return {};
+      },
+    },
+    log: {
+      update: async ({ app: id, history, message, sender, recipient }, { from }) => {
+        if (!keepers.expects(id)) return {};
+        if (message.t === 'append')
+          await Promise.all(message.entries.flatMap(({ body }) => (body?.kind === 'calls' ? [verifyCalls(signer, id, body.calls)] : [])));
+        const app = registry.get(id);
+        if (app?.signed.history.number !== history) return {};
+        if (message.t === 'append' && recipient === undefined && membersOf(app).includes(from)) keepers.join(app, true);
+        running.get(id)?.receive(from, message, sender, recipient);
+        return {};
+      },
+      query: async ({ app: id, member, history }, { from }) => {
+        await loaded();
+        if (member !== undefined) running.get(id)?.greet(from, member);
+        const app = registry.get(id);
+        return { log: keepers.status(id, history), legacy: app !== undefined && registry.legacy.includes(app) };
+      },
+    },
+  };
+}
