@@ -1,8 +1,7 @@
-// Passes a signed list from tab to tab, so that it reaches everybody without the server. Tabs tell each other which version they have, and
-// ask for a newer one.
+// Gossips one of the operator's signed lists between tabs, so that it spreads without the server. Tabs exchange version numbers and fetch a newer list.
 //
-//   a newcomer, and every tab now and then   query {version} -> the list, if it is newer; if the one asked is behind, it asks back
-//   a tab that has taken a new list          update {version} -> its bridges, and all members unless a member gave it the list
+//   on joining, and periodically   query {version} -> the list if newer; a peer that is behind queries back
+//   after accepting a new list     update {version} -> bridges, and all members unless a member sent the list
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { speakingBridge } from '../../lib/speaking-bridge.ts';
@@ -15,10 +14,10 @@ import type { SignedDenyList } from '../../protocol/deny-list.ts';
 import type { ListKind } from '../../protocol/operator-lists.ts';
 import type { ServiceContext } from '../../service.ts';
 
-/** How long not to ask a member again whose list was refused. */
+/** How long to avoid a peer whose list was rejected. */
 const avoidMs = 600_000;
 const asksMax = 4;
-/** How soon a tab that has just met others asks one of them. */
+/** Delay between first seeing other members and querying one of them. */
 const meetMs = 300;
 
 export class Gossip {
@@ -33,7 +32,7 @@ export class Gossip {
     private readonly context: ServiceContext<typeof abuseContract>,
     private readonly resource: ListKind['resource'],
     private readonly version: () => number,
-    /** True if the list counts from now on; false if it was refused, or known already. */
+    /** Resolves to true if the list was adopted, false if it was rejected or is the current version. */
     private readonly take: (list: SignedDenyList, by: PeerId) => Promise<boolean>,
   ) {}
 
@@ -60,12 +59,11 @@ export class Gossip {
     });
   }
 
-  /** `from` says that it has this version. */
   heard(from: PeerId, version: number): void {
     if (version > this.version()) void this.#ask(from);
   }
 
-  /** Tells the others that there is a new list, except for `from`, who gave it (undefined: the server). */
+  /** Announces the new version to everyone except `from`, the list's source (undefined: the server). */
   spread(from: PeerId | undefined): void {
     const fromHere = this.#members.some(({ peer }) => peer === from);
     const told = fromHere ? this.#bridges : [...this.#members.map(({ peer }) => peer), ...this.#bridges];

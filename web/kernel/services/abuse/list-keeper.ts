@@ -1,4 +1,4 @@
-// The version of one of the operator's lists that counts in this tab: the newest one that the operator has signed. It is kept over restarts.
+// Stores the newest version of one of the operator's signed lists, and persists it across restarts.
 import * as v from 'valibot';
 import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
@@ -38,7 +38,7 @@ export class ListKeeper<List extends Versioned> {
     return this.#refused;
   }
 
-  /** Reads the list that the store kept. One that another operator signed no longer counts. */
+  /** Loads the stored list. A list signed by a different operator is ignored. */
   async load(): Promise<void> {
     const kept = await this.platform.storage.get('meta', this.#key);
     const parsed = v.safeParse(signedDenyListSchema, kept.ok && kept.value instanceof Uint8Array ? decodeWire(kept.value) : undefined);
@@ -49,21 +49,17 @@ export class ListKeeper<List extends Versioned> {
     this.#list = list;
   }
 
-  /**
-   * Takes a list from a peer (null: from the server). True if it counts from now on. One that is older, or not signed by the operator, is
-   * refused and noted.
-   */
+  /** Offers a list from a peer (null: from the server). Returns true if it was adopted. An older or badly signed list is rejected and recorded. */
   async offer(signed: SignedDenyList, by: PeerId | null): Promise<boolean> {
     const list = this.kind.read(signed.bytes);
-    if (list === undefined) return this.#refuse(by, `It is no ${this.kind.name}.`);
-    if (!(await this.#isSigned(signed))) return this.#refuse(by, 'It is not signed by the operator of this site.');
+    if (list === undefined) return this.#refuse(by, `The data is not a valid ${this.kind.name}.`);
+    if (!(await this.#isSigned(signed))) return this.#refuse(by, "The list is not signed by this site's operator.");
     if (list.version === this.version) return false;
-    if (list.version < this.version)
-      return this.#refuse(by, `It is older than the one here: version ${list.version}, not ${this.version}.`);
+    if (list.version < this.version) return this.#refuse(by, `Version ${list.version} is older than the current version ${this.version}.`);
     this.#signed = signed;
     this.#list = list;
     const written = await this.platform.storage.write([{ table: 'meta', key: this.#key, value: encodeWire(signed) }]);
-    if (!written.ok) this.platform.report('warning', `The ${this.kind.name} could not be written down.`, written.fault);
+    if (!written.ok) this.platform.report('warning', `The ${this.kind.name} could not be saved.`, written.fault);
     return true;
   }
 

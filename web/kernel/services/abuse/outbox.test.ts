@@ -6,7 +6,7 @@ import { mergedReports } from './outbox.ts';
 const report = (n: number) => ({ bytes: Uint8Array.of(n), signature: new Uint8Array(64).fill(n) });
 const kept = (...numbers: number[]) => encodeWire(numbers.map(report));
 
-test('reports that came to wait while nobody knew the store go after those in it, each once, and the oldest go first', () => {
+test('appends reports made before the store opened, without duplicates, and drops the oldest on overflow', () => {
   expect(decodeWire(mergedReports(kept(1, 2), kept(2, 3)))).toEqual([1, 2, 3].map(report));
   expect(decodeWire(mergedReports(undefined, kept(3)))).toEqual([report(3)]);
   expect(decodeWire(mergedReports('nonsense', kept()))).toEqual([]);

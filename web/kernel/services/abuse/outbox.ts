@@ -1,4 +1,4 @@
-// Donors' reports to the operator, kept in the store until the server has taken them.
+// Queues donors' abuse reports in storage until the server accepts them.
 import * as v from 'valibot';
 import { backOffMs } from '../../lib/back-off.ts';
 import { hexOf } from '../../lib/bytes.ts';
@@ -17,10 +17,7 @@ function reportsIn(kept: unknown): SignedReport[] {
   return parsed.success ? parsed.output : [];
 }
 
-/**
- * Merges what a store holds under `reportsKey` with the reports made while the store was not open yet (`since`). If there are too many, the
- * oldest are dropped. Pure.
- */
+/** Merges the reports stored under `reportsKey` with those made before the store was opened (`since`). Drops the oldest on overflow. Pure. */
 export function mergedReports(before: unknown, since: unknown): Uint8Array {
   const reports = [before, since].flatMap(reportsIn).map((report) => [hexOf(report.signature), report] as const);
   return encodeWire([...new Map(reports).values()].slice(-reportsWaitingMax));
@@ -57,19 +54,19 @@ export class Outbox {
     this.#timer = undefined;
   }
 
-  /** Tries to send it at once. @returns '' if it was handed in, else why it waits */
+  /** Tries to send the report immediately. @returns '' if it was delivered, else why it is still queued */
   async add(report: SignedReport): Promise<string> {
     this.#waiting.push(report);
-    // If too many wait, the oldest are given up.
+    // Drop the oldest on overflow.
     this.#waiting.splice(0, this.#waiting.length - reportsWaitingMax);
     await this.#write();
     const why = await this.#send();
-    return this.#waiting.includes(report) ? why || 'Others go before it.' : '';
+    return this.#waiting.includes(report) ? why || 'Earlier reports are still being sent.' : '';
   }
 
-  /** Hands in the waiting reports one after the other. @returns why the first one that is left was not taken */
+  /** Sends the queued reports in order. @returns why the first remaining report was not delivered */
   async #send(): Promise<string> {
-    if (this.#sending) return 'Others go before it.';
+    if (this.#sending) return 'Earlier reports are still being sent.';
     this.#sending = true;
     let why = '';
     try {
@@ -103,6 +100,6 @@ export class Outbox {
 
   async #write(): Promise<void> {
     const written = await this.platform.storage.write([{ table: 'meta', key: reportsKey, value: encodeWire(this.#waiting) }]);
-    if (!written.ok) this.platform.report('warning', 'Reports that wait could not be written down.', written.fault);
+    if (!written.ok) this.platform.report('warning', 'Queued abuse reports could not be saved.', written.fault);
   }
 }

@@ -1,5 +1,4 @@
-// Keeps the operator's signed lists, and sends donors' reports to the operator. A list comes from the server or from other
-// tabs, and is believed only because it is signed. The ledger, blocks, apps and the kernel enforce them.
+// The abuse service: maintains the operator's signed lists and sends donors' reports to the operator. Lists come from the server or from other tabs, and only their signature is trusted. The ledger, blocks, apps and the kernel enforce them.
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/wire-codec.ts';
@@ -16,7 +15,7 @@ import { Gossip } from './gossip.ts';
 import { ListKeeper } from './list-keeper.ts';
 import { Outbox } from './outbox.ts';
 
-/** Spreads the first requests, so that tabs opened together do not all ask the server at once. */
+/** Jitter for the first fetch, so that tabs opened together do not hit the server together. */
 const firstFetchMsMax = 3_000;
 
 type A = typeof abuseContract;
@@ -42,7 +41,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
       return taken;
     };
     const gossip = new Gossip(context, kind.resource, () => keeper?.version ?? 0, take);
-    /** A server that cannot be reached is not worth reporting: the other tabs have the list too. */
+    /** An unreachable server is not reported: other tabs have the list too. */
     const fetch = async () => {
       const answer = await operator?.fetchList(kind);
       if (answer?.ok === true && answer.value !== null && (await take(answer.value, null))) gossip.spread(undefined);
@@ -99,10 +98,9 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
       reports: {
         create: async ({ job, manifest, reason, words, submitter: theirs }) => {
           const { submitter, name, codeHash } = manifest;
-          if (submitter === context.self.identity) throw new FaultError('refused', 'This job is your own.');
+          if (submitter === context.self.identity) throw new FaultError('refused', 'You cannot report your own job.');
           await never(context, theirs ? [job, submitter] : [job]);
-          if (outbox === undefined)
-            throw new FaultError('refused', 'This site has nobody who takes reports. The job will not run here again.');
+          if (outbox === undefined) throw new FaultError('refused', 'This site does not accept reports. The job will not run here again.');
           const { identity: reporter, network } = context.self;
           const report: Report = { v: 1, reporter, network, job, name, submitter, codeHash, reason, words, at: clock.wall() };
           const bytes = encodeWire(report);
@@ -139,7 +137,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
   };
 };
 
-/** Adds these ids to the person's own list of what never runs here. */
+/** Adds these ids to the user's own block list. */
 async function never(context: ServiceContext<A>, ids: readonly string[]): Promise<void> {
   const { limits } = unwrap(await context.ask(resourcesContract, 'state', 'get', {})).body;
   const list = [...limits.never.filter((id) => !ids.includes(id)), ...ids].slice(-neverMax);

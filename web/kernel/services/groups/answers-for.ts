@@ -1,5 +1,4 @@
-// The groups whose jobs are at home here: this group, those that the directory has merged into it, and those that members say were merged
-// into it. A member may lie, so hearsay gets only half of the places, and is forgotten once nobody repeats it.
+// Tracks the group ids that this group answers for: its own, and those merged into it according to the directory or to other members. Members may lie, so unconfirmed ids get only half of the slots and expire unless repeated.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { answersForMax } from '../../protocol/contracts/groups.ts';
 
@@ -9,14 +8,14 @@ export const hearsayLastsMs = 60_000;
 export class AnswersFor {
   #group: GroupId;
   #absorbed: readonly GroupId[] = [];
-  /** Who said it last, and when. */
+  /** Who last reported each id, and when. */
   readonly #hearsay = new Map<GroupId, { readonly by: PeerId; readonly at: number }>();
 
   constructor(group: GroupId) {
     this.#group = group;
   }
 
-  /** Takes what the directory says now, or said to an earlier page load. Returns whether anything changed. */
+  /** Adds the ids that the directory reports, or reported to an earlier page load. Returns whether anything changed. */
   absorbed(group: GroupId, absorbed: readonly GroupId[]): boolean {
     if (group !== this.#group) {
       this.#group = group;
@@ -29,7 +28,7 @@ export class AnswersFor {
     return changed;
   }
 
-  /** What the directory said. This is remembered over restarts. */
+  /** The ids confirmed by the directory. They are persisted across restarts. */
   get certain(): readonly GroupId[] {
     return this.#absorbed;
   }
@@ -47,7 +46,7 @@ export class AnswersFor {
     return [this.#group, ...new Set([...this.#absorbed, ...this.#hearsay.keys()])].slice(0, answersForMax);
   }
 
-  /** What this tab tells its members. Hearsay is left out, because it would keep itself alive. */
+  /** The ids to gossip to other members. Unconfirmed ones are left out, or they would never expire. */
   told(): GroupId[] {
     return [this.#group, ...this.#absorbed].slice(0, answersForMax);
   }

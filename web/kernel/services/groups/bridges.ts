@@ -1,16 +1,12 @@
-// Which members are bridges to a neighbour, and whom they dial there. Pure. All who know the same members decide alike (rule 8): the first
-// members in rendezvous order are the bridges, and if one of them does not start to work in time, the next becomes a bridge too.
+// Elects the bridges to a neighbour and chooses whom they dial. Pure. Members with the same view decide alike (rule 8): the first in rendezvous order are the bridges, and if one does not connect in time, the next becomes a bridge too.
 import type { PeerId } from '../../lib/ids.ts';
 import { bridgeGraceMs, bridgesPerNeighbour } from '../../limits.ts';
 
-/** Members that should be working as a bridge and are not, and since when. */
+/** Tracks since when each elected member has failed to act as a bridge. */
 export class Expectations {
   readonly #since = new Map<PeerId, number>();
 
-  /**
-   * Whether `self` is a bridge now: fewer than `bridgesPerNeighbour` of those before it in `order` work, or still have time to start.
-   * Remembers when each was first seen not to work.
-   */
+  /** Whether `self` is a bridge: fewer than `bridgesPerNeighbour` members before it in `order` are active or within their grace period. Records when each was first seen inactive. */
   elects(self: PeerId, order: readonly PeerId[], works: (peer: PeerId) => boolean, now: number): boolean {
     for (const peer of this.#since.keys()) if (!order.includes(peer)) this.#since.delete(peer);
     let covered = 0;
@@ -31,23 +27,19 @@ export class Expectations {
 }
 
 export interface Far {
-  /** In bridge order, as far as they are known. */
+  /** The neighbour's known members, in bridge order. */
   readonly order: readonly PeerId[];
-  /** Those that other bridges of this group have links to. */
+  /** Peers that this group's other bridges are linked to. */
   readonly taken: ReadonlySet<PeerId>;
-  /** Those that this tab has a link to already. */
+  /** Peers that this tab is already linked to. */
   readonly linked: ReadonlySet<PeerId>;
-  /** Those not to dial now, because they have just failed to answer. */
-  readonly resting: ReadonlySet<PeerId>;
+  /** Peers in backoff after a failure. */
+  readonly backedOff: ReadonlySet<PeerId>;
 }
 
-/**
- * Whom the bridge of rank `rank` (0 is the first) should talk to: somebody it has a link to, so that none is opened needlessly; else its
- * counterpart of the same rank; else the next. Peers that another bridge talks to come last, so that two bridges do not end at one tab.
- * Undefined if there is nobody now.
- */
-export function chooseThere(rank: number, { order, taken, linked, resting }: Far): PeerId | undefined {
-  const able = order.filter((peer) => !resting.has(peer));
+/** Chooses the remote peer for the bridge of rank `rank` (0 is the first): an already linked peer, else the counterpart of the same rank, else the next. Peers used by another bridge come last, so that two bridges do not end at one tab. Undefined if none is available. */
+export function chooseThere(rank: number, { order, taken, linked, backedOff }: Far): PeerId | undefined {
+  const able = order.filter((peer) => !backedOff.has(peer));
   const counterpart = order[rank % Math.max(1, order.length)];
   const wishes: ((peer: PeerId) => boolean)[] = [
     (peer) => linked.has(peer) && !taken.has(peer),

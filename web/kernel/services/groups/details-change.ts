@@ -1,8 +1,7 @@
-// What has changed in a group since an earlier version of its details. In a lively group they change all the time, but most of them stays
-// as it was. Pure.
+// Computes and applies deltas between versions of a group's details, which change often but only slightly. Pure.
 import { groupMembersMax, type DetailsChange, type GroupDetails, type Outsider } from '../../protocol/contracts/groups.ts';
 
-/** The change from `of`, which has version `version`, to `now`. */
+/** The delta from `of`, which has version `version`, to `now`. */
 export function changeOf(version: string, of: GroupDetails, now: GroupDetails): DetailsChange {
   const before = new Map(of.members.map((member) => [member.peer, member]));
   const after = new Set(now.members.map(({ peer }) => peer));
@@ -15,10 +14,7 @@ export function changeOf(version: string, of: GroupDetails, now: GroupDetails): 
   };
 }
 
-/**
- * Applies a change to `details`, which must be of the version that the change starts from. Members are sorted by id, as their own group
- * sorts them. Undefined if there would be more than a group can have: a chain of changes must not grow for ever.
- */
+/** Applies a delta to `details`, which must be its base version. Sorts members by id, as their own group does. Undefined if the result exceeds the group size, so that a chain of deltas cannot grow without bound. */
 export function changedBy({ gone, came, answersFor, neighbours }: DetailsChange, details: GroupDetails): GroupDetails | undefined {
   const members = new Map(details.members.map((member) => [member.peer, member]));
   for (const peer of gone) members.delete(peer);

@@ -1,8 +1,8 @@
-// What a group tells about itself besides who is in it: how many workers are free, how much work waits, and what each member is doing.
+// Summarises a group's load for its neighbours: spare workers, waiting parts and each member's state.
 import { memberStates, type GroupLoad, type MemberState } from '../../protocol/contracts/groups.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 
-/** `spareWorkers` are those that members allow and that have nothing to run. */
+/** `spareWorkers` counts the workers that members allow but that are idle. */
 export function loadOf(members: readonly Pick<Member, 'status' | 'offer'>[], waitingFunctions: number): GroupLoad {
   let spareWorkers = 0;
   for (const { status, offer } of members) {
@@ -13,7 +13,7 @@ export function loadOf(members: readonly Pick<Member, 'status' | 'offer'>[], wai
   return { spareWorkers, waitingFunctions };
 }
 
-/** Orders of magnitude: only a change in these is worth telling at once. */
+/** Only a change in these orders of magnitude is published immediately. */
 export const roughly = ({ spareWorkers, waitingFunctions }: GroupLoad): readonly number[] =>
   [spareWorkers, waitingFunctions].map((count) => Math.floor(Math.log2(count + 1)));
 

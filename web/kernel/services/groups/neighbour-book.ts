@@ -1,8 +1,6 @@
-// What this tab knows of the neighbouring groups: from the directory, from its own talks with their members, and from the bridges of its
-// own group. Pure: events come in with their time, and a view is read out.
+// The table of neighbouring groups, fed by the directory, by this tab's own bridge sessions and by reports from the group's other bridges. Pure: callers pass in the time.
 //
-// Anybody may lie. So a source stays the source for as long as it speaks, this tab's own talks outrank what bridges tell, and only members
-// whose turn it may be are believed as bridges. A liar who comes first costs dials that lead nowhere, and nothing else.
+// Any peer may lie. So a source is kept while it is live, own sessions outrank reports, and only members that could be elected are trusted as bridges. A liar who comes first only causes wasted dials.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { bridgeOrder } from '../../lib/group-rings.ts';
 import type { GroupId, PeerId } from '../../lib/ids.ts';
@@ -24,20 +22,20 @@ import { Expectations } from './bridges.ts';
 import { changedBy, changeOf } from './details-change.ts';
 import { roughly, statesOf } from './load.ts';
 
-/** Besides the elected bridges, those that may stand in for them are believed. */
+/** The elected bridges and their next substitutes are trusted. */
 const believedRanks = bridgesPerNeighbour + 2;
-/** How long a bridge's news counts: until two more messages should have come. */
+/** A bridge's report expires after two missed updates. */
 const tellingLastsMs = 2.5 * neighbourNewsEveryMs;
-/** How many versions of a neighbour's details are kept, the current one included, to tell others only what has changed. */
+/** How many versions of a neighbour's details are cached for computing deltas, including the current one. */
 const versionsKept = 4;
-/** How many groups are taken in at once that the directory does not name. */
+/** Limit on neighbours that the directory does not list. */
 const unlistedMax = 2;
-/** When too few of the groups that the directory named were within reach for this long, others are taken in. */
+/** Unlisted groups are adopted when too few listed ones have been reachable for this long. */
 export const adoptAfterMs = 5_000;
-/** If nobody reaches such a group in this time, another gets its place. */
+/** An adopted group that is not reached within this time is evicted. */
 const adoptedForMs = 20_000;
 
-/** A peer of another group that this tab exchanges news with. */
+/** A session with a peer of another group. */
 export interface Talk {
   readonly group: GroupId;
   readonly sinceWall: number;
@@ -47,44 +45,44 @@ export interface Talk {
 }
 
 interface Telling {
-  /** The peers that the bridge reaches there, each with when this was first told, by this tab's wall clock. */
+  /** The remote peers that the bridge reaches, each with the local wall time of its first report. */
   readonly there: Map<PeerId, number>;
   readonly at: number;
 }
 
 export interface Entry {
   readonly group: GroupId;
-  readonly knownAt: number;
-  /** Whether the directory names it. */
+  readonly addedAt: number;
+  /** Whether the directory lists the group. */
   listed: boolean;
   contacts: readonly PeerId[];
   details: GroupDetails | undefined;
   /** The members in `details`. */
   peers: readonly PeerId[];
   version: string | null;
-  /** The last versions of the details, oldest first; each with what has changed since, once that was asked for. */
+  /** Recent versions of the details, oldest first, each with a lazily computed delta to the current one. */
   readonly versions: Map<string, { readonly details: GroupDetails; change?: DetailsChange }>;
-  /** Who told the details. */
+  /** The peer that supplied the details. */
   source: PeerId | undefined;
   load: GroupLoad;
-  /** What each of `details.members` is doing, by the same source. */
+  /** The encoded state of each of `details.members`, from the same source. */
   states: string;
-  /** -Infinity if it was never heard. */
+  /** -Infinity if the group was never reached. */
   heardAt: number;
-  /** By the bridge of this group that told it. */
-  readonly tellings: Map<PeerId, Telling>;
-  readonly expectations: Expectations;
-  /** The order of all members here, of those that answer, and of the members there. */
+  /** Keyed by the local bridge that sent the report. */
+  readonly reports: Map<PeerId, Telling>;
+  readonly election: Expectations;
+  /** Bridge orders of all local members, the alive local members, and the neighbour's members. */
   readonly orders: { readonly here: KeptOrder; readonly alive: KeptOrder; readonly there: KeptOrder };
 }
 
-/** Remembers a bridge order, because it is asked for many times before the members change. */
+/** Memoises a bridge order, which is read many times between membership changes. */
 class KeptOrder {
   #pair = '';
   #of: readonly PeerId[] | undefined;
   #order: readonly PeerId[] = [];
 
-  /** `members` must be another array whenever the members have changed. */
+  /** `members` is compared by reference. */
   get(a: GroupId, b: GroupId, members: readonly PeerId[]): readonly PeerId[] {
     const pair = a + b;
     if (this.#of !== members || this.#pair !== pair) this.#order = bridgeOrder(a, b, members);
@@ -103,12 +101,9 @@ export class NeighbourBook {
   /** Members of this group that are not gone, this tab included. */
   #members: ReadonlySet<PeerId> = new Set();
   #memberList: readonly PeerId[] = [];
-  /** Those of them that answer. */
+  /** The members that are not suspected. */
   #alive: readonly PeerId[] = [];
-  /**
-   * Peers that this tab has a link of its own to. One reached through a common neighbour is no bridge: it would be lost with that
-   * neighbour.
-   */
+  /** Peers with a direct link to this tab. A peer reached through a relay is no bridge: it would be lost with the relay. */
   #open: ReadonlySet<PeerId> = new Set();
   #lackingSince: number | undefined;
 
@@ -119,25 +114,23 @@ export class NeighbourBook {
     this.#group = group;
   }
 
-  /** Sets this tab's group, its members, and those of them that answer. False if nothing has changed. */
+  /** Returns false if nothing has changed. */
   within(group: GroupId, members: ReadonlySet<PeerId>, alive: readonly PeerId[]): boolean {
     const list = [...members];
     if (group === this.#group && sameList(list, this.#memberList) && sameList(alive, this.#alive)) return false;
-    if (group !== this.#group) for (const entry of this.entries.values()) entry.tellings.clear();
+    if (group !== this.#group) for (const entry of this.entries.values()) entry.reports.clear();
     this.#group = group;
     this.#members = members;
     this.#memberList = list;
     this.#alive = alive;
     this.entries.delete(group);
     for (const [peer, talk] of this.talks) if (talk.group === group || members.has(peer)) this.talks.delete(peer);
-    for (const entry of this.entries.values())
-      for (const peer of entry.tellings.keys()) if (!members.has(peer)) entry.tellings.delete(peer);
+    for (const entry of this.entries.values()) for (const peer of entry.reports.keys()) if (!members.has(peer)) entry.reports.delete(peer);
     return true;
   }
 
-  /** Takes the directory's list. */
   listed(neighbours: readonly { readonly group: GroupId; readonly contacts: readonly PeerId[] }[], now: number): void {
-    // Those no longer named come first, because they give up their places to new ones.
+    // Unlist first, so that new groups can replace those that were dropped.
     const named = new Set(neighbours.map(({ group }) => group));
     for (const entry of this.entries.values()) entry.listed &&= named.has(entry.group);
     for (const { group, contacts } of neighbours) {
@@ -148,7 +141,7 @@ export class NeighbourBook {
     }
   }
 
-  /** `peer`, of another group, has spoken to this tab. False if there is no room for its group. */
+  /** Handles a message from a peer of another group. False if the table has no capacity for that group. */
   spoke(peer: PeerId, { group, load, states, version, details, have }: BridgeWords, now: number, wall: number): boolean {
     const entry = group === this.#group ? undefined : this.#take(group, now, false);
     if (entry === undefined) return false;
@@ -165,7 +158,7 @@ export class NeighbourBook {
     return true;
   }
 
-  /** `here`, a member of this group, has told of the neighbours that it is a bridge to. */
+  /** Handles a report from `here`, a member of this group, about the neighbours that it bridges to. */
   told(here: PeerId, news: readonly NeighbourNews[], now: number, wall: number): void {
     if (!this.#members.has(here) || here === this.self) return;
     for (const { group, there, heardMsAgo, load, states, version, details, change } of news) {
@@ -176,13 +169,13 @@ export class NeighbourBook {
       if (rank < 0 || rank >= believedRanks) continue;
       const entry = this.#take(group, now, false);
       if (entry === undefined) continue;
-      const before = entry.tellings.get(here)?.there;
-      entry.tellings.set(here, { there: new Map(there.map((peer) => [peer, before?.get(peer) ?? wall])), at: now });
+      const before = entry.reports.get(here)?.there;
+      entry.reports.set(here, { there: new Map(there.map((peer) => [peer, before?.get(peer) ?? wall])), at: now });
       if (there.length === 0) continue;
       const heardAt = now - heardMsAgo;
       if (heardAt > entry.heardAt) entry.load = load;
       entry.heardAt = Math.max(entry.heardAt, heardAt);
-      // If this tab lacks the version that the change starts from, its answer says so, and it is told everything.
+      // If this tab lacks the delta's base version, its reply says so and the bridge sends the full details.
       const whole =
         details ??
         (change !== null && entry.details !== undefined && entry.version === change.of ? changedBy(change, entry.details) : null);
@@ -192,11 +185,11 @@ export class NeighbourBook {
     }
   }
 
-  /** What to tell of `group`, at version `to`, to somebody who has version `has`. Undefined if everything has to be told. */
+  /** The delta of `group` from version `has` to version `to`. Undefined if the full details must be sent. */
   changeSince(group: GroupId, has: string | undefined, to: string): DetailsChange | undefined {
     const { versions, version, details } = this.entries.get(group) ?? {};
     const kept = has === undefined ? undefined : versions?.get(has);
-    // The details may have changed again since the news was put together.
+    // The details may have changed since the report was built.
     if (kept === undefined || details === undefined || version !== to) return undefined;
     return (kept.change ??= changeOf(has!, kept.details, details));
   }
@@ -210,7 +203,7 @@ export class NeighbourBook {
     this.#keepVersion(entry, version, details);
   }
 
-  /** Only bridges tell others of it, so only they keep old versions. */
+  /** Only bridges send deltas, so only they cache old versions. */
   #keepVersion({ group, versions }: Entry, version: string, details: GroupDetails): void {
     if (![...this.talks.values()].some((talk) => talk.group === group)) return versions.clear();
     versions.delete(version);
@@ -219,17 +212,14 @@ export class NeighbourBook {
     forgetOldest(versions, versionsKept);
   }
 
-  /** Whether somebody other than `source` is believed and still speaks. A peer that this tab talks to itself outranks a bridge. */
+  /** Whether a live source other than `source` takes precedence. A direct session outranks a bridge's report. */
   #keepsToAnother(entry: Entry, source: PeerId, now: number): boolean {
     const current = entry.source;
     if (current === undefined || current === source || !this.#speaks(entry, current, now)) return false;
     return this.talks.has(current) || !this.talks.has(source);
   }
 
-  /**
-   * The versions of details that this tab has, of the groups that `here` has just told of; `detailsOfAnother` if it believes another
-   * source.
-   */
+  /** This tab's details version for each group in a report from `here`; `detailsOfAnother` where it uses another source. */
   versionsHere(here: PeerId, news: readonly NeighbourNews[], now: number): { readonly group: GroupId; readonly version: string }[] {
     return news.flatMap(({ group }) => {
       const entry = this.entries.get(group);
@@ -246,22 +236,21 @@ export class NeighbourBook {
   }
 
   #works(entry: Entry, here: PeerId, now: number): boolean {
-    const telling = entry.tellings.get(here);
+    const telling = entry.reports.get(here);
     return telling !== undefined && telling.there.size > 0 && now - telling.at < tellingLastsMs && this.#alive.includes(here);
   }
 
-  /** Sets the peers that this tab has links of its own to. */
+  /** Sets the peers that this tab has direct links to. */
   links(open: ReadonlySet<PeerId>): void {
     this.#open = open;
     for (const peer of this.talks.keys()) if (!open.has(peer)) this.talks.delete(peer);
   }
 
-  /** The peers of `group` that this tab hears. */
   heardThere(group: GroupId, now: number): PeerId[] {
     return [...this.talks].filter(([peer, talk]) => talk.group === group && this.hears(peer, now)).map(([peer]) => peer);
   }
 
-  /** Whether it was heard lately, over a link of this tab's own. */
+  /** Whether the peer has recently sent a message and has a direct link. */
   hears(peer: PeerId, now: number): boolean {
     const talk = this.talks.get(peer);
     return talk !== undefined && now - talk.heardAt < bridgeLostMs && this.#open.has(peer);
@@ -269,42 +258,42 @@ export class NeighbourBook {
 
   bridges(entry: Entry, now: number): BridgeLink[] {
     const own = this.heardThere(entry.group, now).map((there) => ({ here: this.self, there, since: this.talks.get(there)!.sinceWall }));
-    const others = [...entry.tellings].filter(([here]) => this.#works(entry, here, now));
+    const others = [...entry.reports].filter(([here]) => this.#works(entry, here, now));
     return [...own, ...others.flatMap(([here, { there }]) => [...there].map(([peer, since]) => ({ here, there: peer, since })))];
   }
 
   isUp(entry: Entry, now: number): boolean {
-    return this.heardThere(entry.group, now).length > 0 || [...entry.tellings.keys()].some((here) => this.#works(entry, here, now));
+    return this.heardThere(entry.group, now).length > 0 || [...entry.reports.keys()].some((here) => this.#works(entry, here, now));
   }
 
-  /** This tab's rank among the bridges to it, 0 the first. Undefined if it should not be one. */
+  /** This tab's rank among the bridges to the neighbour, from 0. Undefined if it is not elected. */
   rank(entry: Entry, now: number): number | undefined {
     const order = entry.orders.alive.get(this.#group, entry.group, this.#alive);
-    const elected = entry.expectations.elects(this.self, order, (here) => this.#works(entry, here, now), now);
+    const elected = entry.election.elects(this.self, order, (here) => this.#works(entry, here, now), now);
     return elected && this.isWanted(entry, now) ? order.indexOf(this.self) : undefined;
   }
 
-  /** A group that the directory does not name is kept only while too few others are within reach. */
+  /** An unlisted group is needed only while too few others are reachable. */
   isWanted(entry: Entry, now: number): boolean {
     if (entry.listed) return true;
     const before = [...this.entries.values()].filter((other) => other !== entry && (other.listed || other.group < entry.group));
     return before.filter((other) => this.isUp(other, now)).length < neighboursMin;
   }
 
-  /** Members of the neighbour, those to dial first at the front. */
+  /** The neighbour's members, in the order in which to dial them. */
   far(entry: Entry): PeerId[] {
     const order = entry.orders.there.get(this.#group, entry.group, entry.peers);
     // Newcomers are known only to the directory.
     return [...order, ...entry.contacts.filter((peer) => !entry.peers.includes(peer))];
   }
 
-  /** Forgets groups that nobody names or hears, and takes in neighbours of neighbours while too few are within reach. */
+  /** Evicts silent unlisted groups, and adopts neighbours of neighbours while too few are reachable. */
   tick(now: number): void {
     for (const [peer, { heardAt }] of this.talks) if (now - heardAt >= neighbourForgottenMs) this.talks.delete(peer);
     const all = [...this.entries.values()];
     const up = all.filter((entry) => this.isUp(entry, now)).length;
     for (const entry of all) {
-      const silent = now - Math.max(entry.heardAt, entry.knownAt);
+      const silent = now - Math.max(entry.heardAt, entry.addedAt);
       if (!entry.listed && silent >= (entry.heardAt === -Infinity ? adoptedForMs : neighbourForgottenMs)) this.entries.delete(entry.group);
     }
     if (up >= neighboursMin) this.#lackingSince = undefined;
@@ -319,18 +308,18 @@ export class NeighbourBook {
     }
   }
 
-  /** Short text that changes whenever what is known of the neighbours does, apart from times and exact loads. */
+  /** Changes whenever the table does, ignoring times and exact loads. */
   gist(now: number): string {
     const entries = [...this.entries.values()].map((entry) => [
       `${entry.group} ${entry.version} ${roughly(entry.load).join(' ')} ${this.heardThere(entry.group, now).join(' ')}`,
-      ...[...entry.tellings]
+      ...[...entry.reports]
         .filter(([here]) => this.#works(entry, here, now))
         .map(([here, { there }]) => `${here} ${[...there.keys()].join(' ')}`),
     ]);
     return entries.flat().join('|');
   }
 
-  /** Leaves out former neighbours whose bridges were given up on purpose, which would seem cut off. */
+  /** Omits former neighbours whose bridges were closed on purpose, which would look unreachable. */
   view(now: number): Neighbour[] {
     return [...this.entries.values()]
       .filter((entry) => this.isUp(entry, now) || this.isWanted(entry, now))
@@ -352,7 +341,7 @@ export class NeighbourBook {
       });
   }
 
-  /** The entry of `group`, made if there is room. A group that the directory names may take the place of one that it does not. */
+  /** Undefined if the table is full. A listed group may evict an unlisted one. */
   #take(group: GroupId, now: number, listed: boolean): Entry | undefined {
     const known = this.entries.get(group);
     if (known !== undefined || group === this.#group) return known;
@@ -365,7 +354,7 @@ export class NeighbourBook {
     }
     const entry: Entry = {
       group,
-      knownAt: now,
+      addedAt: now,
       listed,
       contacts: [],
       details: undefined,
@@ -376,8 +365,8 @@ export class NeighbourBook {
       load: { spareWorkers: 0, waitingFunctions: 0 },
       states: '',
       heardAt: -Infinity,
-      tellings: new Map(),
-      expectations: new Expectations(),
+      reports: new Map(),
+      election: new Expectations(),
       orders: { here: new KeptOrder(), alive: new KeptOrder(), there: new KeptOrder() },
     };
     this.entries.set(group, entry);

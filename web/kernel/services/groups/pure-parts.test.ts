@@ -48,39 +48,39 @@ const news = (of: GroupId, reached: readonly PeerId[], details: GroupDetails): N
   change: null,
 });
 
-describe('who is a bridge', () => {
+describe('bridge election', () => {
   const [first, second, third, fourth] = here as [PeerId, PeerId, PeerId, PeerId];
 
-  it('is the first two; the next takes over from one that does not come to work in time, and gives way to it again', () => {
+  it('elects the first two; the next replaces one that does not connect in time, and yields when it does', () => {
     const seen = new Map([third, fourth].map((peer) => [peer, new Expectations()]));
     const elects = (self: PeerId, working: readonly PeerId[], now: number) =>
       (seen.get(self) ?? new Expectations()).elects(self, here, (peer) => working.includes(peer), now);
     expect([first, second, third].map((peer) => elects(peer, [], 0))).toEqual([true, true, false]);
     expect(elects(third, [second], bridgeGraceMs - 1)).toBe(false);
     expect(elects(third, [second], bridgeGraceMs)).toBe(true);
-    // The fourth has seen the third fail for no time yet.
+    // The fourth has only just seen the third fail.
     expect(elects(fourth, [second], 0)).toBe(false);
     expect(elects(fourth, [second], bridgeGraceMs)).toBe(false);
     expect(elects(fourth, [second, third], 3 * bridgeGraceMs)).toBe(false);
     expect(elects(third, [first, second], 3 * bridgeGraceMs)).toBe(false);
-    // It had come to work since: its time begins anew.
+    // It was active in between, so its grace period restarts.
     expect(elects(third, [second], 3 * bridgeGraceMs + 1)).toBe(false);
   });
 
-  it('speaks to whom it has a link to, else to its counterpart, else to the next, and not to whom another bridge has', () => {
-    const far = { order: there, taken: new Set<PeerId>(), linked: new Set<PeerId>(), resting: new Set<PeerId>() };
+  it('prefers a linked peer, then the counterpart, then the next, and avoids peers of other bridges', () => {
+    const far = { order: there, taken: new Set<PeerId>(), linked: new Set<PeerId>(), backedOff: new Set<PeerId>() };
     expect(chooseThere(1, far)).toBe(there[1]);
     expect(chooseThere(1, { ...far, linked: new Set([there[3]!]) })).toBe(there[3]);
-    expect(chooseThere(1, { ...far, resting: new Set([there[1]!]) })).toBe(there[0]);
+    expect(chooseThere(1, { ...far, backedOff: new Set([there[1]!]) })).toBe(there[0]);
     expect(chooseThere(0, { ...far, taken: new Set([there[0]!]) })).toBe(there[1]);
     expect(chooseThere(0, { ...far, order: there.slice(0, 1), taken: new Set([there[0]!]) })).toBe(there[0]);
-    expect(chooseThere(0, { ...far, resting: new Set(there) })).toBeUndefined();
+    expect(chooseThere(0, { ...far, backedOff: new Set(there) })).toBeUndefined();
     expect(chooseThere(1, { ...far, order: [] })).toBeUndefined();
   });
 });
 
-describe('the groups that a group answers for', () => {
-  it('are itself, what the directory says, and for a while what members say, who cannot fill the list', () => {
+describe('group aliases', () => {
+  it('lists the group, ids from the directory and, for a while, a bounded number from members', () => {
     const answers = new AnswersFor(home);
     answers.absorbed(home, [north]);
     answers.heard(here[0]!, [south], 0);
@@ -97,7 +97,7 @@ describe('the groups that a group answers for', () => {
   });
 });
 
-describe('what is known of neighbours', () => {
+describe('the neighbour table', () => {
   const self = here[0]!;
   const book = () => {
     const made = new NeighbourBook(self, home);
@@ -107,12 +107,12 @@ describe('what is known of neighbours', () => {
   const honest = detailsOf(north, there);
   const order = bridgeOrder(home, north, here);
 
-  it('is up while it is heard over a link of its own or a bridge says so, and keeps what it said when it is not', () => {
+  it('marks a neighbour up while a direct link or a bridge reaches it, and retains its details when down', () => {
     const mine = book();
     mine.listed([{ group: north, contacts: there.slice(0, 2) }], 0);
     expect(mine.view(0)).toMatchObject([{ group: north, up: false, heardMsAgo: null, members: [] }]);
     expect(mine.spoke(there[0]!, words(north, honest), 100, 5)).toBe(true);
-    // It came through a common neighbour: no bridge of this tab's own.
+    // A relayed peer is not a bridge of this tab.
     expect(mine.view(100)).toMatchObject([{ up: false }]);
     mine.links(new Set([there[0]!]));
     expect(mine.view(100)).toMatchObject([{ up: true, bridges: [{ here: self, there: there[0], since: 5 }] }]);
@@ -123,7 +123,7 @@ describe('what is known of neighbours', () => {
     expect(neighbour).toMatchObject({ up: true, bridges: [{ here: bridge, there: there[1], since: 9 }] });
     expect(neighbour!.members).toHaveLength(there.length);
     expect(mine.view(20_000 + 3 * neighbourNewsEveryMs)).toMatchObject([{ up: false, members: honest.members }]);
-    // Who is doubted is no bridge.
+    // A suspected member is not a bridge.
     mine.within(
       home,
       new Set(here),
@@ -132,14 +132,14 @@ describe('what is known of neighbours', () => {
     expect(mine.view(20_000)).toMatchObject([{ up: false }]);
   });
 
-  it('is not overturned by another who speaks for the same group while the first goes on to speak', () => {
+  it('ignores a second source for a group while the first is live', () => {
     const mine = book();
     mine.links(new Set([there[0]!, there[1]!]));
     const lie = detailsOf(north, peersOf('made up', 24), { answersFor: [north, home] });
     mine.spoke(there[0]!, words(north, honest), 0, 0);
     mine.spoke(there[1]!, words(north, lie), 10, 0);
     expect(mine.view(10)[0]!.members).toHaveLength(there.length);
-    // When it falls silent somebody else is believed.
+    // When the first falls silent, another source is accepted.
     mine.spoke(there[1]!, words(north, lie), bridgeLostMs + 1, 0);
     expect(mine.view(bridgeLostMs + 1)[0]!.members).toHaveLength(24);
     mine.spoke(there[0]!, words(north, honest), bridgeLostMs + 2, 0);
@@ -149,7 +149,7 @@ describe('what is known of neighbours', () => {
     expect(mine.view(bridgeLostMs + 3)[0]!.members).toHaveLength(there.length);
   });
 
-  it('is not told by a member whose turn it cannot be, nor by a stranger, nor about this group itself', () => {
+  it('ignores reports from members that cannot be elected, from non-members, and about its own group', () => {
     const mine = book();
     const last = order.findLast((peer) => peer !== self)!;
     mine.told(last, [news(north, there, honest)], 0, 0);
@@ -164,7 +164,7 @@ describe('what is known of neighbours', () => {
     expect(mine.spoke(there[0]!, words(home, honest), 0, 0)).toBe(false);
   });
 
-  it('is told what has changed since the version that it has, and all where it has another', () => {
+  it('applies a delta to the matching version, and needs full details otherwise', () => {
     const bridge = book();
     const member = book();
     const teller = order.find((peer) => peer !== self)!;
@@ -178,11 +178,11 @@ describe('what is known of neighbours', () => {
     expect(bridge.changeSince(north, undefined, versionOf(first))).toBeUndefined();
     bridge.spoke(there[0]!, words(north, second), 10, 0);
     const change = bridge.changeSince(north, versionOf(first), versionOf(second))!;
-    // What is told may have been put together before it changed again.
+    // The details may have changed since the report was built.
     expect(bridge.changeSince(north, versionOf(first), versionOf(first))).toBeUndefined();
     expect(change).toMatchObject({ gone: [there[0]], came: [{ peer: newcomer }], answersFor: null });
     const changed = { ...news(north, [there[0]!], second), details: null, change };
-    // Of another version it can make nothing, and stays as it is: what it answers says so.
+    // A delta to another version is ignored, and the reply shows that.
     const other = book();
     other.told(teller, [news(north, [there[0]!], inOrder(there.slice(0, 2)))], 0, 0);
     other.told(teller, [changed], 20, 0);
@@ -190,12 +190,12 @@ describe('what is known of neighbours', () => {
     member.told(teller, [changed], 20, 0);
     expect(member.entries.get(north)).toMatchObject({ version: versionOf(second), details: second });
     expect(versionOf(member.entries.get(north)!.details!)).toBe(versionOf(second));
-    // Long ago: all of it is told again.
+    // The version is too old, so the full details are sent.
     for (let i = 2; i < 6; i++) bridge.spoke(there[0]!, words(north, inOrder(there.slice(0, i - 1))), 20 + i, 0);
     expect(bridge.changeSince(north, versionOf(first), bridge.entries.get(north)!.version!)).toBeUndefined();
   });
 
-  it('does not grow by changes beyond what a group can have', () => {
+  it('rejects deltas that exceed the group size', () => {
     const mine = book();
     const teller = order.find((peer) => peer !== self)!;
     let of = versionOf(honest);
@@ -210,7 +210,7 @@ describe('what is known of neighbours', () => {
     expect(mine.view(4)[0]!.members.length).toBe(mine.entries.get(north)!.peers.length);
   });
 
-  it('asks one bridge alone for the details, and another when that one falls silent', () => {
+  it('requests details from one bridge only, and from another when that one falls silent', () => {
     const mine = book();
     const [one, two] = order.filter((peer) => peer !== self) as [PeerId, PeerId];
     const other = detailsOf(north, there, { neighbours: [{ group: south, contacts: [] }] });
@@ -228,7 +228,7 @@ describe('what is known of neighbours', () => {
     expect(mine.entries.get(north)!.version).toBe(otherwise.version);
   });
 
-  it('has room for few whom the directory does not name, and always for those it does', () => {
+  it('admits few unlisted groups, and always listed ones', () => {
     const mine = book();
     const made = Array.from({ length: 40 }, (_, i) => groupId(i.toString(16).padStart(32, '0')));
     const taken = made.filter((of, i) => mine.spoke(peersOf(`liar ${i}`, 1)[0]!, words(of, detailsOf(of, [])), 0, 0));
@@ -244,7 +244,7 @@ describe('what is known of neighbours', () => {
     expect(mine.view(neighbourForgottenMs + 2)).toEqual([]);
   });
 
-  it('grows by neighbours of neighbours only while too few are within reach', () => {
+  it('adopts neighbours of neighbours only while too few are reachable', () => {
     const mine = book();
     const far = detailsOf(north, there, { neighbours: [{ group: south, contacts: there.slice(0, 1) }] });
     mine.listed([{ group: north, contacts: there }], 0);
@@ -257,13 +257,13 @@ describe('what is known of neighbours', () => {
     expect(mine.view(adoptAfterMs).map((neighbour) => neighbour.group)).toEqual([north, south]);
     expect(mine.far(mine.entries.get(south)!)).toEqual(there.slice(0, 1));
     expect(mine.isWanted(mine.entries.get(south)!, adoptAfterMs)).toBe(true);
-    // It could not be reached: its place is free again.
+    // It was unreachable, so its slot is free again.
     mine.spoke(there[0]!, words(north, detailsOf(north, there)), 30_000, 0);
     mine.tick(30_000);
     expect(mine.view(30_000).map((neighbour) => neighbour.group)).toEqual([north]);
   });
 
-  it('does not make a neighbour of the group that this tab moves to', () => {
+  it('removes the group that this tab moves to', () => {
     const mine = book();
     mine.listed([{ group: north, contacts: there }], 0);
     mine.links(new Set([there[0]!]));
@@ -274,7 +274,7 @@ describe('what is known of neighbours', () => {
   });
 });
 
-it('spare workers are those that a living member would let run and has nothing for', () => {
+it('counts the idle allowed workers of alive members as spare', () => {
   const sandbox = { itemsPerSecond: 0, workersAllowed: 4, workersRunning: 1, claimed: 2 };
   const offer = {
     state: 'idle',

@@ -1,4 +1,4 @@
-// What people have said about one part of a checked job, and which of their answers agree. Pure.
+// The results that donors have reported for one part of a checked job, and which of them agree. Pure.
 import type { EventId, IdentityId } from '../../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
 import { checkingOf, type JobManifest } from '../../protocol/job-manifest.ts';
@@ -12,38 +12,38 @@ export interface Answer {
   readonly id: EventId;
   readonly row: number;
   readonly event: Computed;
-  /** Answers with the same key agree. */
+  /** Results with the same key agree. */
   readonly key: string;
   readonly hasFailures: boolean;
 }
 
 export interface Verdict {
-  /** 'unsteady': everybody got another answer. */
+  /** 'unsteady': every donor got a different result. */
   readonly how: 'agreed' | 'intervals' | 'alone' | 'unsteady';
   readonly camp: readonly Answer[];
-  /** The answers that may be delivered: not those that have only accepted another one by the comparator. */
+  /** Rows of the results that may be delivered. Excludes supporters that only matched through the comparator. */
   readonly rows: readonly number[];
 }
 
-/** The same items in the same round, as several people have computed them. */
+/** A range of items in one round, as computed by several donors. */
 export interface Part {
   readonly batch: EventId | null;
   readonly range: Range;
   readonly round: number;
   readonly seals: Map<EventId, EventOf<'sealed'>>;
-  /** One for each person: the one with the smallest id. */
-  readonly answers: Map<IdentityId, Answer>;
-  /** Only with 'intervals': answers that rest on the states of others, and the samples that were taken of those. */
-  readonly sampled: { readonly answers: Map<IdentityId, Answer>; readonly repeated: EventOf<'repeated'>[] } | undefined;
-  /** Answers at the end of a lane with several authors, by its last one. They vote, but neither earn trust nor convict. */
+  /** One for each donor: the one with the smallest id. */
+  readonly results: Map<IdentityId, Answer>;
+  /** Only with 'intervals': results resumed from other donors' checkpoints, and the intervals that were repeated to verify those. */
+  readonly sampled: { readonly results: Map<IdentityId, Answer>; readonly repeated: EventOf<'repeated'>[] } | undefined;
+  /** Results of lanes with several authors, keyed by the last author. They vote, but neither earn trust nor convict. */
   readonly relayed: Map<IdentityId, Answer>;
-  /** Who has declared that no further donor is there to break a tie. */
+  /** Donors who have declared that no further donor is available to break a tie. */
   readonly ties: Set<IdentityId>;
-  /** The keys of what the submitter's machine got when it computed the part again. */
+  /** Result keys from the submitter's second run of the part. */
   readonly recomputed: Set<string>;
-  /** Only with a comparator: what it has told whom about which result, by `opinionKey`. */
+  /** Only with a comparator: its outcome for each donor and result, by `opinionKey`. */
   readonly opinions: Map<string, boolean> | undefined;
-  /** Who has agreed here without being able to copy: several groups if not all of them say the same. */
+  /** Groups of donors whose sealed results agree. */
   agreed: readonly (readonly IdentityId[])[];
   verdict: Verdict | undefined;
 }
@@ -53,11 +53,11 @@ export const emptyPart = (manifest: JobManifest, { part: batch, range, round }: 
   range,
   round,
   seals: new Map(),
-  answers: new Map(),
+  results: new Map(),
   relayed: new Map(),
   ties: new Set(),
   recomputed: new Set(),
-  sampled: manifest.redundancy === 'intervals' ? { answers: new Map(), repeated: [] } : undefined,
+  sampled: manifest.redundancy === 'intervals' ? { results: new Map(), repeated: [] } : undefined,
   opinions: checkingOf(manifest).comparator === undefined ? undefined : new Map(),
   agreed: [],
   verdict: undefined,
@@ -82,15 +82,15 @@ export const beginsIn = (ranges: readonly Range[]) => (part: Part) =>
   ranges.some(([first, end]) => first <= part.range[0] && part.range[0] < end);
 
 export const byId = (a: Answer, b: Answer): number => (a.id < b.id ? -1 : 1);
-export const allAnswers = ({ answers, sampled }: Part): Answer[] => [...answers.values(), ...(sampled?.answers.values() ?? [])];
+export const allAnswers = ({ results, sampled }: Part): Answer[] => [...results.values(), ...(sampled?.results.values() ?? [])];
 
-/** One answer for each identity: the one that it computed alone, if there is one. */
-export const votersOf = ({ answers, relayed }: Part): ReadonlyMap<IdentityId, Answer> =>
-  relayed.size === 0 ? answers : new Map([...relayed, ...answers]);
+/** One result for each identity, preferring the one that it computed alone. */
+export const votersOf = ({ results, relayed }: Part): ReadonlyMap<IdentityId, Answer> =>
+  relayed.size === 0 ? results : new Map([...relayed, ...results]);
 
 export const authorsOf = ({ event }: Answer): IdentityId[] => [...new Set([...(event.body.lane?.authors ?? []), event.identity])];
 
-/** Those of a camp that share no author, the ones with the fewest authors first. One false state could be behind all the others. */
+/** The results of a camp that share no author, preferring those with few authors. One forged checkpoint could be behind all that share one. */
 export function independentIn(camp: readonly Answer[]): Answer[] {
   const seen = new Set<IdentityId>();
   const independent = new Set<Answer>();
@@ -111,20 +111,20 @@ export const placeOf = ({ batch, range, round }: Part) => ({
 
 export const opinionKey = (identity: IdentityId, resultHash: string): string => `${identity} ${resultHash}`;
 
-/** Whether the author of `own` takes `other` for the same; undefined until they have run the comparator. */
+/** Whether the author of `own` considers `other` equal; undefined until the comparator has run there. */
 export function opinionOf({ opinions }: Part, own: Answer, other: Answer): boolean | undefined {
   if (own.key === other.key) return true;
   if (opinions === undefined || String(own.event.body.failed) !== String(other.event.body.failed)) return false;
   return opinions.get(opinionKey(own.event.identity, other.event.body.resultHash));
 }
 
-/** The other side can object but need not reply, because it may have left. A liar's support never gets the liar's own result delivered. */
+/** The other donor can object but need not reply, because it may have left. A liar's support never gets the liar's own result delivered. */
 export const supports = (part: Part, own: Answer, other: Answer): boolean =>
   opinionOf(part, own, other) === true && opinionOf(part, other, own) !== false;
 
-/** Each camp is an answer followed by its supporters: the largest camp first, of equal ones the one with the smallest event id. */
-export function campsOf(part: Part, answers: readonly Answer[]): Answer[][] {
-  const sorted = answers.toSorted(byId);
+/** Groups results into camps: a result followed by its supporters. Sorted by size, then by smallest event id. */
+export function campsOf(part: Part, results: readonly Answer[]): Answer[][] {
+  const sorted = results.toSorted(byId);
   const leaders = sorted.filter((answer) => sorted.find(({ key }) => key === answer.key) === answer);
   const bySize = (a: Answer[], b: Answer[]) => b.length - a.length;
   const possible = leaders.map((leader) => [leader, ...sorted.filter((one) => one !== leader && supports(part, one, leader))]);
@@ -136,7 +136,7 @@ export function campsOf(part: Part, answers: readonly Answer[]): Answer[][] {
     .toSorted(bySize);
 }
 
-/** The same but for the last digits, in which browsers differ. */
+/** Equal except for the last digits, in which browsers differ. */
 export const isNear = (a: Answer, b: Answer): boolean => a.event.body.near !== undefined && a.event.body.near === b.event.body.near;
 
 export type Place = Pick<Computed['body'], 'part' | 'range' | 'round'>;
@@ -145,7 +145,7 @@ export const keyOf = ({ part, range, round }: Place): string => `${part ?? null}
 
 export const storedOf = ({ event: { body } }: Answer): StoredAnswer => ({ result: body.result, resultHash: body.resultHash });
 
-/** By its author's clock. A sealed answer may be named much later than it was computed. */
+/** By the author's clock. A sealed result may be revealed long after it was computed. */
 export const computedAt = ({ seals }: Part, { event }: Answer): number =>
   Math.min(event.at, ...[...seals.values()].filter(({ identity }) => identity === event.identity).map(({ at }) => at));
 

@@ -1,4 +1,4 @@
-// Brings this tab and another member to the same set of jobs and events, whatever messages were lost before (rule 9).
+// Anti-entropy within the group: brings this tab and another member to the same jobs and events, whatever messages were lost (rule 9).
 import type { PeerId } from '../../lib/ids.ts';
 import { IntervalClock } from '../../lib/interval-clock.ts';
 import type { Outcome } from '../../lib/outcome.ts';
@@ -14,25 +14,24 @@ import type { JobLog } from './job-log.ts';
 import type { Members } from './members.ts';
 import { readEvent } from './signed.ts';
 
-/** How many questions one exchange may take: with a new member, and in the regular exchanges. What is left over comes with the next one. */
+/** Request budgets of an exchange with a new member, and of a periodic one. The next exchange handles the rest. */
 const questionsMax = 512;
 const questionsNowAndThenMax = 48;
-/** Every so many times the hash trees are compared even if the sums over everything are equal, because equal sums can be forged. */
+/** Every nth exchange compares the Merkle trees even if the XOR digests are equal, because those can be forged. */
 const closelyEvery = 8;
-/** With no more jobs than this, their clocks are compared directly instead of their hashes. */
+/** Up to this many jobs are compared by their clocks instead of their hashes. */
 const jobsAtOnce = 16;
-/** If more of a node's children differ, an exchange with a new member compares the clocks below them directly. */
+/** If more of a node's children differ, a full exchange compares the clocks below them directly. */
 const nodesAtOnce = 8;
-/** Somebody may put much work into ids that begin with the same digits. */
+/** Bounds the depth, because an attacker can grind ids with a common prefix. */
 const prefixDigitsMax = 8;
 const forkedActorsMax = 16;
 
 /** One exchange with one member. */
 interface Visit {
   readonly peer: PeerId;
-  readonly wholly: boolean;
-  /** How many more questions may be asked. */
-  questions: number;
+  readonly isFull: boolean;
+  requestsLeft: number;
 }
 
 export class AntiEntropy {
@@ -47,7 +46,7 @@ export class AntiEntropy {
     private readonly book: Book,
     private readonly tree: HashTree,
     private readonly members: Members,
-    /** Sends events of one job to one member, and the job too if it is not known there. Never rejects. */
+    /** Sends one job's events to a member, and the job if the member lacks it. Never rejects. */
     private readonly send: (peer: PeerId, log: JobLog, events: Piece) => Promise<Outcome<void>>,
   ) {}
 
@@ -61,20 +60,20 @@ export class AntiEntropy {
     this.#waiting.clear();
   }
 
-  /** Exchanges everything with a new member, once the exchanges before it are done. */
+  /** Queues a full exchange with a new member. */
   meet(peer: PeerId): void {
     if (this.#cancel === undefined) return;
     this.#waiting.add(peer);
     void this.#run();
   }
 
-  /** A member has asked and holds the same as this tab, so it need not be asked. */
+  /** The member's own query showed equal ledgers, so its queued exchange is not needed. */
   agrees(peer: PeerId): void {
     this.#waiting.delete(peer);
   }
 
   #schedule(): void {
-    // At random times, so that a group that started together does not go on talking all at once.
+    // Jittered, so that tabs that started together do not stay in lockstep.
     const ms = clockExchangeEveryMs * (0.75 + this.platform.random.fraction() / 2);
     this.#cancel = this.platform.clock.after(ms, () => {
       this.#schedule();
@@ -85,21 +84,21 @@ export class AntiEntropy {
     });
   }
 
-  /** One exchange at a time, so that a tab that joins a large group does not ask everybody for the same at once. */
+  /** One exchange at a time, so that a tab joining a large group does not fetch the same events from everyone. */
   async #run(periodic?: PeerId): Promise<void> {
     if (this.#running) return;
     this.#running = true;
     try {
       if (periodic !== undefined) {
         const closely = ++this.#count % closelyEvery === 0;
-        if (closely || !(await this.#isSame(periodic))) await this.#exchange(periodic, closely ? 'closely' : 'quickly');
+        if (closely || !(await this.#isSame(periodic))) await this.#exchange(periodic, closely ? 'tree' : 'quick');
       }
       for (const peer of this.#waiting) {
         this.#waiting.delete(peer);
-        if (this.members.has(peer) && !(await this.#isSame(peer))) await this.#exchange(peer, 'wholly');
+        if (this.members.has(peer) && !(await this.#isSame(peer))) await this.#exchange(peer, 'full');
       }
     } catch (error) {
-      this.platform.report('bug', 'ledger: an exchange threw', error);
+      this.platform.report('bug', 'ledger: an anti-entropy exchange threw', error);
     } finally {
       this.#running = false;
     }
@@ -111,13 +110,13 @@ export class AntiEntropy {
     return reply.ok && reply.value.body.same;
   }
 
-  /** 'wholly' settles all differences, with a new member. 'closely' compares the trees whatever the sums say. */
-  async #exchange(peer: PeerId, how: 'quickly' | 'closely' | 'wholly'): Promise<void> {
-    const visit: Visit = { peer, wholly: how === 'wholly', questions: how === 'wholly' ? questionsMax : questionsNowAndThenMax };
-    await this.#descend(visit, '', how === 'closely');
+  /** 'full' settles all differences with a new member. 'tree' compares the trees whatever the XOR digests say. */
+  async #exchange(peer: PeerId, how: 'quick' | 'tree' | 'full'): Promise<void> {
+    const visit: Visit = { peer, isFull: how === 'full', requestsLeft: how === 'full' ? questionsMax : questionsNowAndThenMax };
+    await this.#descend(visit, '', how === 'tree');
   }
 
-  /** Returns false if the exchange is over, though there may be more for another time. Few jobs are compared directly, unless `closely`. */
+  /** Returns false if the exchange must stop early. A few jobs are compared directly, unless `forceTree`. */
   async #descend(visit: Visit, prefix: string, closely = false): Promise<boolean> {
     const few = this.book.under(prefix).length <= jobsAtOnce || prefix.length >= prefixDigitsMax;
     if (few && !closely) return this.#exchangeStretch(visit, stretchOf(prefix));
@@ -126,8 +125,8 @@ export class AntiEntropy {
     const reply = await this.bus.ask(ledgerContract, 'clocks', 'lookup', { prefix, children }, { peer: visit.peer });
     if (!reply.ok) return false;
     const unlike = reply.value.body.unlike.map((digit) => prefix + digit);
-    const asTheyAre = visit.wholly && unlike.length > nodesAtOnce;
-    // Starts at a random child, so that one that can never be settled does not stand in the way of the others.
+    const asTheyAre = visit.isFull && unlike.length > nodesAtOnce;
+    // Start at a random child, so that one that never converges does not starve the others.
     const first = Math.floor(this.platform.random.fraction() * unlike.length);
     for (const child of [...unlike.slice(first), ...unlike.slice(0, first)]) {
       const goesOn = asTheyAre ? await this.#exchangeStretch(visit, stretchOf(child)) : await this.#descend(visit, child);
@@ -156,10 +155,10 @@ export class AntiEntropy {
   }
 
   #mayAsk(visit: Visit): boolean {
-    return this.#cancel !== undefined && visit.questions-- > 0;
+    return this.#cancel !== undefined && visit.requestsLeft-- > 0;
   }
 
-  /** Keeps what came. `fresh` counts what was new here. */
+  /** `fresh` counts the jobs and events that were new. */
   async #take(peer: PeerId, answer: ClocksReply): Promise<{ fresh: number; failed: boolean }> {
     let fresh = 0;
     for (const signed of answer.jobs) {
@@ -178,7 +177,7 @@ export class AntiEntropy {
     return { fresh, failed: false };
   }
 
-  /** Sends what the other lacks by its own clocks. False if it did not answer. */
+  /** Sends the events that the peer's clocks lack. False if it did not respond. */
   async #give(peer: PeerId, answer: ClocksReply): Promise<boolean> {
     for (const { job, clock, digest } of answer.clocks) {
       const log = this.book.get(job);
@@ -197,7 +196,7 @@ export class AntiEntropy {
     return true;
   }
 
-  /** Both have events with the same numbers, but not the same events: somebody has signed two with one number. */
+  /** Equal clocks with different digests mean a fork: an author has signed two events with one number. Exchanges both sides of it. */
   async findForks(peer: PeerId, log: JobLog): Promise<void> {
     const actors = Object.fromEntries(log.actorDigests()) as Record<PeerId, string>;
     const asked = await this.bus.ask(ledgerContract, 'forks', 'query', { job: log.id, actors }, { peer });

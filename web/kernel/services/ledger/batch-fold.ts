@@ -1,4 +1,4 @@
-// The items in one batch of a job's input, and what the events about that batch decide (rule 6).
+// Folds the events about one batch of a job's input into the outcomes of its items (rule 6).
 import type { EventId, IdentityId } from '../../lib/ids.ts';
 import { subtract, union } from '../../lib/range-list.ts';
 import { RangeMap, RangeSet, type Entry } from '../../lib/ranges.ts';
@@ -10,29 +10,25 @@ import type { Changes } from './changes.ts';
 import type { EventTable } from './event-table.ts';
 import type { Computed } from './packed-events.ts';
 
-/** By the accepted event `by`, the submitter took a computed event's outcomes for `range`. */
+/** The submitter's `accepted` event `by` fixes a computed event's outcomes for `range`. */
 export interface Taking {
   readonly by: EventId;
   readonly range: Range;
-  /** As failures, because donors could not agree. */
+  /** Accepted as failures, because donors could not agree. */
   readonly unsteady?: true | undefined;
 }
 
 /** What all batches of a job share. */
 export interface PartNeeds {
   readonly table: EventTable;
-  /** What the submitter took of the computed event in that row. */
-  takingsOf(row: number): readonly Taking[];
+  acceptancesOf(row: number): readonly Taking[];
   /** How many identities must have failed at an item before it counts as failed. */
-  voices(): number;
+  failureQuorum(): number;
   /** Whether the computed event in that row counts; 'unsteady' if all its items count as failed. */
-  says(row: number): 'ok' | 'unsteady' | undefined;
+  verdictAt(row: number): 'ok' | 'unsteady' | undefined;
 }
 
-/**
- * The usual cell, with one event that says all there is and perhaps was accepted, is kept as a number: the event's row, plus `rowsMax`
- * times (the row of the acceptance + 1). As objects, these cells would take most of a job's memory.
- */
+/** The common cell (one successful event, possibly accepted) is packed into a number: the event's row, plus `rowsMax` times (the acceptance's row + 1). As objects, these cells would take most of a job's memory. */
 type Kept = Cell | number;
 const rowsMax = 2 ** 20;
 
@@ -54,7 +50,7 @@ export class BatchFold {
   readonly decided = new RangeSet();
   /** How many decided items have their outcome from each identity. */
   readonly itemsOf = new Map<IdentityId, number>();
-  /** Those of them that were given in the name of a team, by `giverOf`. */
+  /** The same for items computed for a team, by `teamKeyOf`. */
   readonly itemsForTeams = new Map<string, number>();
   readonly #byRound = new Map<number, number[]>();
   failed = 0;
@@ -70,7 +66,7 @@ export class BatchFold {
     this.end = endOf(batch);
   }
 
-  /** Takes the computed event in `row`, and what the submitter took of it. Returns whether it has results for items of this batch. */
+  /** Folds the computed event in `row` and its acceptances. Returns whether it has successful items in this batch. */
   add(row: number, event: Computed, takings: readonly Taking[], changes: Changes): boolean {
     const { range, round } = event.body;
     const [first, end] = this.#clip(range);
@@ -82,13 +78,13 @@ export class BatchFold {
     return [...outcomesOf(event.body, [first, end])].some(({ ok }) => ok);
   }
 
-  /** The computed event in `row`, which is here already, counts from now on. */
+  /** Starts counting the computed event in `row`, which was added earlier. */
   count(row: number, changes: Changes): void {
     const event = this.needs.table.eventAt(row) as Computed;
     this.#fold(row, event, this.#clip(event.body.range), [], changes);
   }
 
-  /** Other events than before count for these items of that round. */
+  /** Refolds these items of a round, after the set of events that count has changed. */
   countAnew(round: number, ranges: readonly Range[], changes: Changes): void {
     const runs: Range[] = [];
     for (const range of union(ranges))
@@ -100,7 +96,7 @@ export class BatchFold {
     this.#foldRound(round, runs, changes);
   }
 
-  /** Whether `taking` is about items that the event covers and that are in this batch. */
+  /** Whether the acceptance covers any of the event's items in this batch. */
   isOf({ body: { range } }: Computed, taking: Taking): boolean {
     const [first, end] = this.#clip(taking.range);
     return Math.max(first, range[0]) < Math.min(end, range[1]);
@@ -136,15 +132,15 @@ export class BatchFold {
     }
   }
 
-  /** What is known of the ranges that overlap [from, to), in ascending order and clipped to it. */
+  /** The cells that overlap [from, to), in ascending order and clipped to it. */
   *cells(from: number, to: number): Generator<Entry<Cell>> {
     for (const { first, end, value } of this.#cells.entries(from, to)) yield { first, end, value: this.#opened(value) };
   }
 
-  /** The number of failures that are needed has changed. */
+  /** Call when the failure quorum has changed. */
   decideAnew(changes: Changes): void {
     this.#update([this.first, this.end], changes, (cell) =>
-      cell === undefined || cell.failures === 0 ? cell : decidedAnew(cell, this.needs.voices()),
+      cell === undefined || cell.failures === 0 ? cell : decidedAnew(cell, this.needs.failureQuorum()),
     );
   }
 
@@ -153,7 +149,7 @@ export class BatchFold {
     for (const row of this.#byRound.get(round) ?? []) {
       const event = this.needs.table.eventAt(row) as Computed;
       const [first, end] = event.body.range;
-      for (const run of runs) if (run[0] < end && run[1] > first) this.#fold(row, event, run, this.needs.takingsOf(row), changes);
+      for (const run of runs) if (run[0] < end && run[1] > first) this.#fold(row, event, run, this.needs.acceptancesOf(row), changes);
     }
   }
 
@@ -161,14 +157,14 @@ export class BatchFold {
     const { range, round, shard } = event.body;
     const id = this.needs.table.idAt(row);
     const candidate: Candidate = { id, identity: event.identity };
-    const voices = this.needs.voices();
+    const failureQuorum = this.needs.failureQuorum();
     // A delivery was voted on inside its shard.
-    const says = shard === undefined ? this.needs.says(row) : 'ok';
+    const says = shard === undefined ? this.needs.verdictAt(row) : 'ok';
     const withFailure = shard === undefined ? withFailed : withFailedShard;
     const outcomes = says === undefined ? [] : outcomesOf(says === 'ok' ? event.body : { ...event.body, failed: [range] }, within);
     for (const { first, end, ok } of outcomes) {
       this.#update([first, end], changes, (cell) =>
-        (cell?.round ?? 0) !== round ? cell : ok ? withOk(cell, candidate, voices) : withFailure(cell, candidate, voices),
+        (cell?.round ?? 0) !== round ? cell : ok ? withOk(cell, candidate, failureQuorum) : withFailure(cell, candidate, failureQuorum),
       );
     }
     for (const taking of takings) {
@@ -180,11 +176,11 @@ export class BatchFold {
   #take(id: EventId, event: Computed, { by, range: within, unsteady }: Taking, changes: Changes): void {
     const { round } = event.body;
     const candidate: Candidate = { id, identity: event.identity };
-    const voices = this.needs.voices();
+    const failureQuorum = this.needs.failureQuorum();
     for (const { first, end, ok } of outcomesOf(event.body, within)) {
       const outcome = ok && !unsteady ? 'ok' : 'failed';
       this.#update([first, end], changes, (cell) =>
-        (cell?.round ?? 0) !== round ? cell : withAccepted(cell, { by, outcome, candidate }, voices),
+        (cell?.round ?? 0) !== round ? cell : withAccepted(cell, { by, outcome, candidate }, failureQuorum),
       );
     }
   }
@@ -258,13 +254,11 @@ export class BatchFold {
   }
 }
 
-/** The team's mark followed by the identity, as one key; undefined if it was not given for a team. */
+/** The team's mark followed by the identity; undefined if the part was not computed for a team. */
 export const giverOf = ({ identity, body: { team } }: Computed): string | undefined => (team === undefined ? undefined : team + identity);
 export const giverFrom = (giver: string) => ({ team: giver.slice(0, -64), identity: giver.slice(-64) as IdentityId });
 
-/**
- * The ranges of `within` that the event covers, each with how it ended. `failed` is in ascending order and does not overlap (checks.ts).
- */
+/** The ranges of `within` that the event covers, each with its outcome. `failed` is sorted and disjoint (checks.ts). */
 function* outcomesOf({ range, failed, shard }: Computed['body'], within: Range): Generator<{ first: number; end: number; ok: boolean }> {
   for (const covered of shard === undefined ? [range] : subtract([range], shard.gaps)) yield* outcomesIn(covered, failed, within);
 }

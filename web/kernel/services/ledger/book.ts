@@ -1,4 +1,4 @@
-// All jobs this tab knows, in memory and in storage. Nothing is held, folded or acknowledged before it is durable.
+// Stores the logs of all jobs that this tab knows, in memory and on disk. Nothing is held, folded or acknowledged before it is durable.
 import { hexOf } from '../../lib/bytes.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { type EventId, type IdentityId, type JobId, type PeerId } from '../../lib/ids.ts';
@@ -30,23 +30,20 @@ import { eventKey, loadLedger, snapshotKey, type KeptPiece } from './store-loadi
 import { eventIsSigned, idOfEvent, openJob, readEvent, type OpenedEvent, type OpenedJob } from './signed.ts';
 
 export interface BookListener {
-  /**
-   * Something about the job has changed. `decided` lists ranges that have just got their outcome, and `endedNow` tells whether the job has
-   * just ended.
-   */
+  /** `decided` lists the newly decided ranges; `endedNow` is true if this change ended the job. */
   changed(log: JobLog, decided: readonly Range[], endedNow: boolean): void;
-  /** The job is no longer kept here. */
+  /** The job was removed from this tab. */
   dropped(job: JobId): void;
 }
 
-/** How many events a snapshot takes, and the fewest that it takes when a job has ended. */
+/** The number of events in a full snapshot, and the minimum for the last snapshot of an ended job. */
 export interface SnapshotSizes {
   readonly whole: number;
   readonly last: number;
 }
 
 export interface KeptEvents {
-  /** Held and durable, those known before included. */
+  /** Events that are durable here, including duplicates. */
   readonly held: number;
   /** How many of them are new. */
   readonly fresh: number;
@@ -54,15 +51,15 @@ export interface KeptEvents {
   readonly refused: readonly { readonly at: number; readonly why: string }[];
 }
 
-/** People's clocks usually differ by less than this. So a job that another tab has dropped this much earlier may be dropped here too. */
+/** Wall clocks usually differ by less than this, so a job may be dropped this much early if another tab has dropped it. */
 const clocksDifferMsMax = 3_600_000;
-/** How many snapshots are packed at one time. The rest comes later, so that nothing else has to wait long. */
+/** Bounds the work of one compaction, so that it does not block the tab. */
 const snapshotsPerLookMax = 8;
 
 const unsignedWhy = 'The event is not signed by its author.';
 
 /** Why an event that was accepted is not here after all. */
-export const goneMeanwhile = 'The job was let go while its event was being kept.';
+export const goneMeanwhile = 'The job was removed while the event was being stored.';
 
 export class Book {
   readonly #logs = new Map<JobId, JobLog>();
@@ -70,10 +67,7 @@ export class Book {
   /** XOR of the ids of all jobs and events. */
   readonly #known = new Uint8Array(32);
   readonly #shares = new Shares(ledgerBytesPerIdentityMax);
-  /**
-   * Jobs that were dropped or refused because they have expired, or nearly have, and when, by the wall clock. They are not taken again, and
-   * others are told.
-   */
+  /** Jobs that were dropped or rejected as (nearly) expired, with the wall time. They are not accepted again, and peers are notified. */
   readonly #over = new Map<JobId, number>();
   #sorted: JobId[] | undefined;
   #bytes = 0;
@@ -111,12 +105,12 @@ export class Book {
     return this.#dropAll([log]);
   }
 
-  /** One number for everything that is held: two equal books have the same. */
+  /** A digest of all jobs and events: equal stores have equal digests. */
   get known(): string {
     return hexOf(this.#known);
   }
 
-  /** Grows with every change of what is held. */
+  /** Increases with every change. */
   get changes(): number {
     return this.#changes;
   }
@@ -137,7 +131,7 @@ export class Book {
     );
   }
 
-  /** Jobs from the first id that has `begun`, for as long as ids are `within`. Denied jobs are left out: for others they do not exist. */
+  /** Jobs from the first id that satisfies `hasStarted`, while ids are `within`. Denied jobs are hidden from peers, so they are skipped. */
   #from(begun: (id: JobId) => boolean, within: (id: JobId) => boolean): JobLog[] {
     this.#sorted ??= [...this.#logs.keys()].toSorted();
     let low = 0;
@@ -157,7 +151,7 @@ export class Book {
     return logs;
   }
 
-  /** Whether the job was dropped a short while ago, because it had expired or nearly had. */
+  /** Whether the job was recently dropped as (nearly) expired. */
   letGoOf(job: JobId): boolean {
     return this.#over.has(job);
   }
@@ -167,16 +161,13 @@ export class Book {
     return [...this.#over.keys()].toReversed().filter((id) => (after === null || id > after) && (until === null || id <= until));
   }
 
-  /**
-   * Another tab has dropped these, so this one does too if it would soon anyway. People's clocks differ, and as long as only one tab has a
-   * job, the two would go on comparing.
-   */
+  /** Drops the jobs that a peer has dropped, if they expire soon anyway. Wall clocks differ, and anti-entropy would not converge while only one tab has a job. */
   dropEarly(jobs: readonly JobId[]): Promise<void> {
     const soonMs = this.platform.clock.wall() + clocksDifferMsMax;
     return this.#dropAll(jobs.flatMap((id) => this.#logs.get(id) ?? []).filter((log) => isOver(log.manifest, soonMs)));
   }
 
-  /** Folds what this profile has stored. Faults: 'storage'. */
+  /** Loads and folds the stored jobs. Faults: 'storage'. */
   load(): Promise<Outcome<void>> {
     return loadLedger(this.platform, this.network, (job, pieces) => this.restore(this.#hold(job), pieces));
   }
@@ -191,13 +182,13 @@ export class Book {
     this.#entomb(log);
   }
 
-  /** Keeps a job from outside. One that is known already is no error. Faults: 'refused', 'malformed', 'overloaded', 'storage'. */
+  /** Verifies and stores a job from a peer. Idempotent. Faults: 'refused', 'malformed', 'overloaded', 'storage'. */
   async keepJob(signed: SignedJob): Promise<Outcome<JobLog>> {
     const opened = await openJob(this.platform, signed);
     return opened.ok ? this.keepOpenedJob(opened.value) : opened;
   }
 
-  /** Why this submitter may not bring another job now; undefined if they may. This does not apply to jobs that others know already. */
+  /** Why this submitter may not submit another job; undefined if they may. Does not apply to jobs that other members forward. */
   refusalOfNext(submitter: IdentityId): string | undefined {
     if ((this.#jobsOf.get(submitter) ?? 0) < jobsInFlightPerIdentityMax) return undefined;
     let inFlight = 0;
@@ -214,13 +205,13 @@ export class Book {
       this.#denied.whyJob(factsOf(job));
     if (refusal === expiredWhy) this.#noteOver(job.id);
     if (refusal !== undefined) return failure('refused', refusal);
-    if (this.#logs.size >= jobsMax) return failure('overloaded', `This tab already keeps ${jobsMax} jobs.`);
+    if (this.#logs.size >= jobsMax) return failure('overloaded', `This tab has reached its limit of ${jobsMax} jobs.`);
     if ((this.#jobsOf.get(job.manifest.submitter) ?? 0) >= jobsPerIdentityMax) {
       return failure('overloaded', tooManyKept);
     }
     const written = await this.platform.storage.write([{ table: 'jobs', key: job.id, value: encodeWire(job.signed) }]);
     if (!written.ok) return written;
-    // Two members may have brought it at the same time.
+    // Two members may have sent it concurrently.
     const again = this.#logs.get(job.id);
     if (again !== undefined) return success(again);
     const log = this.#hold(job);
@@ -229,26 +220,20 @@ export class Book {
     return success(log);
   }
 
-  /**
-   * Keeps events that `from` has brought, the packed ones after the others. Whoever brings unsigned events is named in the log. Faults:
-   * 'malformed', 'storage'.
-   */
+  /** Stores the events that `from` has sent, the packed ones last. Logs a warning if it sent unsigned events. Faults: 'malformed', 'storage'. */
   async keepPiece(log: JobLog, { events, packed }: Piece, from: PeerId): Promise<Outcome<KeptEvents>> {
     const opened = packed === undefined ? [] : openPacked(log.id, packed)?.map(({ signed }) => signed);
     if (opened === undefined || events.length + opened.length > eventsPerExchangeMax) {
-      this.platform.report('warning', `${from} brought packed events that cannot be read.`, log.id);
-      return failure('malformed', 'The packed events cannot be read.');
+      this.platform.report('warning', `${from} sent malformed packed events.`, log.id);
+      return failure('malformed', 'The packed events are malformed.');
     }
     const kept = await this.keepEvents(log, [...events, ...opened]);
     const forged = kept.ok ? kept.value.refused.filter(({ why }) => why === unsignedWhy).length : 0;
-    if (forged > 0) this.platform.report('warning', `${from} brought events that their authors have not signed: ${forged}.`, log.id);
+    if (forged > 0) this.platform.report('warning', `${from} sent events with invalid signatures: ${forged}.`, log.id);
     return kept;
   }
 
-  /**
-   * Keeps events from a member: reads and checks them, verifies each signature once, writes all in one go, and folds them. Faults:
-   * 'storage'.
-   */
+  /** Parses and validates events from a member, verifies each signature once, writes them in one batch and folds them. Faults: 'storage'. */
   async keepEvents(log: JobLog, list: readonly SignedEvent[]): Promise<Outcome<KeptEvents>> {
     const refused: { at: number; why: string }[] = [];
     const fresh = new Map<EventId, OpenedEvent & { at: number }>();
@@ -263,7 +248,7 @@ export class Book {
         const event = readEvent(signed);
         const why =
           event === undefined
-            ? 'That is not an event.'
+            ? 'The event is malformed.'
             : (refusalOfEvent(event, log.id, log.manifest) ??
               log.refusal(event) ??
               this.noRoomFor(event.identity, signed.bytes.length) ??
@@ -276,14 +261,14 @@ export class Book {
     const kept = await this.keepOpenedEvents(log, [...fresh.values()]);
     for (const [id, { at, event }] of fresh) {
       if (!kept.ok || log.has(id)) continue;
-      // The job was cancelled in the meantime. Whoever brought the event must not believe that it is held here.
+      // The job was cancelled meanwhile. The sender must not count the event as stored.
       refused.push({ at, why: log.refusal(event) ?? goneMeanwhile });
       fresh.delete(id);
     }
     return kept.ok ? success({ held: held + kept.value, fresh: kept.value, freshIds: [...fresh.keys()], refused }) : kept;
   }
 
-  /** Keeps events that have been checked: writes them in one go, then folds them. Returns how many there were. Faults: 'storage'. */
+  /** Writes verified events in one batch, then folds them. Returns their number. Faults: 'storage'. */
   async keepOpenedEvents(log: JobLog, events: readonly OpenedEvent[]): Promise<Outcome<number>> {
     const ops = events.map(({ id, signed }): WriteOp => ({ table: 'events', key: eventKey(log.id, id), value: encodeWire(signed) }));
     const written = await this.platform.storage.write(ops);
@@ -302,7 +287,7 @@ export class Book {
     for (const event of events) {
       const ranges = this.#add(log, event)?.decided ?? [];
       decided.push(...ranges);
-      // What was done before this tab heard of the job says nothing about its speed.
+      // Events from before this tab learned of the job say nothing about its current rate.
       if (event.event.at >= log.knownSince) itemsNow += ranges.reduce((sum, [first, end]) => sum + end - first, 0);
     }
     if (itemsNow > 0) log.rate.add(this.platform.clock.now(), itemsNow, log.fold.leases.version > 0);
@@ -313,7 +298,7 @@ export class Book {
     return success(events.length);
   }
 
-  /** Called now and then: drops what has expired, and packs new events. One call at a time. */
+  /** Drops expired jobs and packs new events into snapshots. Called periodically; concurrent calls are skipped. */
   async tidy(): Promise<void> {
     if (this.#tidying) return;
     this.#tidying = true;
@@ -325,10 +310,7 @@ export class Book {
     }
   }
 
-  /**
-   * Packs events into snapshots on disk: once there are enough for a whole one, and what is left when a job has ended. A snapshot replaces
-   * its events in one write, so that after a crash there is either the one or the other.
-   */
+  /** Takes a snapshot when there are enough events for a full one, and of the remainder when a job has ended. A snapshot replaces its events in one write, so a crash leaves one or the other. */
   async #takeSnapshots(): Promise<void> {
     let left = snapshotsPerLookMax;
     for (const log of [...this.#logs.values()]) {
@@ -356,17 +338,14 @@ export class Book {
     return true;
   }
 
-  /** Drops jobs that have expired and outlived the time for which results are kept. */
+  /** Drops jobs whose retention period after expiry has passed. */
   #dropExpired(): Promise<void> {
     const wallMs = this.platform.clock.wall();
     for (const [id, atMs] of this.#over) if (Math.abs(wallMs - atMs) > 2 * clocksDifferMsMax) this.#over.delete(id);
     return this.#dropAll([...this.#logs.values()].filter((log) => isOver(log.manifest, wallMs)));
   }
 
-  /**
-   * From now on, what the site's operator has denied is neither taken nor passed on, and is dropped. Only jobs of `own` stay, so that their
-   * submitter can read why, and has them back if the operator allows them again. Returns what was dropped.
-   */
+  /** Applies the operator's deny list: denied jobs are dropped, and no longer accepted or forwarded. Jobs of `own` stay, so that their submitter sees the reason and gets them back if they are allowed again. Returns the dropped jobs. */
   async deny(denied: Denied, own: IdentityId): Promise<readonly JobLog[]> {
     this.#denied = denied;
     const gone: JobLog[] = [];
@@ -376,7 +355,7 @@ export class Book {
       this.#track(log, () => (log.denial = why));
       if (why !== undefined && log.manifest.submitter !== own) gone.push(log);
       log.endedAt = log.ended ? (log.endedAt ?? this.platform.clock.wall()) : null;
-      // Those who have parts of it under way hear that it has ended before it is gone.
+      // Report the end before the job disappears, so that running parts stop.
       this.listener.changed(log, [], why !== undefined);
     }
     await this.#dropAll(gone);
@@ -398,7 +377,7 @@ export class Book {
     }
   }
 
-  /** Drops them from memory at once, so that nobody finds half of one, and then from disk. */
+  /** Removes the jobs from memory synchronously, so that no reader sees a partial job, and then from disk. */
   async #dropAll(which: readonly JobLog[]): Promise<void> {
     const gone = which.filter((log) => this.#logs.get(log.id) === log);
     for (const log of gone) this.#letGo(log);
@@ -438,11 +417,11 @@ export class Book {
     return log;
   }
 
-  /** Updates the sums over all jobs when one of them changes. */
+  /** Runs `change` and updates the digest and byte total. */
   #track<T>(log: JobLog, change: () => T): T {
     const count = (sign: 1 | -1) => {
       if (this.#logs.get(log.id) !== log) return;
-      // A denied job is held only for its own person. For others it does not exist.
+      // A denied job is held only for its submitter, and hidden from peers.
       if (log.denial === undefined) {
         xorInto(this.#known, log.idBytes);
         xorInto(this.#known, log.digestBytes);
@@ -458,19 +437,19 @@ export class Book {
 
   #add(log: JobLog, event: OpenedEvent, loose = true) {
     const before = log.bytes;
-    // A submitter who comes back accepts what was done long ago.
+    // A returning submitter may accept results long after they were computed.
     if (event.event.body.kind !== 'accepted') log.latestAt = Math.max(log.latestAt, event.event.at);
     const added = this.#track(log, () => log.add(event, loose));
     this.#shares.charge(event.event.identity, log.bytes - before);
     return added;
   }
 
-  /** Why this tab cannot keep that many more bytes of an identity's events; undefined if it can. */
+  /** Why this tab cannot store `bytes` more of an identity's events; undefined if it can. */
   noRoomFor(identity: IdentityId, bytes: number): string | undefined {
-    if (this.#bytes + bytes > ledgerBytesMax) return `This tab already keeps ${ledgerBytesMax / 1024 / 1024} MiB of events.`;
+    if (this.#bytes + bytes > ledgerBytesMax) return `This tab has reached its limit of ${ledgerBytesMax / 1024 / 1024} MiB of events.`;
     return this.#shares.hasRoom(identity, bytes)
       ? undefined
-      : `This tab already keeps ${ledgerBytesPerIdentityMax / 1024 / 1024} MiB of events of that identity.`;
+      : `This tab has reached its limit of ${ledgerBytesPerIdentityMax / 1024 / 1024} MiB of events per identity.`;
   }
 
   async #unsigned(event: OpenedEvent['event'], signed: SignedEvent): Promise<string | undefined> {
@@ -488,7 +467,7 @@ export class Book {
 
   async #delete(ops: readonly WriteOp[]): Promise<void> {
     const written = await this.platform.storage.write(ops);
-    if (!written.ok) this.platform.report('warning', 'Events that are no longer needed could not be deleted.', written.fault);
+    if (!written.ok) this.platform.report('warning', 'Obsolete ledger events could not be deleted.', written.fault);
   }
 }
 

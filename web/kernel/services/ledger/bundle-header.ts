@@ -1,4 +1,4 @@
-// The header of a bundle: the signed events that decide its items. Whoever reads it checks and folds them, and trusts nobody's summary.
+// Packs and verifies a bundle's header: the signed events that decide its items. Every reader verifies and folds them, and trusts no summary.
 import * as v from 'valibot';
 import { parse } from '../../lib/parse.ts';
 import { intersect, subtract, union } from '../../lib/range-list.ts';

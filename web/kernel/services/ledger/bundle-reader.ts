@@ -19,7 +19,7 @@ import type { ComputedBody } from './packed-events.ts';
 const cachedBundlesMax = 32;
 const readAhead = 6;
 const fetchTimeoutMs = 60_000;
-/** How long an unreachable bundle is not asked for again. */
+/** Backoff before an unreachable bundle is requested again. */
 const retryAfterMs = 5_000;
 
 export function deliveryOf({ part, round, range, result, shard }: ComputedBody): Delivery | undefined {
@@ -122,7 +122,7 @@ function partsOf(span: DecidedSpan, log: Outcome<JobLog>, end: number): DecidedS
   const parts = decidedSpansIn(log.value, [[range[0], Math.min(range[1], end)]]);
   if (span.checked?.unsteady) return parts.map((part) => ({ ...part, outcome, accepted, shard, checked: span.checked }));
   if (parts.some((part) => part.outcome !== outcome)) return [{ ...span, shard: { ...shard, problem: 'invalid' } }];
-  // A shard's votes are final, but an audit is the root's business.
+  // A shard's votes are final, but audits happen in the root ledger.
   const provisional = span.checked?.provisional ?? false;
   return parts.map((part) => ({ ...part, accepted, shard, ...(part.checked && { checked: { ...part.checked, provisional } }) }));
 }

@@ -1,17 +1,17 @@
-// Who is caught where one lost vote is proof: in deterministic programs checked by intervals, and in jobs before manifest version 4. Pure.
+// Convicts donors where one lost vote is proof: in deterministic programs checked by intervals, and in jobs before manifest version 4. Pure.
 import type { IdentityId } from '../../lib/ids.ts';
 import { campsOf, isNear, opinionOf, type Answer, type Part } from './answers.ts';
 
-/** Whoever most people contradict is caught first and then has no say about the others, until nobody is outvoted any more. */
+/** Repeatedly convicts the donor that most others contradict and discards its votes, until no donor is outvoted. */
 export function caughtIn(disputes: ReadonlyMap<Part, readonly Answer[]>): ReadonlySet<IdentityId> {
   const caught = new Set<IdentityId>();
   const against = new Opponents();
-  for (const [part, answers] of disputes) against.set(part, outvotedIn(part, answers));
+  for (const [part, results] of disputes) against.set(part, outvotedIn(part, results));
   for (let worst = against.worst(); worst !== undefined; worst = against.worst()) {
     caught.add(worst);
-    for (const [part, answers] of disputes) {
-      if (!part.answers.has(worst)) continue;
-      const rest = answers.filter(({ event }) => !caught.has(event.identity));
+    for (const [part, results] of disputes) {
+      if (!part.results.has(worst)) continue;
+      const rest = results.filter(({ event }) => !caught.has(event.identity));
       against.set(part, outvotedIn(part, rest));
     }
   }
@@ -23,8 +23,8 @@ export interface Outvoted {
   readonly winners: readonly IdentityId[];
 }
 
-export function outvotedIn(part: Part, answers: readonly Answer[]): Outvoted | undefined {
-  const camps = campsOf(part, answers);
+export function outvotedIn(part: Part, results: readonly Answer[]): Outvoted | undefined {
+  const camps = campsOf(part, results);
   const [most, next] = camps;
   if (most === undefined || next === undefined || most.length < 2 || most.length === next.length) return undefined;
   const liars = camps
@@ -34,7 +34,7 @@ export function outvotedIn(part: Part, answers: readonly Answer[]): Outvoted | u
   return { losers: liars.map(({ event }) => event.identity), winners: most.map(({ event }) => event.identity) };
 }
 
-/** How many different people have outvoted each. */
+/** Counts how many distinct donors have outvoted each donor. */
 class Opponents {
   readonly #in = new Map<Part, Outvoted>();
   readonly #of = new Map<IdentityId, Map<IdentityId, number>>();
@@ -72,5 +72,5 @@ class Opponents {
   }
 }
 
-/** A machine may be too slow for an item, or have too little memory. So nobody is accused where something has failed. */
+/** A machine may be too slow or have too little memory for an item, so a result with failures accuses no donor. */
 export const isLie = (a: Answer, b: Answer) => !isNear(a, b) && !a.hasFailures && !b.hasFailures;

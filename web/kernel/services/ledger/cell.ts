@@ -1,7 +1,6 @@
-// What is known of a range of items with the same history, and what follows from it (rule 6). Cells are values and never change.
+// A cell is the immutable fold state of a range of items with the same history, with the decision that follows from it (rule 6).
 //
-// A cell depends only on the set of events applied to it, not on their order, and its size is bounded. It knows only its own round:
-// results of other rounds have no say in it.
+// It depends only on the set of events applied, not on their order, and its size is bounded. Results of other rounds do not affect it.
 import type { EventId, IdentityId } from '../../lib/ids.ts';
 import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../limits.ts';
 
@@ -11,7 +10,7 @@ export interface Candidate {
   readonly identity: IdentityId;
 }
 
-/** By the accepted event `by`, the submitter took `candidate`'s outcome. */
+/** The submitter's `accepted` event `by` fixes `candidate`'s outcome. */
 export interface Acceptance {
   readonly by: EventId;
   readonly outcome: 'ok' | 'failed';
@@ -31,9 +30,9 @@ export interface Cell {
   readonly ok: Candidate | null;
   readonly okCount: number;
   readonly failures: number;
-  /** Shards in which the items have failed for good, and the one of those deliveries with the smallest id. */
+  /** The number of shards in which the items failed permanently, and the smallest id among those deliveries. */
   readonly failedShards?: { readonly count: number; readonly event: EventId };
-  /** For each identity, its failure with the smallest id. Of these, the `failedOfMax` smallest are kept, in ascending order. */
+  /** Each identity's failure with the smallest id; at most `failedDonorsMax`, in ascending order. */
   readonly failed: readonly Candidate[];
   /** The acceptance with the smallest event id. */
   readonly accepted: Acceptance | null;
@@ -44,48 +43,49 @@ export const failedOfMax = 16;
 
 type Facts = Omit<Cell, 'decision'>;
 const nothing: Facts = { round: 0, ok: null, okCount: 0, failures: 0, failed: [], accepted: null };
-const decided = (facts: Facts, voices: number): Cell => ({ ...facts, decision: decide(facts, voices) });
+const decided = (facts: Facts, failureQuorum: number): Cell => ({ ...facts, decision: decide(facts, failureQuorum) });
 
-/** `voices`: how many identities must have failed (fold.ts); 0 if whoever computed the items has agreed on that already (votes.ts). */
-export function withOk(cell: Cell | undefined, candidate: Candidate, voices: number): Cell {
+/** `failureQuorum`: how many identities must have failed (fold.ts); 0 if a vote has settled that already (votes.ts). */
+export function withOk(cell: Cell | undefined, candidate: Candidate, failureQuorum: number): Cell {
   const facts = cell ?? nothing;
   const ok = facts.ok === null || candidate.id < facts.ok.id ? candidate : facts.ok;
-  return decided({ ...facts, ok, okCount: facts.okCount + 1 }, voices);
+  return decided({ ...facts, ok, okCount: facts.okCount + 1 }, failureQuorum);
 }
 
-export function withFailed(cell: Cell | undefined, candidate: Candidate, voices: number): Cell {
+export function withFailed(cell: Cell | undefined, candidate: Candidate, failureQuorum: number): Cell {
   const facts = cell ?? nothing;
-  return decided({ ...facts, failures: facts.failures + 1, failed: firstOfEach(facts.failed, candidate) }, voices);
+  return decided({ ...facts, failures: facts.failures + 1, failed: firstOfEach(facts.failed, candidate) }, failureQuorum);
 }
 
-export function withFailedShard(cell: Cell | undefined, { id }: Candidate, voices: number): Cell {
+export function withFailedShard(cell: Cell | undefined, { id }: Candidate, failureQuorum: number): Cell {
   const facts = cell ?? nothing;
   const { count, event } = facts.failedShards ?? { count: 0, event: id };
-  return decided({ ...facts, failedShards: { count: count + 1, event: id < event ? id : event } }, voices);
+  return decided({ ...facts, failedShards: { count: count + 1, event: id < event ? id : event } }, failureQuorum);
 }
 
-export function withAccepted(cell: Cell | undefined, acceptance: Acceptance, voices: number): Cell {
+export function withAccepted(cell: Cell | undefined, acceptance: Acceptance, failureQuorum: number): Cell {
   const facts = cell ?? nothing;
   if (facts.accepted !== null && !earlier(acceptance, facts.accepted)) return cell!;
-  return decided({ ...facts, accepted: acceptance }, voices);
+  return decided({ ...facts, accepted: acceptance }, failureQuorum);
 }
 
-/** A cell in a round of which nothing is known yet. */
 export const openedAt = (round: number): Cell => ({ ...nothing, round, decision: null });
 
-export const decidedAnew = (cell: Cell, voices: number): Cell => decided(cell, voices);
+export const decidedAnew = (cell: Cell, failureQuorum: number): Cell => decided(cell, failureQuorum);
 
-/** Who has failed at these items in this round: somebody else should try. */
+/** The identities that failed at these items in this round; another donor should try. */
 export const failedBy = (cell: Cell): readonly IdentityId[] => cell.failed.map(({ identity }) => identity).toSorted();
 
-/** What the submitter accepted beats everything. After that a result beats failures, and among results the smallest id wins. */
-function decide({ ok, failures, failed, failedShards, accepted }: Facts, voices: number): Decision | null {
+/** An acceptance beats everything. Then a result beats failures, and among results the smallest id wins. */
+function decide({ ok, failures, failed, failedShards, accepted }: Facts, failureQuorum: number): Decision | null {
   if (accepted !== null) return { outcome: accepted.outcome, event: accepted.candidate.id, accepted: true };
   if (ok !== null) return { outcome: 'ok', event: ok.id, accepted: false };
-  // One stranger can be a whole group, so a second shard must confirm a failure.
+  // One attacker can be a whole group, so a second shard must confirm a failure.
   if (failedShards !== undefined && failedShards.count >= 2) return { outcome: 'failed', event: failedShards.event, accepted: false };
   const enough =
-    (voices === 0 && failures > 0) || failures >= itemAttemptsOfAnyMax || (failures >= itemAttemptsMax && failed.length >= voices);
+    (failureQuorum === 0 && failures > 0) ||
+    failures >= itemAttemptsOfAnyMax ||
+    (failures >= itemAttemptsMax && failed.length >= failureQuorum);
   return enough ? { outcome: 'failed', event: failed[0]!.id, accepted: false } : null;
 }
 

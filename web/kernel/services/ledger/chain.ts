@@ -1,12 +1,9 @@
-// Which input the items of an open job refer to: appends, each behind the one before it, starting with the manifest's own input.
+// Orders the appends of an open job. Each append names its predecessor, starting from the manifest's own input.
 //
-//   manifest <- append <- append <- close          two tabs of the submitter may append behind the same one: a tree of which one
-//                      \<- append (loses)          path counts
+//   manifest <- append <- append <- close     two tabs of the submitter may name the same
+//                      \<- append (loses)     predecessor; one path of the tree counts
 //
-// If several stand behind one, the order of arrival does not matter. First comes the one from which, or from whose successors, the submitter
-// has taken results; then the lowest version, because whoever knew of another one took a higher version; then the smallest event id. An
-// append goes before a close, so that input is not lost because somebody closed the job without knowing of it. Whoever loses appends, or
-// closes, again.
+// Conflicts are resolved independently of arrival order. The winner is the append with accepted results in it or its successors; then the lowest version, because a tab that knew of a rival used a higher one; then the smallest event id. An append beats a close, so that a concurrent close loses no input. The losing tab appends or closes again.
 import type { EventId } from '../../lib/ids.ts';
 import { jobItemsMax } from '../../limits.ts';
 import type { InputBatch, JobManifest } from '../../protocol/job-manifest.ts';
@@ -23,7 +20,7 @@ interface Node {
 export class Chain {
   readonly #nodes = new Map<EventId, Node>();
   readonly #behind = new Map<EventId | null, Node[]>();
-  /** Batches of which the submitter has taken results. */
+  /** Batches with accepted results. */
   readonly #taken = new Set<EventId>();
   #batches: readonly InputBatch[];
   #open: boolean;
@@ -51,12 +48,12 @@ export class Chain {
     return endOf(this.#batches.at(-1)!);
   }
 
-  /** Takes an append or a close that has passed checks.ts; the job is an open one. */
+  /** Adds an append or close of an open job, which has passed checks.ts. */
   add(id: EventId, { version, append, close }: Setting): void {
     const nodes: Node[] = [];
     if (append !== undefined)
       nodes.push({ id, version, after: append.after, batch: { batch: id, first: append.first, input: append.input } });
-    // One event may append and close. It then closes behind its own append.
+    // One event may append and close. The close then follows its own append.
     if (close !== undefined) nodes.push({ id, version, after: append === undefined ? close.after : id, batch: null });
     for (const node of nodes) {
       if (node.batch !== null) this.#nodes.set(id, node);
@@ -67,7 +64,6 @@ export class Chain {
     if (nodes.length > 0) this.#walk();
   }
 
-  /** The submitter has taken a result of this batch. */
   take(batch: EventId): void {
     if (this.#taken.has(batch)) return;
     this.#taken.add(batch);
@@ -92,7 +88,6 @@ export class Chain {
     this.#batches = batches;
   }
 
-  /** The batches from which results were taken, and all before them. */
   #withTakenBehind(): ReadonlySet<EventId> {
     const all = new Set<EventId>();
     for (const taken of this.#taken) {
@@ -104,5 +99,5 @@ export class Chain {
 
 export const endOf = ({ first, input }: InputBatch) => first + input.items;
 
-/** An append that was written for another place, or for more items than a job may have, does not count. */
+/** An append that starts at the wrong item, or exceeds the item limit, does not count. */
 const follows = (batch: InputBatch, before: InputBatch) => batch.first === endOf(before) && endOf(batch) <= jobItemsMax;

@@ -1,8 +1,8 @@
-// What events change in the outcomes of items.
+// Collects the item ranges that an event decides or reopens.
 import { RangeSet } from '../../lib/ranges.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
-/** Collects ranges that have got or lost their outcome. Ranges that touch are joined. */
+/** Adjacent ranges are merged. */
 export class Changes {
   readonly decided: [number, number][] = [];
   readonly reopened: [number, number][] = [];
@@ -15,7 +15,7 @@ export interface Added {
   readonly reopened: readonly Range[];
 }
 
-/** Leaves out items that got an outcome and lost it again, or the reverse: nothing has changed for them. */
+/** Omits items that were both decided and reopened, which is no net change. */
 export function netOf({ decided, reopened }: Changes): Added {
   if (decided.length === 0 || reopened.length === 0) return { decided, reopened };
   const [got, lost] = [setOf(decided), setOf(reopened)];

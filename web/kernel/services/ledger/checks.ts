@@ -1,6 +1,6 @@
-// What a job or an event must fulfil to be kept, whoever brings it. Pure; each refusal is a sentence for a person.
+// Validates jobs and events before they are stored, whatever their source. Pure; each rejection is a message for the user.
 //
-// An event's checks look at the event and the manifest only, never at other events: so every replica refuses the same ones.
+// An event is validated only against itself and the manifest, never against other events, so every replica rejects the same ones.
 import { peerBelongsTo, type JobId } from '../../lib/ids.ts';
 import { afterLifeMs, jobItemsMax, jobLifeMsMax } from '../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../protocol/event.ts';
@@ -18,26 +18,26 @@ import {
 import { refusalOfLayers } from '../../protocol/layer-modules.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
-/** How many times longer than its limit an item may have run: a worker that rests now and then still computes a tenth of the time. */
+/** How far an item's wall time may exceed its limit: a throttled worker still computes a tenth of the time. */
 const ranShareMax = 10;
-/** People's clocks differ, so a job from this far in the future is still accepted. */
+/** Wall clocks differ, so a job from this far in the future is still accepted. */
 const clockSkewMsMax = 24 * 3_600_000;
 
-/** Tabs that know nothing of such events may take part in the job, and would refuse them. */
-const notChecked = 'Answers of this job are not checked against each other.';
-const otherChecks = 'Answers of this job are not checked in that way.';
+/** Older tabs may take part in such a job, and would reject these events. */
+const notChecked = 'This job does not check results by vote.';
+const otherChecks = 'This job does not use this kind of check.';
 
 const notShardable = 'A job of this manifest version has no shards.';
 
 export const expiredWhy = 'The job has expired.';
 
-/** Why this manifest is refused; undefined where it is fine. `wallMs` is the time here, ms since 1970. */
+/** Why the manifest is rejected; undefined if it is valid. `wallMs` is the local time in ms since 1970. */
 export function refusalOfJob(manifest: JobManifest, network: string, wallMs: number): string | undefined {
   const { createdAt, expires } = manifest;
   if (manifest.network !== network) return 'The job belongs to another network.';
-  if (expires <= createdAt) return 'The job expires before it was made.';
+  if (expires <= createdAt) return 'The job expires before its creation time.';
   if (expires - createdAt > jobLifeMsMax) return `A job lives at most ${jobLifeMsMax / 86_400_000} days.`;
-  if (createdAt > wallMs + clockSkewMsMax) return 'The job was made in the future, by the clock here.';
+  if (createdAt > wallMs + clockSkewMsMax) return "The job's creation time is in the future. Check the system clock.";
   if (isOver(manifest, wallMs)) return expiredWhy;
   return refusalOfInput(manifest.input) ?? refusalOfLayers(manifest, layersOf(manifest));
 }
@@ -45,40 +45,40 @@ export function refusalOfJob(manifest: JobManifest, network: string, wallMs: num
 function refusalOfInput(input: JobInput): string | undefined {
   if (input.items > jobItemsMax) return `A job has at most ${jobItemsMax} items.`;
   if (input.kind === 'range' && !(Number.isSafeInteger(input.offset) && Number.isSafeInteger(input.offset + input.items))) {
-    return 'The numbers of the job are too large.';
+    return "The job's range exceeds the safe integer limit.";
   }
   if (input.kind === 'items' || input.kind === 'lines') {
     const listed = input.perSegment.reduce((sum, count) => sum + count, 0);
-    if (listed !== input.items) return 'The job says another number of items than its input lists.';
+    if (listed !== input.items) return "The job's item count does not match its input.";
   }
   return undefined;
 }
 
-/** True when nothing of the job is kept any more (rule 12). */
+/** True once all of the job's data may be deleted (rule 12). */
 export function isOver(manifest: JobManifest, wallMs: number): boolean {
   return wallMs > manifest.expires + afterLifeMs;
 }
 
-/** Why this event is refused; undefined where it is fine. */
+/** Why the event is rejected; undefined if it is valid. */
 export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobManifest): string | undefined {
   const { body } = event;
   if (event.job !== job) return 'The event belongs to another job.';
-  if (!peerBelongsTo(event.actor, event.identity)) return 'The event is signed by another identity than its actor.';
+  if (!peerBelongsTo(event.actor, event.identity)) return "The event's signer does not match its actor.";
   const own = manifest.input.items;
   const items = manifest.open === true ? jobItemsMax : own;
   const outside = ([, end]: Range) => end > items;
-  const onlySubmitter = event.identity === manifest.submitter ? undefined : 'Only the submitter may say that.';
+  const onlySubmitter = event.identity === manifest.submitter ? undefined : "Only the job's submitter may do this.";
   switch (body.kind) {
     case 'computed':
       if (outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true))
-        return 'The event is about items the job does not have.';
+        return 'The event refers to items outside the job.';
       if (!isVoted(manifest) && (body.near !== undefined || body.opens !== undefined)) return notChecked;
       if (body.resumed && manifest.redundancy !== 'intervals') return otherChecks;
       if ((body.lane && !hasLanes(manifest)) || (body.shard?.unsteady && !votesByItem(manifest))) return otherChecks;
       if (body.shard !== undefined && !isShardable(manifest)) return notShardable;
       if (body.shard !== undefined && !ascendingWithin(body.shard.gaps, [body.range[0] + 1, body.range[1] - 1]))
         return 'The gaps of the delivery are not inside its range.';
-      return ascendingWithin(body.failed, body.range) ? undefined : 'The failed items are not in order, or not in the range.';
+      return ascendingWithin(body.failed, body.range) ? undefined : 'The failed items are unsorted or out of range.';
     case 'sealed':
     case 'tied':
     case 'recomputed':
@@ -90,17 +90,15 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
       if (body.kind === 'recomputed' && onlySubmitter !== undefined) return onlySubmitter;
       if (body.kind === 'repeated' && manifest.redundancy !== 'intervals') return otherChecks;
       return outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true)
-        ? 'The event is about items the job does not have.'
+        ? 'The event refers to items outside the job.'
         : undefined;
     case 'accepted':
       if (!votesByItem(manifest) && !isAudited(manifest) && body.spans.some(({ unsteady }) => unsteady)) return otherChecks;
-      return (
-        onlySubmitter ?? (body.spans.some(({ range }) => outside(range)) ? 'The event is about items the job does not have.' : undefined)
-      );
+      return onlySubmitter ?? (body.spans.some(({ range }) => outside(range)) ? 'The event refers to items outside the job.' : undefined);
     case 'setting':
       return (
         onlySubmitter ??
-        (body.round?.ranges.some(outside) ? 'The event is about items the job does not have.' : undefined) ??
+        (body.round?.ranges.some(outside) ? 'The event refers to items outside the job.' : undefined) ??
         (body.layers !== undefined && layersOf(manifest) === undefined ? 'The job was submitted without a list of layers.' : undefined) ??
         refusalOfLayers(manifest, body.layers) ??
         (body.audit !== undefined && !isAudited(manifest) ? otherChecks : undefined) ??
@@ -108,20 +106,20 @@ export function refusalOfEvent(event: LedgerEvent, job: JobId, manifest: JobMani
       );
     case 'leased':
     case 'revoked':
-      if (body.ranges.some(outside)) return 'The event is about items the job does not have.';
+      if (body.ranges.some(outside)) return 'The event refers to items outside the job.';
       return isShardable(manifest) ? undefined : notShardable;
     case 'sharded':
     case 'homed':
       return isShardable(manifest) ? undefined : notShardable;
     case 'lent':
       return body.ranges.some(outside)
-        ? 'The event is about items the job does not have.'
+        ? 'The event refers to items outside the job.'
         : ascendingWithin(body.ranges, [0, items])
           ? undefined
           : 'The lent items are not in order.';
     case 'interrupted':
       return outside([body.item, body.item + 1]) || body.ranMs > ranShareMax * manifest.itemMs
-        ? 'The event is about what the job does not have.'
+        ? "The event's item or run time is out of range."
         : undefined;
     case 'unloadable':
       return undefined;

@@ -12,7 +12,7 @@ export interface Judgement {
   readonly caught: ReadonlySet<IdentityId>;
   /** More likely liars than not, so far. Their votes count only where no other donor is left. */
   readonly suspected: ReadonlySet<IdentityId>;
-  /** Overruled at least once, and no longer believed alone. */
+  /** Overruled at least once, so their results no longer count alone. */
   readonly distrusted: ReadonlySet<IdentityId>;
 }
 
@@ -23,7 +23,7 @@ interface Ruling {
 }
 
 interface Dispute {
-  readonly answers: readonly Answer[];
+  readonly results: readonly Answer[];
   readonly ruling: Ruling;
   /** Cache of the rulings without struck donors, by who remains. */
   readonly revised: Map<string, Ruling>;
@@ -49,14 +49,14 @@ export class Convictions {
 
   constructor(private readonly manifest: JobManifest) {}
 
-  /** Replaces the answers that count in a part; none if they do not differ. */
-  record(part: Part, answers: readonly Answer[]): void {
+  /** Replaces the results that count in a part; empty if they all agree. */
+  record(part: Part, results: readonly Answer[]): void {
     const before = this.#disputes.get(part);
-    const ruling = this.#rule(part, answers);
+    const ruling = this.#rule(part, results);
     if (before !== undefined) this.#tally.count(before.ruling, -1);
     this.#tally.count(ruling, 1);
-    this.#disputes.set(part, { answers, ruling, revised: new Map() });
-    for (const { event } of answers) this.#disputesOf.set(event.identity, (this.#disputesOf.get(event.identity) ?? new Set()).add(part));
+    this.#disputes.set(part, { results, ruling, revised: new Map() });
+    for (const { event } of results) this.#disputesOf.set(event.identity, (this.#disputesOf.get(event.identity) ?? new Set()).add(part));
   }
 
   /** The strongest case is decided first, and its votes are struck out, so that liars cannot frame those who contradict them. */
@@ -90,16 +90,16 @@ export class Convictions {
   }
 
   #without(part: Part, struck: ReadonlySet<IdentityId>): Ruling {
-    const { answers, revised } = this.#disputes.get(part)!;
-    const remaining = answers.filter(({ event }) => !struck.has(event.identity));
+    const { results, revised } = this.#disputes.get(part)!;
+    const remaining = results.filter(({ event }) => !struck.has(event.identity));
     const key = String(remaining.map(({ row }) => row));
     const ruling = revised.get(key) ?? this.#rule(part, remaining);
     revised.set(key, ruling);
     return ruling;
   }
 
-  #rule(part: Part, answers: readonly Answer[]): Ruling {
-    return { majority: majorityIn(part, answers, quorumOf(this.manifest)), overruled: overruledIn(this.manifest, part, answers) };
+  #rule(part: Part, results: readonly Answer[]): Ruling {
+    return { majority: majorityIn(part, results, quorumOf(this.manifest)), overruled: overruledIn(this.manifest, part, results) };
   }
 
   #worstIn({ evidence }: Tally, evidenceMin: number): IdentityId | undefined {
@@ -109,13 +109,13 @@ export class Convictions {
 }
 
 /** Without an absolute majority, an honest donor would lose more often than not. */
-function majorityIn(part: Part, answers: readonly Answer[], quorum: number): Outvoted | undefined {
-  const outcome = answers.length < 3 ? undefined : outvotedIn(part, answers);
-  if (outcome === undefined || outcome.losers.length === 0 || 2 * outcome.winners.length <= answers.length) return undefined;
-  // A tie-breaker nearly always wins, which would let liars launder their record. So the sealed answers alone count, if they differ.
-  const isSealed = (identity: IdentityId) => answers.some(({ event }) => event.identity === identity && event.body.opens !== undefined);
+function majorityIn(part: Part, results: readonly Answer[], quorum: number): Outvoted | undefined {
+  const outcome = results.length < 3 ? undefined : outvotedIn(part, results);
+  if (outcome === undefined || outcome.losers.length === 0 || 2 * outcome.winners.length <= results.length) return undefined;
+  // A tie-breaker nearly always wins, which would let liars launder their record. So the sealed results alone count, if they differ.
+  const isSealed = (identity: IdentityId) => results.some(({ event }) => event.identity === identity && event.body.opens !== undefined);
   const [losers, winners] = [outcome.losers.filter(isSealed), outcome.winners.filter(isSealed)];
-  // Whoever rechecks what a quorum had agreed on is outnumbered from the start, which is no evidence.
+  // A donor who rechecks what a quorum agreed on is outnumbered from the start, which is no evidence.
   if (winners.length >= quorum) return undefined;
   return losers.length > 0 && winners.length > 0 ? { losers, winners } : outcome;
 }

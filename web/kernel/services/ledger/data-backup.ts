@@ -1,5 +1,4 @@
-// Copies a job's data to where it survives the loss of a group: code, input and unbundled results to the standbys, bundles to the
-// submitter's browser while it has room, and everything to the store nodes.
+// Copies a job's data so that it survives the loss of a group: code, input and unbundled results to the standbys, bundles to the submitter's browser while it has space, and everything to the store nodes.
 import { backOffMs } from '../../lib/back-off.ts';
 import type { GroupId, ObjectId } from '../../lib/ids.ts';
 import { slowLineMsMax } from '../../limits.ts';
@@ -12,7 +11,7 @@ const copiesAtOnce = 4;
 /** A standby cannot take over without the job's data, so its retries outlast a long partition. A bundle has two other holders. */
 const attemptsMax = { standby: 12, submitter: 3, storeNode: Infinity };
 const retryMs = 2_000;
-/** A store node waits for room, or for a holder to come back, until the job expires. */
+/** A store node retries until the job expires: space may be freed, or a holder may return. */
 const storeRetryMsMax = 120_000;
 
 interface Copy {

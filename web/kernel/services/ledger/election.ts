@@ -1,4 +1,4 @@
-// Picks the member that acts for the group (rule 8). Two leaders at once only waste work.
+// Elects the member that acts for the group (rule 8). Two concurrent leaders only waste work.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
@@ -29,7 +29,7 @@ export class Election {
     return this.leader(log) === this.bus.self.peer;
   }
 
-  /** The agents for all versions are one member, unless an older tab wins among those that it considers. */
+  /** One member is the agent for all versions, unless an older tab wins the election for an older version. */
   agent(version: TabVersion): PeerId {
     return this.#elect(version);
   }
@@ -43,7 +43,7 @@ export class Election {
       `leader ${log?.id ?? ''}`,
       writers.map(({ peer }) => peer),
     );
-    // Where donors come and go so fast that they use up the ledger's authors, the submitter's tab is the steadier choice.
+    // When donor churn is using up the ledger's author slots, the submitter's tab is the more stable choice.
     const isChurning = log !== undefined && log.clock.actorCount >= 2 * directActorsMax;
     const leader =
       ranked.find((peer) => log?.fold.leases.authors.has(peer)) ??

@@ -40,7 +40,7 @@ interface Made {
   readonly signed: SignedEvent;
 }
 
-/** Some with their fields in the order of the schema, as this site signs them; some in the order of whoever wrote them. */
+/** Some have their fields in schema order, as this version signs them; others in an arbitrary order. */
 const made: fc.Arbitrary<Made> = fc
   .record({
     body,
@@ -70,8 +70,8 @@ const tableOf = (events: readonly Made[]) => {
 };
 const textOf = ({ bytes, signature }: SignedEvent) => `${hexOf(bytes)} ${hexOf(signature)}`;
 
-describe('the table of events', () => {
-  it('gives back each event, as it was signed to the last bit, by its row, its id and its dot', () => {
+describe('the event table', () => {
+  it('returns each event exactly as signed, by row, by id, and by author and number', () => {
     fc.assert(
       fc.property(fc.array(made, { maxLength: 40 }), (events) => {
         const table = tableOf(events);
@@ -90,7 +90,7 @@ describe('the table of events', () => {
     );
   });
 
-  it('packs any of its rows into one piece, from which all of them come back as they were signed', () => {
+  it('packs any rows so that all unpack exactly as signed', () => {
     fc.assert(
       fc.property(fc.array(made, { maxLength: 40 }), fc.nat(7), (events, skip) => {
         const rows = events.flatMap((_, row) => (row % 8 === skip ? [] : [row]));
@@ -102,7 +102,7 @@ describe('the table of events', () => {
     );
   });
 
-  it('reads a piece that was tampered with as other events or as none, and never throws', () => {
+  it('never throws on tampered packed bytes', () => {
     fc.assert(
       fc.property(fc.array(made, { minLength: 1, maxLength: 6 }), fc.nat(), fc.integer({ min: 1, max: 255 }), (events, at, flip) => {
         const piece = tableOf(events).pack(events.map((_, row) => row));
@@ -114,7 +114,7 @@ describe('the table of events', () => {
     expect(openPacked(someJob, new Uint8Array([1, 2, 3]))).toBeUndefined();
   });
 
-  it('keeps a computed event as a row alone where its fields are in the order of the schema', () => {
+  it('stores a computed event in its row alone if its fields are in schema order', () => {
     const event: LedgerEvent = {
       v: 1,
       job: someJob,

@@ -1,7 +1,6 @@
-// The events of one job as rows of bytes, each with its signature. As objects they would take many times the memory.
+// Stores one job's events, with their signatures, as fixed-size rows of bytes. As objects they would take many times the memory.
 //
-// The row of a computed event holds all of it, and its signed bytes are made again when they are asked for. Other events are kept as they
-// came, and so are those that were encoded differently. Rows are never removed or changed.
+// A computed event fits in its row, and its signed bytes are re-encoded on demand. Other events, and those with a non-canonical encoding, are stored verbatim. Rows are never removed or changed.
 import { concatBytes, equalBytes, hexInto, hexOf } from '../../lib/bytes.ts';
 import type { EventId, JobId, ObjectId, PeerId, RecordId } from '../../lib/ids.ts';
 import { encodeWire } from '../../lib/wire-codec.ts';
@@ -35,7 +34,7 @@ const rowsMin = 4;
 const growth = 1.25;
 const itemMax = 0xffff_ffff;
 
-/** The most that an event takes in a piece, with its author and rare fields; and what a message adds to an event that is sent whole. */
+/** The maximum size of a packed event with its author and rare fields; and the framing of a verbatim event. */
 const packedBytesMax = 300;
 const wrapBytes = 100;
 
@@ -67,7 +66,7 @@ export class EventTable {
   readonly #byDot = new RowIndex((row) => dotHash(this.#authorNumber(row), this.nAt(row)));
   /** For events that share author and number (a fork): the first one's row, and the rows of the others. */
   readonly #forks = new Map<number, number[]>();
-  /** The id that is being looked for. */
+  /** Scratch buffer for `rowOf`. */
   readonly #wanted = new Uint8Array(32);
   readonly #wantedView = new DataView(this.#wanted.buffer);
 
@@ -76,7 +75,7 @@ export class EventTable {
     return this.#size;
   }
 
-  /** Adds an event that is not here yet, and returns its row. All events are of one job. Without `signed` the event cannot be passed on. */
+  /** Adds a new event and returns its row. All events belong to one job. Without `signed` the event cannot be forwarded. */
   add(id: EventId, event: LedgerEvent, signed?: SignedEvent): number {
     this.#job ??= event.job;
     const row = this.#size++;
@@ -121,7 +120,7 @@ export class EventTable {
     return this.#hexAt(row * rowBytes) as EventId;
   }
 
-  /** A view of memory that may move, so it must be read at once. */
+  /** A view into a buffer that may be reallocated, so it must be read immediately. */
   idBytesAt(row: number): Uint8Array {
     return this.#bytes.subarray(row * rowBytes, row * rowBytes + 32);
   }
@@ -142,7 +141,7 @@ export class EventTable {
     return (this.#flags(row) & computedFlag) !== 0;
   }
 
-  /** How many bytes it takes besides its row. */
+  /** The bytes stored outside the row. */
   wholeBytesAt(row: number): number {
     return this.#whole.get(row)?.signed?.bytes.length ?? 0;
   }
@@ -177,7 +176,7 @@ export class EventTable {
     return { bytes: encodeWire(this.eventAt(row)), signature: this.#bytes.slice(at, at + 64) };
   }
 
-  /** How many bytes it takes in a message, at most. */
+  /** An upper bound on the event's size in a message. */
   sentBytesAt(row: number): number {
     if (this.#whole.has(row)) return this.wholeBytesAt(row) + wrapBytes;
     return packedBytesMax + 12 * this.#rare[this.#view.getUint32(row * rowBytes + rareAt, true)]!.failed.length;
@@ -190,7 +189,7 @@ export class EventTable {
     return packed.length === 0 ? { events } : { events, packed: this.pack(packed) };
   }
 
-  /** These events in one piece (packed-events.ts). All must have been added as signed. */
+  /** Packs these events (packed-events.ts). All must have been added as signed. */
   pack(rows: readonly number[]): Uint8Array<ArrayBuffer> {
     const authors = new Numbered<number>();
     const rare = new Numbered<number>();
@@ -323,7 +322,7 @@ const idHash = (view: DataView, at: number) => mixed(view.getUint32(at, true) ^ 
 
 const dotHash = (author: number, n: number) => mixed(Math.imul(author + 1, 0x9e37_79b1) ^ n);
 
-/** The end of MurmurHash3, which makes the low bits depend on all others. */
+/** The MurmurHash3 finaliser, which makes the low bits depend on all others. */
 function mixed(bits: number): number {
   const once = Math.imul(bits ^ (bits >>> 16), 0x85eb_ca6b);
   const twice = Math.imul(once ^ (once >>> 13), 0xc2b2_ae35);

@@ -1,4 +1,4 @@
-// What a tab answers when another compares clocks with it (rule 9). Pure: it reads the book and changes nothing.
+// Builds the messages of a vector clock exchange (rule 9). Pure: only reads the ledger store.
 import { jobId, type JobId, type PeerId } from '../../lib/ids.ts';
 import { IntervalClock } from '../../lib/interval-clock.ts';
 import { eventsPerExchangeMax, exchangeBytesMax } from '../../limits.ts';
@@ -16,9 +16,9 @@ export type ForksRequest = RequestOf<L, 'forks', 'lookup'>;
 
 export const clocksPerExchangeMax = 256;
 export const jobsPerAnswerMax = 64;
-/** Clocks may take a third of a message, so that the answer has room for events. */
+/** Clocks may take a third of a message, which leaves space for events in the reply. */
 const clockBytesMax = exchangeBytesMax / 3;
-/** What a message adds to each event or manifest. */
+/** The framing of each event or manifest. */
 const wrapBytes = 100;
 const zeroDigest = '0'.repeat(64);
 
@@ -46,7 +46,7 @@ export function stretchOf(prefix: string): Stretch {
   };
 }
 
-/** The jobs from the start of a stretch, as many as fit one message. `until` is that of the stretch if they are the last. */
+/** The first jobs of a range that fit one message. `until` is the range's own if no job is left. */
 export function windowOf(book: Book, { after, until }: Stretch): Window {
   const clocks: ExchangeEntry[] = [];
   let bytes = 0;
@@ -111,7 +111,7 @@ export function answerClocks(book: Book, request: ClocksRequest): ClocksReply {
   return answer;
 }
 
-/** What `theirs` lacks of a job, in pieces that fit one message each. */
+/** The events that `theirs` lacks, in chunks of one message each. */
 export function batchesFor(log: JobLog, theirs: IntervalClock): Generator<Piece> {
   return piecesOf(log, log.missingFrom(theirs));
 }
@@ -162,7 +162,7 @@ export function differingNumbers(ours: Uint8Array, theirs: Uint8Array, from: num
   return numbers;
 }
 
-/** Events held here with the numbers at which the asker holds others, as many as fit. */
+/** This tab's events at the numbers where the requester's digests differ, as many as fit one message. */
 export function answerForks(log: JobLog, { actor, from, digests }: ForksRequest): SignedEvent[] {
   const count = Math.min(forkNumbersMax, Math.floor(digests.length / 32));
   const differing = differingNumbers(log.digestsOf(actor, from, count), digests, from);

@@ -78,7 +78,7 @@ export class Finder {
     const announcers = named.length > 0 ? named : await this.groups.announcers(storeNodeKey);
     const log =
       known ?? (await Promise.any(this.#withNeighbours(announcers).map((group) => this.#fetch(job, group))).catch(() => undefined));
-    if (log === undefined) throw new FaultError('not-found', 'No group that is online has that job.');
+    if (log === undefined) throw new FaultError('not-found', 'The job was not found in any online group.');
     this.locator.found(log, announcers);
     await atMost(this.context.platform.clock, firstSyncMsMax, this.#firstSync(log, announcers));
     this.roles.follow(log);
@@ -145,7 +145,7 @@ export class Finder {
       const reply = await this.context.ask(ledgerContract, 'jobs', 'get', { job }, { peer, timeoutMs });
       const opened = reply.ok ? await openJob(this.context.platform, reply.value.body) : reply;
       if (!opened.ok) return opened;
-      return isWanted(opened.value) ? this.book.keepOpenedJob(opened.value) : failure('not-found', 'That is another job.');
+      return isWanted(opened.value) ? this.book.keepOpenedJob(opened.value) : failure('not-found', 'The peer returned a different job.');
     });
     if (!kept.ok) throw new FaultError(kept.fault.code, kept.fault.message);
     return kept.value;

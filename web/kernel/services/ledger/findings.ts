@@ -1,4 +1,4 @@
-// What checking has cost and found in a job, for its submitter. It decides nothing.
+// Summarises the cost and findings of checking for a job's submitter. Nothing is decided here.
 import { checksPerAnswerMax, type Findings } from '../../protocol/votes.ts';
 import { allAnswers, isNear, opinionOf, type Part } from './answers.ts';
 
@@ -17,27 +17,27 @@ export function findingsIn(parts: readonly Part[]): Omit<Findings, 'disputed' | 
   };
 }
 
-/** Why these parts' answers differ, if it is known not to be the job's function. `problem` is the comparator's. */
+/** Why these parts' results differ, if the cause is known not to be the job's function. `problem` is the comparator's error. */
 export function causeIn(parts: readonly Part[], problem: string): string | undefined {
   if (problem !== '') return `Results could not be compared. ${problem}`;
   return parts.some(differsInLastDigits)
-    ? 'Answers differ in the last digits, as browsers do. Submit the job with a tolerance, or for one engine only.'
+    ? 'Results differ in the last digits between browsers. Submit the job with a tolerance, or for one engine only.'
     : undefined;
 }
 
 function differsInLastDigits(part: Part): boolean {
-  const answers = [...part.answers.values()];
-  return answers.some((a) => answers.some((b) => opinionOf(part, a, b) === false && isNear(a, b)));
+  const results = [...part.results.values()];
+  return results.some((a) => results.some((b) => opinionOf(part, a, b) === false && isNear(a, b)));
 }
 
-/** A part that nobody has computed from its beginning is left out: the ledger does not know how long it takes. */
+/** Skips a part that no donor has computed from the start, because its duration is unknown. */
 function timesOf(part: Part): { readonly once: number; readonly spent: number } {
-  const { answers, relayed, sampled, verdict } = part;
-  const timed = [...(answers.size > 0 ? answers : relayed).values()];
+  const { results, relayed, sampled, verdict } = part;
+  const timed = [...(results.size > 0 ? results : relayed).values()];
   if (verdict === undefined || timed.length === 0) return { once: 0, spent: 0 };
   const events = [...allAnswers(part).map(({ event }) => event), ...(sampled?.repeated ?? [])];
   const once = sum(timed.map(({ event }) => event.body.tookMs)) / timed.length;
-  // The answer of a shared lane has only its last stretch's time, but stands for a whole computation.
+  // A shared lane's result reports only its last segment's time, but stands for a full computation.
   return { once, spent: sum(events.map(({ body }) => body.tookMs)) + relayed.size * once };
 }
 

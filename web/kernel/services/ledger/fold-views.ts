@@ -1,4 +1,4 @@
-// What the fold of a job tells those who ask.
+// Types that a job's fold shares with its callers.
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
 import type { InputBatch } from '../../protocol/job-manifest.ts';
 import type { Said } from '../../protocol/votes.ts';
@@ -15,10 +15,7 @@ export interface Contribution {
   readonly identity: IdentityId;
   /** Items that got their outcome from this identity. Over all identities this adds up to the decided items. */
   items: number;
-  /**
-   * How many parts it ran and how long they took. This includes those for which another's outcome was used: they were computed all the
-   * same.
-   */
+  /** The number and total time of the parts that it ran, including those for which another donor's result was used. */
   parts: number;
   tookMs: number;
 }

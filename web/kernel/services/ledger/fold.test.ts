@@ -87,7 +87,7 @@ const pictureOf = (fold: JobFold) => ({
   contributors: fold.contributors(100),
 });
 
-/** Rule 6 written down item by item, from the whole set at once. */
+/** A reference implementation of rule 6, item by item over the complete set of events. */
 function modelOf(list: readonly Named[], item: number): string | null {
   const inside = ([first, end]: readonly [number, number]) => first <= item && item < end;
   const distinct = [...new Map(list)];
@@ -117,7 +117,7 @@ function modelOf(list: readonly Named[], item: number): string | null {
 }
 
 describe('the fold of a job', () => {
-  it('gives every item what rule 6 says, one outcome at most, nothing lost', () => {
+  it('decides every item as rule 6 says, with at most one outcome and none lost', () => {
     fc.assert(
       fc.property(events, (list) => {
         const decided: (string | null)[] = Array.from({ length: items }, () => null);
@@ -138,7 +138,7 @@ describe('the fold of a job', () => {
     );
   });
 
-  it('is the same whatever the order, the repetitions and the way the events were split and merged', () => {
+  it('is independent of order, duplicates, and how events were split and merged', () => {
     const scattered = events.chain((list) =>
       fc.record({
         list: fc.constant(list),
@@ -161,7 +161,7 @@ describe('the fold of a job', () => {
     );
   });
 
-  it('tells with each event exactly which items got or lost their outcome', () => {
+  it('reports exactly which items each event decided or reopened', () => {
     fc.assert(
       fc.property(events, (list) => {
         const fold = foldOf([]);
@@ -193,7 +193,7 @@ describe('the fold of a job', () => {
     ]);
   });
 
-  it('credits each decided item to exactly one identity, whatever was computed twice, accepted or opened again', () => {
+  it('credits each decided item to exactly one identity, despite duplicates, acceptances and retries', () => {
     fc.assert(
       fc.property(events, (list) => {
         const fold = foldOf(list);
@@ -205,7 +205,7 @@ describe('the fold of a job', () => {
     );
   });
 
-  it('says what was given in the name of a team: what counts of it now, and how many parts', () => {
+  it('reports the items and parts contributed for a team', () => {
     const [mark, other] = ['a'.repeat(32), 'b'.repeat(32)];
     const fold = foldOf([
       [someEvent(7), eventOf(computed([0, 4], { team: mark }))],
@@ -220,7 +220,7 @@ describe('the fold of a job', () => {
     ]);
   });
 
-  it('decides nothing by a stored loan', () => {
+  it('decides nothing from a stored lent event', () => {
     const loan: Named = [
       someEvent(9),
       eventOf(
@@ -233,7 +233,7 @@ describe('the fold of a job', () => {
     expect(foldOf([loan]).undecided(0, items, 10)).toEqual([{ range: [0, items], round: 0, failedBy: [] }]);
   });
 
-  it('moves a job home by the setting of the highest version', () => {
+  it('takes the home from the setting with the highest version', () => {
     const fold = foldOf([
       [someEvent(3), eventOf({ kind: 'setting', version: 2, home: someGroup(2) })],
       [someEvent(4), eventOf({ kind: 'setting', version: 1, home: someGroup(3) })],
@@ -242,7 +242,7 @@ describe('the fold of a job', () => {
     expect(foldOf([]).settings.home).toBe(manifestOf(1).home);
   });
 
-  it('fails an item for good at the third failure, names who failed before, and a later result still beats the failures', () => {
+  it('fails an item at the third failure, lists who failed, and lets a later result beat the failures', () => {
     const fold = foldOf([]);
     const failing = (n: number) => fold.add(someEvent(n), eventOf(computed([0, 8], { failed: [[3, 4]] }), someIdentity(n)));
     failing(1);
@@ -254,7 +254,7 @@ describe('the fold of a job', () => {
     expect([fold.failed, fold.committed]).toEqual([0, 8]);
   });
 
-  it('opens failed items again with a retry: failures of lower rounds no longer count', () => {
+  it('reopens failed items on retry, and ignores failures of lower rounds', () => {
     const fold = foldOf([]);
     for (const n of [1, 2, 3]) fold.add(someEvent(n), eventOf(computed([0, items], { failed: [[3, 5]] }), someIdentity(n)));
     expect(fold.state).toBe('done');
@@ -265,7 +265,7 @@ describe('the fold of a job', () => {
     expect([fold.state, fold.failed, fold.committed]).toEqual(['done', 1, items - 1]);
   });
 
-  it('keeps what the submitter took, even against a smaller id', () => {
+  it('keeps an accepted result, even against a smaller id', () => {
     const fold = foldOf([
       [someEvent(20), eventOf({ kind: 'accepted', spans: [{ range: [0, 2], event: someEvent(8) }] })],
       [someEvent(8), eventOf(computed([0, 4]))],
@@ -277,7 +277,7 @@ describe('the fold of a job', () => {
     ]);
   });
 
-  it('lets what the submitter took fall only when the submitter opens the items again; results of a round nobody opened count nowhere', () => {
+  it('replaces an accepted result only in a new round, and ignores results of unopened rounds', () => {
     const fold = foldOf([
       [someEvent(8), eventOf(computed([0, 4]))],
       [someEvent(20), eventOf({ kind: 'accepted', spans: [{ range: [0, 4], event: someEvent(8) }] })],
@@ -295,7 +295,7 @@ describe('the fold of a job', () => {
     expect(fold.undecided(0, 4, 9)).toEqual([{ range: [1, 2], round: 88, failedBy: [] }]);
   });
 
-  it('lets one machine fail an item for good only while nobody else runs anything of the job, or after very many tries', () => {
+  it('lets one donor fail an item only if it is the only donor, or after very many attempts', () => {
     const fold = foldOf([]);
     const fails = (n: number) => fold.add(someEvent(n), eventOf(computed([0, 2], { failed: [[0, 1]] }), someIdentity(1), n));
     for (const n of [11, 12, 13]) fails(n);
@@ -309,7 +309,7 @@ describe('the fold of a job', () => {
     expect(fold.failed).toBe(1);
   });
 
-  it('goes from queued over running and paused to done, and cancel absorbs', () => {
+  it('goes from queued through running and paused to done, and treats a cancel as final', () => {
     const fold = foldOf([]);
     expect(fold.state).toBe('queued');
     fold.add(someEvent(1), eventOf(computed([0, 3])));
@@ -325,7 +325,7 @@ describe('the fold of a job', () => {
     expect(fold.state).toBe('cancelled');
   });
 
-  it('does not fail on the word of one stranger, but does when another or the submitter agrees', () => {
+  it("does not fail on one donor's load errors, unless another donor or the submitter confirms", () => {
     for (const other of [2, 0]) {
       const fold = foldOf([]);
       for (const n of [1, 2, 3, 4, 5]) fold.add(someEvent(n), eventOf({ kind: 'unloadable', message: 'no' }, someIdentity(1), n));
@@ -338,7 +338,7 @@ describe('the fold of a job', () => {
     expect(alone.state).toBe('failed');
   });
 
-  it('fails when more items failed than the job allows, or when nobody can load the code', () => {
+  it('fails when too many items fail, or when no donor can load the code', () => {
     const strict = foldOf([], 0);
     for (const n of [1, 2, 3]) strict.add(someEvent(n), eventOf(computed([0, 1], { failed: [[0, 1]] })));
     expect([strict.state, strict.reason]).toEqual(['failed', '1 items failed; this job allows 0.']);
@@ -349,11 +349,11 @@ describe('the fold of a job', () => {
     expect(broken.state).toBe('running');
   });
 
-  it('is done at once without items', () => {
+  it('is done immediately without items', () => {
     expect(new JobFold(manifestOf(0)).state).toBe('done');
   });
 
-  // A cost that grows with the square would take minutes: the limit is far above the seconds it takes on a busy machine.
+  // Quadratic cost would take minutes. The limit is far above the seconds that a busy machine needs.
   it('folds 100 000 events over a million items within seconds', { timeout: 60_000 }, () => {
     const count = 100_000;
     const fold = new JobFold(manifestOf(10 * count));

@@ -1,5 +1,4 @@
-// A job's state as a pure fold of its set of events (rules 6, 10). It does not depend on the order in which they arrive, or on repetitions.
-// Each batch of input has a fold of its own, and those in the chain, one after the other, make up the job.
+// Folds a job's set of events into its state (rules 6, 10). Pure, and independent of order and duplicates. Each batch of input has its own fold, and the batches in the append chain make up the job.
 import type { EventId, GroupId, IdentityId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
 import { subtract } from '../../lib/range-list.ts';
@@ -41,14 +40,14 @@ export class JobFold {
   readonly #early = new Map<EventId, number[]>();
   readonly #rounds: NonNullable<Setting['round']>[] = [];
   readonly #given = new Map<IdentityId, { parts: number; tookMs: number }>();
-  /** How many parts were run in the name of a team, by `giverOf`. */
+  /** The number of parts run for a team, by `teamKeyOf`. */
   readonly #partsForTeams = new Map<string, number>();
   readonly leases: Leases;
   readonly work: WorkMeter;
   #homed: { readonly id: EventId; readonly term: number; readonly groups: readonly GroupId[] } | undefined;
   readonly #unloadable = new Map<EventId, { readonly identity: IdentityId; readonly message: string }>();
   readonly #interruptions = new Interruptions();
-  /** Undefined if each item is computed once, and whatever was computed counts. */
+  /** Undefined for a job whose results are not voted on. */
   readonly votes: Votes | undefined;
   #closing: ClosingCheck[] | undefined;
   #okEvents = 0;
@@ -57,7 +56,7 @@ export class JobFold {
 
   constructor(
     private readonly manifest: JobManifest,
-    /** Where the events are kept. Events that are in it from the start are not folded. */
+    /** Events that are already in the table are not folded. */
     private readonly table = new EventTable(),
     scope?: FoldScope,
   ) {
@@ -75,10 +74,7 @@ export class JobFold {
     this.#live = this.#liveBatches();
   }
 
-  /**
-   * Folds an event that has passed the checks of `checks.ts`. Undefined if it was there already. Takes O(log n), plus the ranges that it
-   * overlaps.
-   */
+  /** Folds an event that has passed checks.ts. Undefined for a duplicate. Takes O(log n), plus the ranges that it overlaps. */
   add(id: EventId, event: LedgerEvent, signed?: SignedEvent): Added | undefined {
     if (this.has(id)) return undefined;
     const row = this.table.add(id, event, signed);
@@ -140,7 +136,7 @@ export class JobFold {
     return this.#decided - this.failed;
   }
 
-  /** Items that have failed for good. */
+  /** Items that have failed permanently. */
   get failed(): number {
     return this.#live.reduce((sum, batch) => sum + batch.failed, 0);
   }
@@ -150,7 +146,7 @@ export class JobFold {
     return this.#live.reduce((sum, batch) => sum + batch.decided.size - batch.accepted, 0);
   }
 
-  /** Items of [from, end) that donors had to interrupt again and again. */
+  /** Items of [from, end) that donors have repeatedly interrupted. */
   longItems(from: number, end: number, max: number): LongItem[] {
     return this.#interruptions.longIn(from, end, max);
   }
@@ -164,7 +160,7 @@ export class JobFold {
     return this.#unloadable.size;
   }
 
-  /** What is wrong with the code, in the words of one of those who could not load it. All tabs choose the same one. '' if it loads. */
+  /** The load error that one of the donors reported; all tabs choose the same one. '' if the code loads. */
   get unloadableWhy(): string {
     const [first] = [...this.#unloadable].toSorted(([a], [b]) => (a < b ? -1 : 1));
     return first?.[1].message ?? '';
@@ -180,7 +176,7 @@ export class JobFold {
     return this.#chain.open;
   }
 
-  /** The last append that counts. The next one goes behind it. */
+  /** The last append that counts, which the next one must name as its predecessor. */
   get tail(): EventId | null {
     return this.#chain.tail;
   }
@@ -190,19 +186,19 @@ export class JobFold {
     return this.#chain.batches;
   }
 
-  /** Why it would be pointless for this tab to write this event, by what is known now; undefined if it would not be. */
+  /** Why this append or close conflicts with the current chain; undefined if it does not. */
   outdated(body: EventBody): string | undefined {
     if (body.kind !== 'setting' || (body.append === undefined && body.close === undefined)) return undefined;
     if (!this.open) return body.append === undefined ? undefined : 'The job is closed.';
     const after = body.append === undefined ? body.close!.after : body.append.after;
-    return after === this.tail ? undefined : 'More input has come meanwhile.';
+    return after === this.tail ? undefined : 'Other input was appended to the job first.';
   }
 
   get state(): JobState {
     return this.#status().state;
   }
 
-  /** Why the job failed, or what it waits for, as a sentence; else ''. */
+  /** Why the job failed, or what it is waiting for; otherwise ''. */
   get reason(): string {
     return this.#status().reason;
   }
@@ -273,7 +269,7 @@ export class JobFold {
       joins = true;
       return true;
     };
-    /** Parts that somebody has computed stay as they are, because only answers about the same range are compared. */
+    /** Parts with a vote in progress keep their ranges, because only results for the same range are compared. */
     const putParts = (batch: BatchFold, first: number, last: number, round: number, by: readonly IdentityId[]): boolean => {
       let at = first;
       for (const { range, said } of this.votes?.open.within(batch.id, round, [first, last]) ?? []) {
@@ -303,7 +299,7 @@ export class JobFold {
     return spans;
   }
 
-  /** Once every item is decided, a job whose donors are believed alone still waits for these (rule 14). */
+  /** The checks that must still pass after every item is decided, in a job where trusted donors' results count alone (rule 14). */
   closingChecks(): ClosingCheck[] {
     if (this.votes === undefined || this.#decided < this.items) return [];
     return (this.#closing ??= this.votes.closingChecks((row, range) =>
@@ -331,7 +327,6 @@ export class JobFold {
       .slice(0, max);
   }
 
-  /** What each identity gave in the name of which team. */
   *teamGifts(): Generator<{ identity: IdentityId; team: string; items: number; parts: number }> {
     for (const [giver, parts] of this.#partsForTeams)
       yield { ...giverFrom(giver), items: this.#live.reduce((sum, batch) => sum + (batch.itemsForTeams.get(giver) ?? 0), 0), parts };
@@ -341,11 +336,8 @@ export class JobFold {
     return this.#live.reduce((sum, batch) => sum + batch.decided.size, 0);
   }
 
-  /**
-   * How many identities must have failed at an item: `itemAttemptsMax`, or all who ran anything of this job if they are fewer. An item
-   * should not fail because of one machine that cannot run it.
-   */
-  #voices(): number {
+  /** How many identities must fail at an item: `itemAttemptsMax`, or all of the job's donors if they are fewer. An item should not fail because one machine cannot run it. */
+  #failureQuorum(): number {
     if (this.votes !== undefined) return 0;
     return Math.min(itemAttemptsMax, this.#given.size);
   }
@@ -367,14 +359,14 @@ export class JobFold {
   }
 
   #credit(event: Computed, changes: Changes): void {
-    const voices = this.#voices();
+    const failureQuorum = this.#failureQuorum();
     let given = this.#given.get(event.identity);
     if (given === undefined) this.#given.set(event.identity, (given = { parts: 0, tookMs: 0 }));
     given.parts += 1;
     given.tookMs += event.body.tookMs;
     const giver = giverOf(event);
     if (giver !== undefined) this.#partsForTeams.set(giver, (this.#partsForTeams.get(giver) ?? 0) + 1);
-    if (this.#voices() !== voices) for (const each of this.#batches.values()) each.decideAnew(this.#changesOf(each, changes));
+    if (this.#failureQuorum() !== failureQuorum) for (const each of this.#batches.values()) each.decideAnew(this.#changesOf(each, changes));
   }
 
   #place(row: number, event: Computed, takings: readonly Taking[], changes: Changes): void {
@@ -385,17 +377,16 @@ export class JobFold {
     if (event.body.shard === undefined) this.#turn(this.votes?.answer(this.table.idAt(row), row, event) ?? [], changes);
   }
 
-  /** Other answers count than before. */
   #turn(turns: readonly Turn[], changes: Changes): void {
     const recounts = new Map<string, Pick<Turn, 'batch' | 'round'> & { readonly ranges: Turn['range'][] }>();
-    for (const { batch, round, range, added, taken } of turns) {
+    for (const { batch, round, range, added, withdrawn } of turns) {
       const [fold, key] = [this.#batches.get(batch), `${batch} ${round}`];
       if (fold === undefined) continue;
-      if (!taken) for (const row of added) fold.count(row, this.#changesOf(fold, changes));
+      if (!withdrawn) for (const row of added) fold.count(row, this.#changesOf(fold, changes));
       else if (recounts.has(key)) recounts.get(key)!.ranges.push(range);
       else recounts.set(key, { batch, round, ranges: [range] });
     }
-    // A recount takes in all that counts by now, so it comes last. It reads every event of the round, so there is only one.
+    // A recount includes everything that counts by then, so it comes last. It reads every event of the round, so it is done once.
     for (const { batch, round, ranges } of recounts.values()) {
       const fold = this.#batches.get(batch)!;
       fold.countAnew(round, ranges, this.#changesOf(fold, changes));
@@ -439,7 +430,7 @@ export class JobFold {
     return this.#live.includes(batch) ? changes : new Changes();
   }
 
-  /** If another chain of appends counts now, reports the difference in what is decided. */
+  /** If the append chain has changed, reports the difference in decided items. */
   #follow(changes: Changes): void {
     if (this.#liveOf === this.batches) return;
     const before = this.#live;
@@ -459,16 +450,13 @@ export class JobFold {
   #fresh(batch: InputBatch): BatchFold {
     return new BatchFold(batch, {
       table: this.table,
-      takingsOf: (row) => this.#takings.of(row),
-      voices: () => this.#voices(),
-      says: (row) => (this.votes === undefined ? 'ok' : this.votes.of(row)),
+      acceptancesOf: (row) => this.#takings.of(row),
+      failureQuorum: () => this.#failureQuorum(),
+      verdictAt: (row) => (this.votes === undefined ? 'ok' : this.votes.of(row)),
     });
   }
 
-  /**
-   * How many reports there are that the code cannot be loaded. Each stranger counts only so often, so that none can end somebody's job
-   * alone.
-   */
+  /** Counts the reports that the code cannot be loaded. Reports are capped for each donor, so that none can fail a job alone. */
   #unloadableFor(): number {
     const times = new Map<IdentityId, number>();
     for (const { identity } of this.#unloadable.values()) times.set(identity, (times.get(identity) ?? 0) + 1);

@@ -32,7 +32,7 @@ export class GroupSync {
     this.caller = new GroupCaller(bus);
   }
 
-  /** False if no member of the group answered and took the job. */
+  /** False if no member of the group responded and accepted the job. */
   async sync(log: JobLog, group: GroupId): Promise<boolean> {
     return (await this.caller.call(group, (peer) => this.#exchange(log, group, peer))).ok;
   }
@@ -51,15 +51,15 @@ export class GroupSync {
   }
 
   async #exchange(log: JobLog, group: GroupId, peer: PeerId): Promise<Outcome<void>> {
-    // A cached contact may have moved. Older tabs cannot say so, and are believed.
+    // A cached contact may have changed groups. Older tabs cannot report their group, and are trusted.
     const checking = this.bus.ask(ledgerContract, 'aliases', 'query', {}, { peer, timeoutMs });
     const pulled = await this.#pull(log, group, peer);
     if (!pulled.ok) return pulled;
     const aliases = await checking;
-    if (aliases.ok && !aliases.value.body.groups.includes(group)) return failure('conflict', 'That tab has left the group.');
+    if (aliases.ok && !aliases.value.body.groups.includes(group)) return failure('conflict', 'The peer has left the group.');
     const theirs = pulled.value;
     if (theirs === undefined) return success(undefined);
-    // An empty piece still introduces the job.
+    // An empty chunk still introduces the job.
     for (const piece of log.size === 0 ? [{ events: [] }] : batchesFor(log, theirs)) {
       const sent = await this.send(peer, log, piece);
       if (!sent.ok) return sent.fault.code === 'refused' && theirs.size > 0 ? success(undefined) : sent;

@@ -9,7 +9,7 @@ import { testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { signEvent, type OpenedEvent } from './signed.ts';
 
-/** Some of these, at least one, whose ids have the XOR 0: there are such among any 257 (Gaussian elimination over GF(2)). */
+/** A non-empty subset whose ids XOR to 0. Any 257 ids have one (Gaussian elimination over GF(2)). */
 function withSumZero(events: readonly OpenedEvent[]): OpenedEvent[] {
   /** By the highest bit of the sum; `of` has a bit for each event in it. */
   const rows = new Map<number, { readonly sum: bigint; readonly of: bigint }>();
@@ -26,7 +26,7 @@ function withSumZero(events: readonly OpenedEvent[]): OpenedEvent[] {
   throw new Error('These ids are linearly independent.');
 }
 
-it('finds what is hidden behind equal sums of everything', async () => {
+it('finds differences hidden behind equal XOR digests', async () => {
   const group = new Cluster(new VirtualClock(), 'equal sums');
   const [ada, bob] = (await group.of('ada', 'bob')) as [Tab, Tab];
   const job = await group.createJob(ada, 1_000);
@@ -53,12 +53,12 @@ it('finds what is hidden behind equal sums of everything', async () => {
   const before = exchanges();
   while ((await held(bob)) !== 257 && exchanges() < before + 40) await group.clock.advance(clockExchangeEveryMs);
   expect(await held(bob)).toBe(257);
-  // The first few only compared the sums.
+  // The first few exchanges compared only the digests.
   expect(exchanges() - before).toBeGreaterThan(8);
   await group.stop();
 });
 
-it('finds the job that differs among many without their clocks', async () => {
+it('finds the one differing job among many without sending all clocks', async () => {
   const group = new Cluster(new VirtualClock(), 'one of many');
   const [ada, bob] = (await group.of('ada', 'bob')) as [Tab, Tab];
   let job = await group.createJob(ada, 10);

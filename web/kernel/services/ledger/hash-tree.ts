@@ -1,7 +1,4 @@
-// A hash tree (Merkle tree) over what is held of all jobs, by the digits of their ids. However many jobs two members hold, comparing from
-// the root down finds the few in which they differ. `Book.known` cannot do this: it is updated with every event, so it is only a sum (XOR),
-// and whoever signs some hundred events can choose among them so that different sets have the same sum (256 linear equations over GF(2)).
-// Here the clocks tell such sets apart.
+// A Merkle tree over all job logs, keyed by the hex digits of their ids. Descending from the root finds the few jobs in which two members differ. `LedgerStore.digest` is not enough: it is an incremental XOR, and an author who signs a few hundred events can pick different sets with the same XOR (256 linear equations over GF(2)). The leaves hash the clocks, which tell such sets apart.
 import { concatBytes } from '../../lib/bytes.ts';
 import { encodeWire } from '../../lib/wire-codec.ts';
 import type { Digest } from '../../platform.ts';
@@ -10,12 +7,12 @@ import type { Book } from './book.ts';
 import type { JobLog } from './job-log.ts';
 
 interface Leaf {
-  /** What the job's events were when the hash was made. */
+  /** The log's digest and size when the hash was computed. */
   readonly of: string;
   readonly hash: Uint8Array;
 }
 
-/** Bounded, because whoever asks chooses the prefix. */
+/** Bounded, because the requester chooses the prefix. */
 const nodesKeptMax = 512;
 
 export class HashTree {

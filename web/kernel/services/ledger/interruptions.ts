@@ -1,5 +1,4 @@
-// Items that were stopped in the middle because the donor came back: how often, and how long they had run. These are sums over a set of
-// events, so the order in which they arrive does not matter.
+// Counts how often each item was interrupted by a returning donor, and how long it had run. Independent of the order of events.
 import type { IdentityId } from '../../lib/ids.ts';
 import { interruptionsMax } from '../../limits.ts';
 import type { LongItem } from '../../protocol/contracts/ledger.ts';
@@ -9,7 +8,7 @@ interface Told {
   ranMs: number;
 }
 
-/** How many long items are looked at to find the job's reason. */
+/** How many long items are scanned for the job's reason. */
 const lookedMax = 16;
 
 export class Interruptions {
@@ -34,7 +33,7 @@ export class Interruptions {
       .map((item) => this.#longItem(item));
   }
 
-  /** The first one that is still undecided, by `open`. If there are very many, only the first few are looked at. */
+  /** The first long item that is still undecided. Only the first few are scanned. */
   first(open: (item: number) => boolean): LongItem | undefined {
     const item = this.#long.slice(0, lookedMax).find(open);
     return item === undefined ? undefined : this.#longItem(item);
@@ -46,11 +45,11 @@ export class Interruptions {
   }
 }
 
-/** Each identity counts at most as often as is needed, however often it reports. */
+/** Each identity counts at most `interruptionsMax` times. */
 const timesOf = ({ times }: Told) => [...times.values()].reduce((sum, count) => sum + Math.min(count, interruptionsMax), 0);
 
-/** In words for the submitter, because only they can change it. */
+/** Addressed to the submitter, who alone can fix it. */
 export function longWords({ item, times, ranMs }: LongItem): string {
   const seconds = Math.max(1, Math.round(ranMs / 1_000));
-  return `Item ${item} takes longer than donors stay idle: it was interrupted ${times} times, after up to ${seconds} s. Cut it into smaller ones, or use task.checkpoint.`;
+  return `Item ${item} takes longer than donors stay idle: it was interrupted ${times} times, after up to ${seconds} s. Split it into smaller items, or use task.checkpoint.`;
 }

@@ -1,4 +1,4 @@
-// One job as this tab holds it: its events, the clock and digest over them, and the fold.
+// One job's log in memory: its events, their vector clock and digest, and the fold.
 import { bytesOfHex, hexOf } from '../../lib/bytes.ts';
 import type { EventId, IdentityId, JobId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { IntervalClock } from '../../lib/interval-clock.ts';
@@ -46,10 +46,7 @@ export class JobLog {
   endedAt: number | null = null;
   /** When the latest event that may end the job was written, by its author's clock. */
   latestAt = 0;
-  /**
-   * Why the site's operator has denied it, as a sentence; undefined if it is not denied. A denied job counts as ended here, whatever its
-   * events say.
-   */
+  /** Why the site's operator has denied the job; undefined if it is not denied. A denied job counts as ended here, whatever its events say. */
   denial: string | undefined;
   /** Why the operator's restrictions keep it from running. It is stored and replicated as usual, and counts as paused. */
   suspension: string | undefined;
@@ -61,7 +58,7 @@ export class JobLog {
   /** Rows that are in no snapshot on disk. Settings are never packed, because they outlive a cancel. */
   #loose: number[] = [];
   readonly #digest = new Uint8Array(32);
-  /** How much of what is held comes from each identity. */
+  /** Usage by identity, for the quotas. */
   #of = new Map<IdentityId, { events: number; bytes: number; readonly actors: Set<PeerId> }>();
   /** The rows of settings. */
   readonly #settings: number[] = [];
@@ -70,7 +67,7 @@ export class JobLog {
   #bytes = 0;
   #entombed = false;
 
-  /** `knownSince`: when this tab heard of it, by its wall clock. */
+  /** `knownSince`: the local wall time at which this tab learned of the job. */
   constructor(
     { id, manifest, signed }: OpenedJob,
     readonly knownSince = 0,
@@ -102,7 +99,7 @@ export class JobLog {
     return this.isMarkedSharded && this.fold.leases.version === 0 && this.fold.work.parts === 0;
   }
 
-  /** Why the log takes no further results; undefined while it does. An unfinished job then fails, so that nobody computes in vain. */
+  /** Why the log accepts no further results; undefined while it does. An unfinished job then fails, so that no work is wasted. */
   get limitReached(): string | undefined {
     const limit =
       this.#size >= eventsPerJobMax ? `${eventsPerJobMax} events` : this.clock.actorCount >= actorsPerJobMax && `${actorsPerJobMax} tabs`;
@@ -117,13 +114,13 @@ export class JobLog {
     return isInside ? undefined : 'The event does not belong to this shard.';
   }
 
-  /** Why this author has no room for another event; undefined if it has. */
+  /** Why this author may not write another event; undefined if it may. */
   quotaOf({ identity, actor }: Pick<LedgerEvent, 'identity' | 'actor'>): string | undefined {
     const own = this.#of.get(identity);
     if (identity === this.manifest.submitter || own === undefined) return undefined;
-    if (own.events >= eventsPerIdentityMax) return `A job keeps at most ${eventsPerIdentityMax} events of one identity.`;
+    if (own.events >= eventsPerIdentityMax) return `A job accepts at most ${eventsPerIdentityMax} events per identity.`;
     if (own.actors.size >= actorsPerIdentityMax && !own.actors.has(actor))
-      return `A job keeps events of at most ${actorsPerIdentityMax} tabs of one identity.`;
+      return `A job accepts events from at most ${actorsPerIdentityMax} tabs per identity.`;
     return undefined;
   }
 
@@ -158,31 +155,31 @@ export class JobLog {
     return this.#digest;
   }
 
-  /** Why a correct event cannot be held here now; undefined if it can. Settings are accepted where others would have to wait. */
+  /** Why a valid event cannot be stored now; undefined if it can. Settings are accepted even where other events would have to wait. */
   refusal(event: LedgerEvent): string | undefined {
     const { body, actor, n } = event;
     const barred = this.denial ?? this.outOfScope(body);
     if (barred !== undefined) return barred;
     if (body.kind === 'setting') {
       if (body.append !== undefined && this.fold.batches.length > appendsPerJobMax)
-        return `A job takes input at most ${appendsPerJobMax} times; append more of it at once.`;
+        return `A job accepts at most ${appendsPerJobMax} appends. Append more items per call.`;
       return this.#settings.length < settingsPerJobMax || body.cancelled === true
         ? undefined
-        : `A job takes at most ${settingsPerJobMax} settings.`;
+        : `A job accepts at most ${settingsPerJobMax} setting changes.`;
     }
     if (this.fold.settings.cancelled) return 'The job was cancelled.';
-    if (this.#size >= eventsPerJobMax) return `A job keeps at most ${eventsPerJobMax} events.`;
+    if (this.#size >= eventsPerJobMax) return `A job accepts at most ${eventsPerJobMax} events.`;
     const overQuota = this.quotaOf(event);
     if (overQuota !== undefined) return overQuota;
     const prefix = this.clock.prefix(actor);
     if (prefix === 0 && this.clock.actorCount >= actorsPerJobMax && !this.clock.hasAny(actor))
-      return `A job keeps events of at most ${actorsPerJobMax} tabs.`;
+      return `A job accepts events from at most ${actorsPerJobMax} tabs.`;
     if (n > prefix + eventsAheadMax && (body.kind !== 'sharded' || this.isMarkedSharded))
-      return 'Earlier events of that tab are missing here; they must come first.';
+      return 'Earlier events from the same tab are missing and must be sent first.';
     return undefined;
   }
 
-  /** Takes an event; `loose` if it is on disk by itself and not in a snapshot. Undefined if it was held already. */
+  /** Adds an event; `loose` if it is stored on its own rather than in a snapshot. Undefined for a duplicate. */
   add({ id, event, signed }: OpenedEvent, loose = true): Added | undefined {
     if (this.#table.rowOf(id) !== undefined) return undefined;
     const added = this.fold.add(id, event, signed);
@@ -196,18 +193,18 @@ export class JobLog {
     return added;
   }
 
-  /** How many events could go into a snapshot and are in none yet. */
+  /** The number of events that are waiting to be packed into a snapshot. */
   get loose(): number {
     return this.#loose.length;
   }
 
-  /** The oldest of these, at most `max`, packed in one piece for the disk, with their ids. */
+  /** Packs the oldest loose events, at most `max`, for storage. */
   snapshot(max: number): { readonly ids: readonly EventId[]; readonly piece: Uint8Array<ArrayBuffer> } {
     const rows = this.#loose.slice(0, max);
     return { ids: rows.map((row) => this.#table.idAt(row)), piece: this.#table.pack(rows) };
   }
 
-  /** This many of them are now in a snapshot on disk. */
+  /** Records that the oldest `count` loose events are in a snapshot on disk. */
   packed(count: number): void {
     this.#loose = this.#loose.slice(count);
   }
@@ -219,7 +216,7 @@ export class JobLog {
     return [code, ...(reduce === null ? [] : [reduce]), ...sharedFilesOf(this.manifest).map(({ object }) => object), ...batches];
   }
 
-  /** The objects that belong to the job: its inputs, and the results that count, as many as one look gives. */
+  /** The job's objects: its inputs, and a bounded number of the results that count. */
   objects(): ObjectId[] {
     return [...new Set([...this.inputs(), ...this.fold.decidedSpans(0, resultsNamedMax).map(({ result }) => result)])];
   }
@@ -274,7 +271,7 @@ export class JobLog {
     for (const [identity, { bytes }] of this.#of) yield [identity, bytes];
   }
 
-  /** Counts an event among those held. */
+  /** Adds an event to the clock, digest and quotas. */
   #hold(row: number): void {
     const { actor, identity } = this.#table.authorAt(row);
     const whole = this.#table.wholeBytesAt(row);
@@ -294,11 +291,7 @@ export class JobLog {
     return !this.#entombed || this.#table.isSetting(row);
   }
 
-  /**
-   * A cancelled job keeps only its manifest and settings (rule 12). The rest is neither held nor passed on, so that tabs that heard of the
-   * cancel at different times still agree. The fold stays as it is, for whoever wants to see what was done. Returns the events that were
-   * dropped.
-   */
+  /** Reduces a cancelled job to its manifest and settings (rule 12). Other events are neither held nor forwarded, so that tabs that saw the cancel at different times still agree. The fold stays, to show what was done. Returns the dropped events. */
   entomb(): readonly EventId[] {
     if (!this.fold.settings.cancelled || this.#entombed) return [];
     this.#entombed = true;
@@ -336,7 +329,7 @@ export class JobLog {
     return [...ids].flatMap((id) => this.#table.rowOf(id) ?? []).filter((row) => this.#isHeld(row));
   }
 
-  /** How many bytes the event takes in a message, at most. */
+  /** An upper bound on the event's size in a message. */
   sentBytesAt(row: number): number {
     return this.#table.sentBytesAt(row);
   }

@@ -92,7 +92,7 @@ export class JobRouter {
     return undecidedIn(root, subtract([range], leases.leased), 1).length > 0 ? root : undefined;
   }
 
-  /** The log that takes an event of this tab. */
+  /** The log to which this tab writes the event. */
   logFor(root: JobLog, body: EventBody): JobLog | undefined {
     if (body.kind === 'interrupted') return this.logAt(root, { range: [body.item, body.item + 1], round: body.round });
     if (body.kind === 'unloadable' && this.identity !== root.manifest.submitter)

@@ -1,4 +1,4 @@
-// What state a job is in and why, given its fold. Pure.
+// Derives a job's state and reason from its fold. Pure.
 import { auditReason } from '../../lib/audit-reason.ts';
 import { durationWords } from '../../lib/duration-words.ts';
 import { intersect } from '../../lib/range-list.ts';
@@ -15,7 +15,7 @@ export type JobStatus = Pick<JobSummary, 'state' | 'reason'>;
 interface Facts {
   readonly isUnloadable: boolean;
   readonly unsteadyPrefix: number | undefined;
-  /** An undecided item that is interrupted again and again. */
+  /** An undecided item that is repeatedly interrupted. */
   longItem(): LongItem | undefined;
 }
 
@@ -33,10 +33,10 @@ export function statusOf(fold: JobFold, manifest: JobManifest, facts: Facts): Jo
   if (waits && !closing && !auditing && !open) return { state: 'done', reason: '' };
   const { totalMs } = manifest;
   if (totalMs !== undefined && fold.work.spentMs >= totalMs && !auditing)
-    return { state: 'failed', reason: `It has used the ${durationWords(totalMs)} of processor time that it was given.` };
+    return { state: 'failed', reason: `The job reached its processor time limit of ${durationWords(totalMs)}.` };
   if (settings.paused) return { state: 'paused', reason: '' };
   const state = decided > 0 ? 'running' : 'queued';
-  if (closing) return { state, reason: 'The last results wait for another donor to check them.' };
+  if (closing) return { state, reason: 'The last results are waiting for another donor to check them.' };
   if (auditing) return { state, reason: auditReason };
   if (waits) return { state, reason: 'Waits for more input.' };
   const long = facts.longItem();

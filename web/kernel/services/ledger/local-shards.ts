@@ -1,5 +1,4 @@
-// The shards that this group computes. Each has a log in the book for as long as it has open items, so a donor's memory does not grow
-// with the job.
+// Tracks the shards that this group computes. A shard has a log in the ledger store only while it has open items, so a donor's memory does not grow with the job.
 import * as v from 'valibot';
 import { convictedBy, sumEvidence, type Evidence } from '../../lib/evidence.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
@@ -23,7 +22,7 @@ import { loadEvents } from './store-loading.ts';
 const prefix = 'shard/';
 const storedSchema = v.strictObject({ job: jobIdSchema, homes: homesSchema, shard: shardSchema });
 const tombstonesMax = 1_024;
-/** A reloaded tab is a group of its own until the directory places it, so another group's shard is not dropped at once. */
+/** A reloaded tab is a group of its own until the directory places it, so another group's shard gets a grace period. */
 const foreignGraceMs = 60_000;
 
 export interface LocalShard {
@@ -39,7 +38,7 @@ export class LocalShards {
   /** Keeps a delayed update from reopening a closed shard. */
   readonly #tombstones = new Set<JobId>();
   readonly #versions = new WeakMap<JobLog, number>();
-  /** What closed shards have said about their donors. */
+  /** Convictions and evidence from closed shards. */
   readonly #verdicts = new WeakMap<JobLog, { readonly caught: IdentityId[]; readonly evidence: Evidence[] }>();
 
   constructor(
@@ -65,7 +64,7 @@ export class LocalShards {
     return [...this.#shards.values()].filter((local) => local.root === root && this.roles.answersFor(local.shard.to));
   }
 
-  /** Who is caught by all that this tab has seen of the job. It only bars them from further parts: no fold depends on it. */
+  /** The donors convicted by all evidence that this tab has for the job. This only bars them from further parts: no fold depends on it. */
   caughtIn(root: JobLog): IdentityId[] {
     const { caught, evidence } = this.#pooled(root, [root, ...this.of(root).map(({ log }) => log)]);
     return [...new Set([...caught, ...convictedBy(evidence)])];
@@ -106,7 +105,7 @@ export class LocalShards {
     return root.ended || this.#tombstones.has(shardId(root.id, lease));
   }
 
-  /** Closes the shards of jobs that are over, and those that this tab has carried into another group. */
+  /** Closes the shards of ended jobs, and those that this tab has carried into another group. */
   sweep(): void {
     for (const local of this.#shards.values()) {
       const { root, shard, confirmedAt } = local;

@@ -1,4 +1,4 @@
-// Tells the blocks service which other groups may hold a job's objects: its homes, and whoever announces the job.
+// Gives the blocks service location hints for a job's objects: its homes, and the groups that announce the job.
 import type { GroupId, ObjectId } from '../../lib/ids.ts';
 import { blocksContract, locationsPerUpdateMax } from '../../protocol/contracts/blocks.ts';
 import type { DecidedSpan, ledgerContract } from '../../protocol/contracts/ledger.ts';

@@ -1,11 +1,11 @@
-// The other members of the group, and how to tell all of them something until enough of them have it (rule 5b).
+// Tracks the other members of the group, and broadcasts to them until enough have acknowledged (rule 5b).
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import type { Outcome } from '../../lib/outcome.ts';
 import { ackStoresMin, ackWaitMs } from '../../limits.ts';
 import type { Clock } from '../../platform.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 
-/** If those who were asked take longer than this, those who were only told are asked too. */
+/** If acknowledgements take longer than this, the members that only got a one-way message are asked too. */
 const askMoreAfterMs = 700;
 
 export class Members {
@@ -18,7 +18,7 @@ export class Members {
     private readonly clock: Clock,
   ) {}
 
-  /** Takes the group view, and returns the members that are new in it. */
+  /** Updates the members from the group view, and returns the new ones. */
   replace(members: readonly Member[]): readonly Member[] {
     this.keepers = new Set(members.filter(({ offer }) => offer?.storage.keeps).map(({ peer }) => peer));
     const before = new Set(this.#others.map((member) => member.peer));
@@ -34,15 +34,10 @@ export class Members {
     return this.#others.some((member) => member.peer === peer);
   }
 
-  /**
-   * Runs `ask` for every other member. Resolves with the number of other identities that have it: as soon as `ackStoresMin` identities have
-   * it (or all there are; this tab's own counts as one), when nobody is left to wait for, or after `ackWaitMs`. With `tell`, only as many
-   * as needed and one more are asked, the nearest first. The others, if they have a direct link, are only told, and are asked once somebody
-   * fails or takes long.
-   */
+  /** Runs `ask` for every other member, and resolves with the number of other identities that acknowledged: once `ackStoresMin` identities (or all, counting this tab's) have the data, no request is pending, or `ackWaitMs` has passed. With `tell`, only the nearest members that are needed, plus one, get a request. Other directly linked members get a one-way message, and a request only after a failure or delay. */
   spread(ask: (peer: PeerId) => Promise<Outcome<unknown>>, tell?: (peer: PeerId) => void): Promise<number> {
     const others = this.#others;
-    // Suspected members are told too, but nobody waits for a tab that is probably gone.
+    // Suspected members get the message too, but are not waited for.
     const identities = new Set(others.filter((member) => member.status === 'alive').map((member) => member.identity));
     identities.delete(this.self.identity);
     const wanted = Math.min(ackStoresMin - 1, identities.size);
@@ -81,7 +76,7 @@ export class Members {
     });
   }
 
-  /** Chooses whom to ask and whom it is enough to tell. Enough identities are asked, the nearest first. */
+  /** Splits the members into those that get a request (enough identities, nearest first) and those that get a one-way message. */
   #split(others: readonly Member[]): { asked: Member[]; told: Member[] } {
     const nearest = others.toSorted((a, b) => (a.rttMs ?? Infinity) - (b.rttMs ?? Infinity) || (a.peer < b.peer ? -1 : 1));
     const identities = new Set<IdentityId>([this.self.identity]);
@@ -90,7 +85,7 @@ export class Members {
     for (const member of nearest) {
       const counts = member.status === 'alive' && !identities.has(member.identity) && identities.size <= ackStoresMin;
       if (counts) identities.add(member.identity);
-      // Without a direct link, what is told may get lost on the way.
+      // Without a direct link, a one-way message may get lost.
       if (counts || member.rttMs === null || member.status === 'suspect') asked.push(member);
       else told.push(member);
     }

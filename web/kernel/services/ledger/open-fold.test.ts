@@ -27,7 +27,7 @@ function foldOf(list: readonly Named[]): JobFold {
 }
 const batchesOf = (fold: JobFold) => fold.batches.map(({ batch }) => batch);
 
-/** Trees of appends and closes by the submitter, results for any of them by anybody, acceptances and retries, with shuffled ids. */
+/** Trees of appends and closes, results for any of them from any donor, acceptances and retries, with shuffled ids. */
 const histories: fc.Arbitrary<Named[]> = fc
   .record({
     nodes: fc.array(
@@ -96,7 +96,7 @@ interface Piece {
   readonly end: number;
 }
 
-/** The rule of chain.ts, from the whole set at once: which batches count, and whether more may come. */
+/** A reference implementation of chain.ts: which batches count, and whether the job is open. */
 function chainOf(list: readonly Named[]): { parts: Piece[]; open: boolean } {
   const settings = list.flatMap(([id, { body }]) => (body.kind === 'setting' ? [{ id, body }] : []));
   const pieceOf = new Map<EventId, Piece & { after: EventId | null; version: number }>();
@@ -148,7 +148,7 @@ const pictureOf = (fold: JobFold) => ({
 });
 
 describe('the fold of an open job', () => {
-  it('follows one path of appends, whatever the order of arrival and the repetitions', () => {
+  it('follows one path of appends, regardless of order and duplicates', () => {
     const scattered = histories.chain((list) =>
       fc.record({ list: fc.constant(list), order: fc.shuffledSubarray([...list, ...list], { minLength: list.length * 2 }) }),
     );
@@ -183,14 +183,14 @@ describe('the fold of an open job', () => {
         const open = fold.undecided(0, fold.items, 1_000).flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
         expect([...outcome.keys(), ...open].toSorted((a, b) => a - b)).toEqual(Array.from({ length: fold.items }, (_, i) => i));
         expect(fold.committed + fold.failed).toBe(outcome.size);
-        // What is run together is of one input.
+        // A span never crosses batches.
         for (const { range } of fold.undecided(0, fold.items, 1_000)) expect(partOf(range[0])).toBe(partOf(range[1] - 1));
       }),
       { numRuns: 500 },
     );
   });
 
-  it('tells with each event exactly which items got or lost their outcome, also where another append counts now', () => {
+  it('reports exactly which items each event decided or reopened, also when the chain changes', () => {
     fc.assert(
       fc.property(histories, (list) => {
         const fold = foldOf([]);
@@ -207,11 +207,11 @@ describe('the fold of an open job', () => {
     );
   });
 
-  it('keeps what the submitter was shown when another append comes late, whatever that one says', () => {
+  it('keeps accepted results when a rival append arrives late', () => {
     fc.assert(
       fc.property(histories, fc.integer({ min: 1, max: 3 }), (list, version) => {
         const shown = foldOf(list);
-        // What the submitter's tab shows it accepts first.
+        // The submitter's tab accepts a result before showing it.
         const spans = shown.decidedSpans(0, 1_000);
         const accepting: Named = [
           someEvent(50),
@@ -233,7 +233,7 @@ describe('the fold of an open job', () => {
     );
   });
 
-  it('is done only when it is closed and everything is decided; until then it waits for more', () => {
+  it('is done only when closed and fully decided, and waits for input until then', () => {
     const fold = foldOf([[someEvent(1), eventOf(computed([0, own]))]]);
     expect([fold.state, fold.reason, fold.ended]).toEqual(['running', 'Waits for more input.', false]);
     fold.add(someEvent(2), eventOf(appendOf(null, own, 3), submitter));
@@ -244,14 +244,14 @@ describe('the fold of an open job', () => {
     expect([fold.state, fold.committed]).toEqual(['done', own + 3]);
   });
 
-  it('counts items that may still come as undecided, so that nobody takes them for done', () => {
+  it('counts future items as undecided', () => {
     const fold = foldOf([[someEvent(1), eventOf(computed([0, own]))]]);
     expect(fold.undecided(0, own + 6, 9)).toEqual([{ range: [own, own + 6], round: 0, failedBy: [] }]);
     fold.add(someEvent(3), eventOf(closeOf(null), submitter));
     expect(fold.undecided(0, own + 6, 9)).toEqual([]);
   });
 
-  it('takes the append that was written without knowing of the other; results of the other count nowhere', () => {
+  it("prefers the append written without knowledge of its rival, and ignores the rival's results", () => {
     const fold = foldOf([
       [someEvent(1), eventOf(appendOf(null, own, 2, 2), submitter)],
       [someEvent(2), eventOf(resultOf(someEvent(1), [own, own + 2]))],
@@ -260,13 +260,13 @@ describe('the fold of an open job', () => {
     const added = fold.add(someEvent(9), eventOf(appendOf(null, own, 5, 1), submitter));
     expect(added).toEqual({ decided: [], reopened: [[own, own + 2]] });
     expect([batchesOf(fold), fold.items, fold.committed]).toEqual([[null, someEvent(9)], own + 5, 0]);
-    // It is appended again, behind the one that counts, and its results are found by their batch.
+    // The loser is appended again after the winner, and its results are found by their batch.
     fold.add(someEvent(3), eventOf(appendOf(someEvent(9), own + 5, 2, 3), submitter));
     fold.add(someEvent(4), eventOf(resultOf(someEvent(3), [own + 5, own + 7])));
     expect(fold.decidedSpans(0, 9).map(({ range, event }) => [range, event])).toEqual([[[own + 5, own + 7], someEvent(4)]]);
   });
 
-  it('lets an append go before a close that did not know of it', () => {
+  it('lets an append beat a concurrent close', () => {
     const fold = foldOf([
       [someEvent(1), eventOf(computed([0, own]))],
       [someEvent(2), eventOf(closeOf(null, 1), submitter)],
@@ -276,7 +276,7 @@ describe('the fold of an open job', () => {
     expect([fold.state, fold.open, fold.items]).toEqual(['running', true, own + 2]);
   });
 
-  it('waits for an append whose results came before it', () => {
+  it('holds results that arrive before their append', () => {
     const fold = foldOf([
       [someEvent(5), eventOf(takes(someEvent(4), [own, own + 1]), submitter)],
       [someEvent(4), eventOf(resultOf(someEvent(3), [own, own + 2]))],

@@ -27,7 +27,7 @@ const batchesOf = async (tab: Tab, job: JobId, from = 0, end = 1_000) =>
   unwrap(await tab.bus.ask(ledgerContract, 'batches', 'query', { job, from, end })).body.batches;
 
 describe('an open job in the ledger', () => {
-  it('grows at every member, and says where each item is', async () => {
+  it("replicates appends to every member, and locates each item's batch", async () => {
     const group = cluster('open');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10, { open: true });
@@ -52,27 +52,25 @@ describe('an open job in the ledger', () => {
     await group.stop();
   });
 
-  it('signs no append that comes too late, and none of anybody but the submitter', async () => {
+  it('refuses to sign a stale append, or one not from the submitter', async () => {
     const group = cluster('late');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10, { open: true });
     const part = (await write(group, ada!, job, append(null, 10, 5))) as EventId;
     await group.clock.advance(20);
-    expect(await write(group, ada!, job, append(null, 10, 5))).toBe('More input has come meanwhile.');
-    expect(await write(group, bob!, job, append(part, 15, 5))).toBe('Only the submitter may say that.');
+    expect(await write(group, ada!, job, append(null, 10, 5))).toBe('Other input was appended to the job first.');
+    expect(await write(group, bob!, job, append(part, 15, 5))).toBe("Only the job's submitter may do this.");
     expect(await write(group, ada!, job, append(part, 10, 5))).toBe('The input does not begin where the one before it ends.');
     expect(await write(group, ada!, job, append(part, 15, 0))).toBe('The input is empty: there is nothing to run.');
     await write(group, ada!, job, { kind: 'setting', version: 1, close: { after: part } });
     expect(await write(group, ada!, job, append(part, 15, 5))).toBe('The job is closed.');
     const closed = await group.createJob(ada!, 10);
     expect(await write(group, ada!, closed, append(null, 10, 5))).toBe('The job is closed.');
-    expect(await write(group, ada!, closed, computed([0, 1], { part: someEvent(1) }))).toBe(
-      'The event is about items the job does not have.',
-    );
+    expect(await write(group, ada!, closed, computed([0, 1], { part: someEvent(1) }))).toBe('The event refers to items outside the job.');
     await group.stop();
   });
 
-  it('comes to one order where two tabs of the submitter appended at once, and tells which append does not count', async () => {
+  it('orders concurrent appends from two tabs of the submitter, and reports the loser', async () => {
     const group = cluster('two tabs');
     const [one, two, bob] = await group.of('ada', 'ada', 'bob');
     const job = await group.createJob(one!, 10, { open: true });
@@ -90,7 +88,7 @@ describe('an open job in the ledger', () => {
     await group.stop();
   });
 
-  it('comes back with its appends after a reload', async () => {
+  it('restores its appends after a reload', async () => {
     const group = cluster('reload');
     const [ada] = await group.of('ada');
     const job = await group.createJob(ada!, 2, { open: true });
@@ -104,7 +102,7 @@ describe('an open job in the ledger', () => {
 });
 
 describe('the settings of a job', () => {
-  it('open a round that nobody could have written results for before, so that items with a result run anew', async () => {
+  it('open a round with an unpredictable number, so that decided items run again', async () => {
     const group = cluster('rounds');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 4);
@@ -121,7 +119,7 @@ describe('the settings of a job', () => {
     await group.stop();
   });
 
-  it('publish a new priority to every member at the next list of jobs', async () => {
+  it('publish a new priority to every member with the next job list', async () => {
     const group = cluster('priority');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 4);
@@ -135,7 +133,7 @@ describe('the settings of a job', () => {
   });
 });
 
-describe('the room in a ledger', () => {
+describe('ledger quotas', () => {
   const logOf = () =>
     new JobLog({ id: someJob, manifest: manifestOf(10), signed: { bytes: new Uint8Array(1), signature: new Uint8Array(64) } });
   const from = (identity: number, tab: number) => ({
@@ -143,7 +141,7 @@ describe('the room in a ledger', () => {
     actor: someActor(someIdentity(identity), tab),
   });
 
-  it('is not for one identity alone: its tabs fill a share of those a job keeps, the submitter any', () => {
+  it("limit the tabs of one identity in a job, except the submitter's", () => {
     const log = logOf();
     for (let tab = 0; tab < actorsPerIdentityMax; tab++)
       for (const by of [0, 1]) {
@@ -154,14 +152,14 @@ describe('the room in a ledger', () => {
       const identity = someIdentity(by);
       return { ...from(by, 0), actor: `${identity.slice(0, 32)}-ffffffffffffffff` as ReturnType<typeof someActor> };
     };
-    expect(log.refusal(another(1))).toBe(`A job keeps events of at most ${actorsPerIdentityMax} tabs of one identity.`);
+    expect(log.refusal(another(1))).toBe(`A job accepts events from at most ${actorsPerIdentityMax} tabs per identity.`);
     expect(log.refusal(another(2))).toBeUndefined();
     expect(log.refusal(another(0))).toBeUndefined();
     const bytes = new Map(log.bytesOf());
     expect(bytes.get(someIdentity(1))).toBe(log.bytes / 2);
   });
 
-  it('is given back when what filled it is let go', () => {
+  it('are released when events are dropped', () => {
     const shares = new Shares(100);
     shares.charge(someIdentity(1), 80);
     expect([shares.hasRoom(someIdentity(1), 21), shares.hasRoom(someIdentity(2), 100)]).toEqual([false, true]);

@@ -1,4 +1,4 @@
-// The ranges on which donors must vote next: answers are compared only if they cover exactly the same items (rule 14).
+// Tracks the ranges on which donors must vote next. Results are compared only if they cover exactly the same items (rule 14).
 import type { EventId, IdentityId } from '../../lib/ids.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { Said } from '../../protocol/votes.ts';
@@ -40,7 +40,7 @@ export class OpenParts {
       const said = part === undefined ? { seals: [], answered: [], disputed: false, settling: false } : this.saidOf(part);
       open.push({ range, said: { ...said, split: true } });
     }
-    // Of parts that overlap, those come first that most people have computed.
+    // Among overlapping parts, prefer those that most donors have computed.
     for (const part of [...this.voting].filter(isNear).toSorted((a, b) => peopleIn(b) - peopleIn(a) || ascending(a.range, b.range)))
       if (isFree(part.range)) open.push({ range: part.range, said: this.saidOf(part) });
     return open.toSorted((a, b) => ascending(a.range, b.range));
@@ -49,5 +49,5 @@ export class OpenParts {
 
 const ascending = (a: Range, b: Range) => a[0] - b[0] || a[1] - b[1];
 
-const peopleIn = ({ seals, answers, relayed }: Part): number =>
-  new Set<IdentityId>([...answers.keys(), ...relayed.keys(), ...[...seals.values()].map(({ identity }) => identity)]).size;
+const peopleIn = ({ seals, results, relayed }: Part): number =>
+  new Set<IdentityId>([...results.keys(), ...relayed.keys(), ...[...seals.values()].map(({ identity }) => identity)]).size;

@@ -1,6 +1,4 @@
-// Packs events of one job into one piece, for snapshots and for messages with several events. What they share is written once, hashes are
-// bytes, and each event keeps its author's signature. So nobody has to be trusted: whoever reads a piece makes each event's signed bytes
-// again, and checks them as if the event had come alone.
+// The packed encoding of several events of one job, for snapshots and messages. Shared fields are written once, hashes are bytes, and each event keeps its author's signature. The packer need not be trusted: a reader re-encodes each event's signed bytes and verifies them as usual.
 import * as v from 'valibot';
 import { hexOf } from '../../lib/bytes.ts';
 import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../lib/ids.ts';
@@ -17,7 +15,7 @@ export type Computed = LedgerEvent & { readonly body: ComputedBody };
 const rareSchema = v.strictObject({
   part: v.optional(eventIdSchema),
   failed: listOf(rangeSchema, failedRangesMax),
-  /** Fields that were added later. */
+  /** String fields without a column of their own. */
   more: v.record(text(40), text(200)),
 });
 export type Rare = v.InferOutput<typeof rareSchema>;
@@ -52,7 +50,7 @@ const packedSchema = v.strictObject({
   hashes: bytes(96 * eventsPerSnapshotMax),
   /** 64 bytes each. */
   signatures: bytes(64 * eventsPerSnapshotMax),
-  /** Events of other kinds, and those that were encoded differently. */
+  /** Verbatim events: other kinds, and those with a non-canonical encoding. */
   whole: listOf(signedEventSchema, eventsPerSnapshotMax),
 });
 export type Packed = v.InferOutput<typeof packedSchema>;
@@ -89,11 +87,11 @@ export function computedEvent(
 
 export interface Unpacked {
   readonly signed: SignedEvent;
-  /** What the bytes say, if they had to be made here. Nothing about it has been checked. */
+  /** The decoded event, if its bytes were re-encoded here. Not validated. */
   readonly event?: LedgerEvent;
 }
 
-/** The events in a piece, as their authors signed them. Nothing about them has been checked. Undefined if the bytes are no such piece. */
+/** Returns the events as their authors signed them, not yet validated. Undefined if the bytes are malformed. */
 export function openPacked(job: JobId, piece: Uint8Array): Unpacked[] | undefined {
   const parsed = parse(packedSchema, decodeWire(piece));
   if (!parsed.success) return undefined;

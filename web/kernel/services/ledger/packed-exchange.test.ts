@@ -9,7 +9,7 @@ import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { EventTable } from './event-table.ts';
 import { signEvent } from './signed.ts';
 
-/** Two parts that `author` is said to have run, packed; `signer` has signed them. */
+/** Two packed events that name `author` but are signed by `signer`. */
 async function packedBy(signer: Tab, author: Tab, job: JobId): Promise<Uint8Array> {
   const table = new EventTable();
   for (const n of [1, 2]) {
@@ -31,15 +31,15 @@ async function group() {
   return { cluster, ada, bob, mal, job, bring };
 }
 
-describe('events in one piece', () => {
-  it('count as if each had come alone, whoever brings them', async () => {
+describe('packed events', () => {
+  it('count like single events, whoever sends them', async () => {
     const { cluster, ada, bob, job, bring } = await group();
     expect(unwrap(await bring(await packedBy(bob, bob, job))).body).toMatchObject({ held: 2, refused: [] });
     expect((await cluster.summary(ada, job))?.committed).toBe(2);
     await cluster.stop();
   });
 
-  it('are refused where their author has not signed them, with the reason, and whoever brought them is named', async () => {
+  it('are rejected with a reason if not signed by their author, and the sender is logged', async () => {
     const { cluster, ada, bob, mal, job, bring } = await group();
     const why = 'The event is not signed by its author.';
     expect(unwrap(await bring(await packedBy(mal, bob, job))).body).toEqual({
@@ -50,14 +50,14 @@ describe('events in one piece', () => {
       ],
     });
     expect((await cluster.summary(ada, job))?.committed).toBe(0);
-    expect(ada.reports).toEqual([`warning: ${mal.peer} brought events that their authors have not signed: 2. ${job}`]);
+    expect(ada.reports).toEqual([`warning: ${mal.peer} sent events with invalid signatures: 2. ${job}`]);
     await cluster.stop();
   });
 
-  it('are refused whole where they cannot be read, and whoever brought them is named', async () => {
+  it('are all rejected if malformed, and the sender is logged', async () => {
     const { cluster, ada, mal, job, bring } = await group();
     expect(await bring(new Uint8Array([1, 2, 3]))).toMatchObject({ ok: false, fault: { code: 'malformed' } });
-    expect(ada.reports).toEqual([`warning: ${mal.peer} brought packed events that cannot be read. ${job}`]);
+    expect(ada.reports).toEqual([`warning: ${mal.peer} sent malformed packed events. ${job}`]);
     await cluster.stop();
   });
 });

@@ -1,5 +1,4 @@
-// Tells subscribers what has changed: decisions at once, jobs that come or end almost at once, and progress at most every
-// `jobsPublishEveryMs`.
+// Publishes ledger changes to subscribers: decisions immediately, new and ended jobs after a short delay, and progress at most every `jobsPublishEveryMs`.
 import type { JobId } from '../../lib/ids.ts';
 import { jobsPublishEveryMs } from '../../limits.ts';
 import type { Cancel, Platform } from '../../platform.ts';
@@ -12,9 +11,7 @@ import type { JobLog } from './job-log.ts';
 
 /** How many ranges one publication may have, by the contract. */
 const rangesMax = 10_000;
-/**
- * When a job has come or ended, somebody is waiting to hear of it. Still, what comes together is told together, and a long list less often.
- */
+/** A new or ended job is urgent, but changes are still batched, and a long list is published less often. */
 const newsEveryMs = (jobs: number) => Math.min(jobsPublishEveryMs, Math.max(20, jobs / 20));
 /** While items are being decided, the rate changes even if nothing else does. */
 const rateEveryMs = 1_000;
@@ -32,7 +29,7 @@ export class Publisher {
     private readonly platform: Platform,
     private readonly context: ServiceContext<typeof ledgerContract>,
     private readonly book: Book,
-    /** What depends on this tab and its group. */
+    /** The summary fields that depend on this tab and its group. */
     private readonly describe: (log: JobLog) => Partial<JobSummary>,
   ) {}
 
@@ -84,7 +81,7 @@ export class Publisher {
     this.#soon(0);
   }
 
-  /** Publishes `everyMs` after the last time, or at once if that has passed. An earlier appointment stands. */
+  /** Publishes `everyMs` after the last publication, or immediately if that has passed. Never postpones a scheduled one. */
   #soon(everyMs: number): void {
     const nowMs = this.platform.clock.now();
     const dueMs = Math.max(nowMs, this.#lastMs + everyMs);

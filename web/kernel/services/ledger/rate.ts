@@ -1,4 +1,4 @@
-// How many per second, over the last seconds.
+// Measures items per second over a sliding window.
 const finestBucketMs = 500;
 /** Shards are delivered up to a minute apart. */
 const burstyBucketMs = 9_000;

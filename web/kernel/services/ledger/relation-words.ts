@@ -1,4 +1,4 @@
-// Compares what this group and a neighbour know of a job, as a sentence for people.
+// Formats how this group's copy of a job compares with a neighbour's, for the Network page.
 import type { ClockRelationOfJob } from '../../protocol/contracts/ledger.ts';
 
 /** `nowMs` is in ms since 1970. */
@@ -9,13 +9,13 @@ export function relationWords(facts: Omit<ClockRelationOfJob, 'history' | 'words
 function standing({ relation, ours, theirs }: Omit<ClockRelationOfJob, 'history' | 'words'>, neighbour: string): string {
   switch (relation) {
     case 'equal':
-      return `In step with ${neighbour}: ${events(ours)}.`;
+      return `In sync with ${neighbour}: ${events(ours)}.`;
     case 'behind':
-      return `${neighbour} knows ${events(theirs - ours)} more.`;
+      return `${neighbour} is ahead by ${events(theirs - ours)}.`;
     case 'ahead':
-      return `${neighbour} still lacks ${events(ours - theirs)}.`;
+      return `${neighbour} is behind by ${events(ours - theirs)}.`;
     case 'concurrent':
-      return `Each side knows something that the other does not.`;
+      return 'Each group has events that the other lacks.';
   }
 }
 
@@ -23,7 +23,7 @@ function merges({ mergedEvents, lastMergeAt }: Pick<ClockRelationOfJob, 'mergedE
   if (lastMergeAt === null) return '';
   const seconds = Math.max(0, Math.round((nowMs - lastMergeAt) / 1_000));
   const ago = seconds < 2 ? 'just now' : seconds < 120 ? `${seconds} s ago` : `${Math.round(seconds / 60)} min ago`;
-  return ` ${events(mergedEvents)} came from there, the last ${ago}.`;
+  return ` Received ${events(mergedEvents)}, most recently ${ago}.`;
 }
 
 const events = (count: number) => (count === 1 ? '1 event' : `${count} events`);

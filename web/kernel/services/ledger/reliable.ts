@@ -1,9 +1,9 @@
-// The record of a person over several jobs of one submitter (rule 14): won slowly, and lost at once.
+// Derives donors' reputation across one submitter's jobs (rule 14): earned slowly, lost immediately.
 import type { IdentityId } from '../../lib/ids.ts';
 import { agreedMin, knownPeopleMax } from '../../limits.ts';
 import type { Person } from '../../protocol/votes.ts';
 
-/** `people`: as each of the jobs knows them. Whoever was caught in one of these is not among the reliable, whatever they did in the others. */
+/** `people` has one entry for each donor and job. A donor caught in any job is excluded, whatever it did in the others. */
 export function reliableIn(people: readonly Person[]): IdentityId[] {
   const agreed = new Map<IdentityId, number>();
   for (const person of people)

@@ -37,7 +37,7 @@ test('standbys take over by rank, and a reader last', async () => {
   expect([await takeover(first, []), await takeover(second, []), await takeover(reader, [])]).toEqual([20, 40, 60]);
 });
 
-test('nobody takes over from a home that answers, and no reader while a standby answers', async () => {
+test('no group takes over from a responsive home, and no reader while a standby responds', async () => {
   expect(await takeover(first, [home])).toBeUndefined();
   expect(await takeover(reader, [second])).toBeUndefined();
 });

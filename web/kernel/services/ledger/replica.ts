@@ -1,4 +1,4 @@
-// Keeps one job's root ledger in step between groups, and moves its home when that is lost (rule 13).
+// Keeps one job's root ledger in sync between groups, and fails over when its home is lost (rule 13).
 //
 //   home      pushes to its standbys, replaces those that are silent, and looks for a rival home after a partition
 //   standby   polls the home, and takes over after a timeout that grows with its rank
@@ -141,7 +141,7 @@ export class Replica {
     return this.log.fold.homes.filter((group) => !this.host.roles.answersFor(group) && this.#silentMs(group) < standbyLostMs);
   }
 
-  /** Neighbours to fill the vacancies among the standbys. Those that fail stay in the list, but take no place. */
+  /** Neighbours to fill the vacancies among the standbys. Failing ones stay in the list, but fill no vacancy. */
   #candidates(): GroupId[] {
     const { fold, manifest, id, ended } = this.log;
     const isAtRisk = this.#now - this.#busySince >= unprotectedMs || this.host.members.keepers.size < ackStoresMin;
@@ -173,7 +173,7 @@ export class Replica {
     // A reader that merely cannot reach the home leaves the decision to the standbys.
     if (rank > standbysMax && this.#now - this.#standbyHeardAt < standbyLostMs) return;
     if (isShardable(manifest)) return this.#claimHome(standbys.filter((group) => !roles.answersFor(group)));
-    // An older job moves for good, so its home must be gone and not merely out of this tab's reach.
+    // An older job moves permanently, so its home must be gone and not merely out of this tab's reach.
     const found = await context.ask(trackerContract, 'contacts', 'get', { group: home });
     if (found.ok && found.value.body.online && found.value.body.contacts.length > 0) {
       this.#links.delete(home);

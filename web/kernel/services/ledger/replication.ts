@@ -45,12 +45,12 @@ export class Replication {
 
   changed(log: JobLog): void {
     if (!this.#active.has(log)) this.#active.set(log, { backup: new DataBackup(this.host.context, this.host.context.platform.clock, log) });
-    // At once, because the only holder of a result may be about to leave.
+    // Immediately, because the only holder of a result may be about to leave.
     if (this.#running && this.host.roles.isStoreNode && log.denial === undefined) this.#active.get(log)!.backup.asStoreNode();
     this.#schedule();
   }
 
-  /** Sends a change to the job's home before the caller, who may close the tab next, is told that it was made. */
+  /** Sends a change to the job's home before it is confirmed to the caller, who may close the tab next. */
   async push(log: JobLog): Promise<void> {
     if (this.host.roles.isHome(log)) return this.#active.get(log)?.replica?.flush();
     await this.host.groups.sync(log, log.fold.homes[0]!);

@@ -1,4 +1,4 @@
-// What this group and this tab are to a job: its home, a standby, a follower, or none of these.
+// Determines the role of this group and tab for a job: home, standby, follower or none.
 import type { GroupId } from '../../lib/ids.ts';
 import type { GroupsView } from '../../protocol/contracts/groups.ts';
 import { isShardable } from '../../protocol/job-manifest.ts';
@@ -19,7 +19,7 @@ export class Roles {
     return this.view === undefined || group === this.self.group() || this.view.answersFor.includes(group);
   }
 
-  /** Anybody can sign a takeover, so none deposes the home that the submitter has named. */
+  /** Any peer can sign a takeover, so none deposes the home that the submitter has named. */
   isHome({ fold, isExcerpt }: JobLog): boolean {
     return !isExcerpt && (this.answersFor(fold.settings.home) || this.answersFor(fold.homes[0]!));
   }
@@ -34,12 +34,12 @@ export class Roles {
     this.#followed.add(log);
   }
 
-  /** Whether somebody in this tab cares about the job. A store node follows every job. */
+  /** Whether this tab submitted or opened the job. A store node follows every job. */
   isFollowed(log: JobLog): boolean {
     return this.isStoreNode || log.manifest.submitter === this.self.identity || this.#followed.has(log);
   }
 
-  /** Nobody keeps this copy up to date. A group that only computes shards of a job has just its manifest and settings. */
+  /** Whether this copy is not replicated. A group that only computes shards of a job has just its manifest and settings. */
   isPartial(log: JobLog): boolean {
     return isShardable(log.manifest) && !this.isHome(log) && this.standbyRank(log) === undefined && !this.isFollowed(log) && !log.ended;
   }

@@ -1,4 +1,4 @@
-// Finds the rows of a table by their hash. It takes only four bytes for each slot (open addressing with linear probing).
+// A hash index over the rows of a table, with four bytes for each slot (open addressing with linear probing).
 
 const loadMax = 0.7;
 
@@ -16,7 +16,7 @@ export class RowIndex {
     this.#put(row);
   }
 
-  /** The first row with that hash for which `is` returns true. */
+  /** The first row with that hash that satisfies `matches`. */
   find(hash: number, is: (row: number) => boolean): number | undefined {
     const mask = this.#slots.length - 1;
     for (let at = hash & mask; ; at = (at + 1) & mask) {

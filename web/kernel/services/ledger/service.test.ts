@@ -26,19 +26,19 @@ async function written(group: Cluster, tab: Tab, job: JobId, body: EventBody): P
   return unwrap(await group.clock.finish(group.write(tab, job, body))).body;
 }
 
-/** An event signed by `tab` with a number of its choosing, as a tab that does not keep the rules would. */
+/** An event signed by `tab` with an arbitrary number, as a misbehaving tab would send. */
 async function forged(tab: Tab, job: JobId, n: number, body: EventBody, actor = tab.peer) {
   const event = { v: 1, job, actor, n, identity: tab.platform.signer.identity, at: 0, body } as const;
   return unwrap(await signEvent(tab.platform, event));
 }
 
-/** The tab's storage from now on refuses to write. */
+/** Makes the tab's storage reject all further writes. */
 function fill(tab: Tab): void {
   (tab.storage as { write: Storage['write'] }).write = () => Promise.resolve(failure('storage', 'The disk is full.'));
 }
 
 describe('a ledger', () => {
-  it('keeps a job at every member and says how many acknowledged', async () => {
+  it('replicates a job to every member and counts the acknowledgements', async () => {
     const group = cluster('jobs');
     const tabs = await group.of('ada', 'bob', 'cyd', 'dan');
     const manifest = manifestOf(10, { submitter: tabs[0]!.platform.signer.identity });
@@ -70,19 +70,19 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('counts identities, never tabs: three tabs of one person are one', async () => {
+  it('counts identities, not tabs: three tabs of one user count once', async () => {
     const group = cluster('identities');
     const [ada] = await group.of('ada', 'ada', 'ada');
     const job = await group.createJob(ada!, 10);
     group.cut = () => true;
     const start = group.clock.now();
     expect((await written(group, ada!, job, computed([0, 10]))).acknowledged).toBe(0);
-    // Nobody else to wait for, so nobody is waited for.
+    // There is no other identity to wait for.
     expect(group.clock.now() - start).toBeLessThan(100);
     await group.stop();
   });
 
-  it('signs nothing that others would refuse', async () => {
+  it('signs nothing that peers would reject', async () => {
     const group = cluster('own');
     const [ada] = await group.of('ada');
     const job = await group.createJob(ada!, 10);
@@ -97,7 +97,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('answers with how many did where members stay silent', async () => {
+  it('reports the acknowledgements so far when members stay silent', async () => {
     const group = cluster('silent');
     const [ada, bob, cyd] = await group.of('ada', 'bob', 'cyd');
     const job = await group.createJob(ada!, 10);
@@ -117,7 +117,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('sends what was committed within a few milliseconds in one message', async () => {
+  it('batches events written within a few milliseconds into one message', async () => {
     const group = cluster('batch');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 300);
@@ -129,7 +129,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('refuses, and tells nobody, where it cannot write; goes on with the same number when it can', async () => {
+  it('fails without broadcasting when storage fails, and reuses the event number afterwards', async () => {
     const group = cluster('full');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10);
@@ -145,7 +145,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('does not acknowledge what it could not write, and takes it later', async () => {
+  it('does not acknowledge an event that it could not write, and stores it later', async () => {
     const group = cluster('full member');
     const [ada, bob, cyd] = await group.of('ada', 'bob', 'cyd');
     const job = await group.createJob(ada!, 10);
@@ -162,7 +162,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('comes back with what its profile kept, and a new actor numbers from one', async () => {
+  it("restores stored jobs after a reload, and numbers a new actor's events from one", async () => {
     const group = cluster('reload');
     const [ada] = await group.of('ada');
     const job = await group.createJob(ada!, 10);
@@ -177,7 +177,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('leaves out what a disk damaged, says so, and fetches it again', async () => {
+  it('skips damaged events, logs a warning, and fetches them again', async () => {
     const group = cluster('damage');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10);
@@ -210,7 +210,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('takes so many unfinished jobs of one submitter, and says so: to themselves, and where they insist elsewhere', async () => {
+  it("limits one submitter's unfinished jobs, both locally and at other members", async () => {
     const group = cluster('flood');
     const [ada, bob] = await group.of('ada', 'bob');
     const jobs: JobId[] = [];
@@ -242,7 +242,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('is quiet when all are equal, however many jobs they keep: one short question now and then', async () => {
+  it('sends only one short periodic request when all ledgers are equal, however many jobs they hold', async () => {
     const group = cluster('quiet');
     const [ada] = await group.of('ada', 'bob', 'cyd');
     for (let n = 0; n < 40; n++) await written(group, ada!, await group.createJob(ada!, 10), computed([0, 10]));
@@ -257,7 +257,7 @@ describe('a ledger', () => {
   });
 
   for (const seed of ['gull', 'heron', 'ibis', 'jay', 'kite', 'lark']) {
-    it(`converges over a network that loses, doubles and reorders, with tabs coming and going (${seed})`, async () => {
+    it(`converges despite lost, duplicated and reordered messages and churn (${seed})`, async () => {
       const group = cluster(seed);
       const random = seededRandom(seed);
       const pick = (n: number) => Math.floor(random.fraction() * n);
@@ -301,7 +301,7 @@ describe('a ledger', () => {
       );
       const decided = spans!.flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
       expect(new Set(decided).size).toBe(decided.length);
-      // What was answered is there, once; what was not answered was never anywhere.
+      // Acknowledged events exist exactly once; failed ones exist nowhere.
       const answered = answers.flatMap((answer) => (answer.ok ? [answer.value.body.event] : []));
       const kept = unwrap(await submitter.storage.keys('events', '')).map((key) => key.slice(key.indexOf('/') + 1));
       expect(answered.length).toBeGreaterThan(30);
@@ -311,7 +311,7 @@ describe('a ledger', () => {
     });
   }
 
-  it.each([0, 20])('carries both halves of a fork to everybody, so that all decide the same (%i other jobs)', async (others) => {
+  it.each([0, 20])('replicates both sides of a fork, so that all members decide alike (%i other jobs)', async (others) => {
     const group = cluster('fork');
     const [ada, bob, cyd, dan] = await group.of('ada', 'bob', 'cyd', 'dan');
     for (let n = 0; n < others; n++) await group.createJob(ada!, 10);
@@ -336,7 +336,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('holds no event far past a gap, and takes it once the gap is closed', async () => {
+  it('rejects an event far past a gap, and accepts it once the gap is closed', async () => {
     const group = cluster('gap');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10);
@@ -348,14 +348,14 @@ describe('a ledger', () => {
       ).body;
     expect(await insert(far)).toMatchObject({
       held: 0,
-      refused: [{ at: 0, why: 'Earlier events of that tab are missing here; they must come first.' }],
+      refused: [{ at: 0, why: 'Earlier events from the same tab are missing and must be sent first.' }],
     });
     expect(await insert(near)).toEqual({ held: 1, refused: [] });
     expect(await insert(far)).toEqual({ held: 1, refused: [] });
     await group.stop();
   });
 
-  it('refuses what is not signed, not by the submitter, or not about the job, each with its reason', async () => {
+  it('rejects unsigned, unauthorised and out-of-range events, each with its reason', async () => {
     const group = cluster('refusals');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10);
@@ -402,14 +402,14 @@ describe('a ledger', () => {
     expect(answer.held).toBe(0);
     expect(answer.refused.toSorted((a, b) => a.at - b.at).map(({ why }) => why)).toEqual([
       'The event is not signed by its author.',
-      'That is not an event.',
-      'Only the submitter may say that.',
-      'The event is about items the job does not have.',
+      'The event is malformed.',
+      "Only the job's submitter may do this.",
+      'The event refers to items outside the job.',
       'The event belongs to another job.',
-      'The event is signed by another identity than its actor.',
-      'The failed items are not in order, or not in the range.',
-      'Only the submitter may say that.',
-      'The event is about items the job does not have.',
+      "The event's signer does not match its actor.",
+      'The failed items are unsorted or out of range.',
+      "Only the job's submitter may do this.",
+      'The event refers to items outside the job.',
       'The lent items are not in order.',
     ]);
     // A replayed event is held once, and a replayed signature counts nowhere else.
@@ -431,7 +431,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('refuses jobs of another network, another submitter, too long a life, or a wrong count of items', async () => {
+  it('rejects jobs with the wrong network, signer, lifetime or item count', async () => {
     const group = cluster('job refusals');
     const [ada, bob] = await group.of('ada', 'bob');
     const mine = { submitter: ada!.platform.signer.identity };
@@ -446,12 +446,12 @@ describe('a ledger', () => {
     expect(await refusal({ expires: Date.UTC(2027, 0, 1) })).toBe('A job lives at most 90 days.');
     expect(await refusal({ createdAt: 0, expires: 1 })).toBe('The job has expired.');
     expect(await refusal({ input: { kind: 'lines', object: someObject(1), items: 10, perSegment: [4, 5] } })).toBe(
-      'The job says another number of items than its input lists.',
+      "The job's item count does not match its input.",
     );
     await group.stop();
   });
 
-  it('raises the version of each setting above all it knows, so that the later one counts', async () => {
+  it('gives each setting a higher version than any seen, so that the later one wins', async () => {
     const group = cluster('settings');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10);
@@ -463,7 +463,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('lets a cancelled job shrink to a tombstone that refuses later events, also after a reload and for those cut off meanwhile', async () => {
+  it('shrinks a cancelled job to a tombstone that rejects later events, also after a reload or partition', async () => {
     const group = cluster('cancel');
     const [ada, bob, cyd] = await group.of('ada', 'bob', 'cyd');
     const job = await group.createJob(ada!, 10);
@@ -494,7 +494,7 @@ describe('a ledger', () => {
     const [ada] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10, { expires: group.clock.wall() + 60_000 });
     await written(group, ada!, job, computed([0, 1]));
-    // Nobody ticks through a day of exchanges here: the wall clock jumps.
+    // Jump the wall clock instead of simulating a day of exchanges.
     const wall = group.clock.wall.bind(group.clock);
     group.clock.wall = () => wall() + 120_000 + afterLifeMs;
     await group.clock.advance(3 * clockExchangeEveryMs);
@@ -506,7 +506,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('lets go of a job when somebody whose clock is ahead has, and does not bring it back to them', async () => {
+  it('drops a job that a peer with a fast clock has dropped, and does not send it back', async () => {
     const group = cluster('ahead');
     const [ada] = await group.of('ada');
     const bob = await group.add('bob', undefined, undefined, 600_000);
@@ -515,7 +515,7 @@ describe('a ledger', () => {
     const later = await group.createJob(ada!, 10, { expires: group.clock.wall() + 9_000_000 });
     await written(group, ada!, job, computed([0, 1]));
     const wall = group.clock.wall.bind(group.clock);
-    // Five minutes before its time by ada's clock, five after it by bob's.
+    // Five minutes before expiry by ada's clock, five after it by bob's.
     group.clock.wall = () => wall() + afterLifeMs - 240_000;
     group.sent.length = 0;
     await group.clock.advance(10 * clockExchangeEveryMs);
@@ -527,13 +527,13 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('tells others that a job is over where it has never had it, so that it is not brought again and again', async () => {
+  it('reports a job as expired even if it never stored it, so that peers stop sending it', async () => {
     const group = cluster('newcomer ahead');
     const [ada] = await group.of('ada');
     const job = await group.createJob(ada!, 10, { expires: group.clock.wall() + 60_000 });
     await written(group, ada!, job, computed([0, 1]));
     const wall = group.clock.wall.bind(group.clock);
-    // Half an hour before its time by ada's clock.
+    // Half an hour before expiry by ada's clock.
     group.clock.wall = () => wall() + afterLifeMs - 1_800_000;
     await group.add('bob', undefined, undefined, 3_600_000);
     await group.meet();
@@ -541,14 +541,14 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('does not take back what it has let go of, in whatever way it comes', async () => {
+  it('does not accept a dropped job again by any route', async () => {
     const group = cluster('let go of');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10, { expires: group.clock.wall() + 60_000 });
     await written(group, ada!, job, computed([0, 1]));
     const signed = unwrap(await ada!.bus.ask(ledgerContract, 'jobs', 'get', { job })).body;
     const wall = group.clock.wall.bind(group.clock);
-    // Half an hour before its time.
+    // Half an hour before expiry.
     group.clock.wall = () => wall() + afterLifeMs - 1_800_000;
     const naming = { jobsKnown: hexNumber(0), window: null, clocks: [], over: [job] };
     unwrap(await group.clock.finish(bob!.bus.ask(ledgerContract, 'clocks', 'query', naming, { peer: ada!.peer })));
@@ -563,7 +563,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('publishes decisions and the end at once, how far jobs are at most every 100 ms, with a rate that falls to nothing', async () => {
+  it('publishes decisions and the end immediately, and progress at most every 100 ms with a decaying rate', async () => {
     const group = cluster('publish');
     const [ada] = await group.of('ada');
     const job = await group.createJob(ada!, 1_000);
@@ -596,7 +596,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('takes what was done before it heard of a job for no speed of now', async () => {
+  it('excludes events from before it learned of a job from the rate', async () => {
     const group = cluster('speed');
     const [ada] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 1_000);

@@ -1,4 +1,4 @@
-// The submitter's settings (rule 10). For each field, the setting with the highest (version, event id) counts. A cancel is final.
+// Folds the submitter's settings (rule 10). For each field, the setting with the highest (version, event id) wins. A cancel is final.
 import type { EventId, GroupId } from '../../lib/ids.ts';
 import type { AuditState, EventBody } from '../../protocol/event.ts';
 import { layersOf, type JobManifest } from '../../protocol/job-manifest.ts';
@@ -49,7 +49,7 @@ export class SettingsFold {
     return this.#priority.value;
   }
 
-  /** The group that makes sure that everything is run. */
+  /** The group that is responsible for running the job. */
   get home(): GroupId {
     return this.#home.value;
   }

@@ -14,7 +14,7 @@ export const shardId = (job: JobId, lease: EventId): JobId => jobId(hexOf(sha256
 export function createShardLog({ id, manifest, signed }: OpenedJob, { lease, part, round, ranges }: ShardScope): JobLog {
   const [first, end] = hull(ranges);
   const batch = { batch: part ?? null, first, input: { kind: 'range' as const, items: end - first, offset: 0 } };
-  // A delivery is final, so a liar's lone answers could not be withdrawn later. Inside a shard two people must always agree.
+  // A delivery is final, so a liar's unconfirmed results could not be withdrawn later. Inside a shard two donors must always agree.
   const strict = manifest.v !== 1 && manifest.redundancy === 'adaptive' ? { ...manifest, redundancy: 2 } : manifest;
   return new JobLog({ id: shardId(id, lease), manifest: strict, signed }, 0, { job: id, batch, round });
 }

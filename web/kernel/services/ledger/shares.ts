@@ -1,4 +1,4 @@
-// How much of the room in this tab's ledger each identity has filled, so that nobody fills it alone.
+// Tracks each identity's bytes in this tab's ledger, so that no single identity can fill it.
 import type { IdentityId } from '../../lib/ids.ts';
 
 export class Shares {
@@ -6,12 +6,12 @@ export class Shares {
 
   constructor(private readonly bytesMax: number) {}
 
-  /** Whether `bytes` more of `identity` stay within its share. */
+  /** Whether `bytes` more stay within the identity's quota. */
   hasRoom(identity: IdentityId, bytes: number): boolean {
     return (this.#bytesOf.get(identity) ?? 0) + bytes <= this.bytesMax;
   }
 
-  /** Negative `bytes` give back what was dropped. */
+  /** Negative `bytes` release quota. */
   charge(identity: IdentityId, bytes: number): void {
     const left = (this.#bytesOf.get(identity) ?? 0) + bytes;
     if (left > 0) this.#bytesOf.set(identity, left);

@@ -1,5 +1,4 @@
-// Signs, reads and checks jobs and events (rule 1). Each signature also covers a tag and the job's id, so that nothing signed for one
-// purpose, or for one job, is valid for another.
+// Signs, decodes and verifies jobs and events (rule 1). Each signature also covers a tag and the job's id, so it cannot be replayed for another purpose or job.
 import { hexOf } from '../../lib/bytes.ts';
 import { eventId, jobId, type EventId, type JobId } from '../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
@@ -30,29 +29,29 @@ export interface OpenedEvent {
 const jobStatement = (id: JobId) => encodeWire(['lull job v1', id]);
 const eventStatement = (job: JobId, bytes: Uint8Array) => encodeWire(['lull event v1', job, bytes]);
 
-/** Faults: 'too-large', 'malformed': what nobody would accept is not signed. */
+/** Faults: 'too-large', 'malformed'. A job that peers would reject is not signed. */
 export async function signJob({ digest, signer }: Crypto, manifest: JobManifest): Promise<Outcome<OpenedJob>> {
   const parsed = parse(jobManifestSchema, manifest);
-  if (!parsed.success) return failure('malformed', `That is not a job: ${parsed.message}`);
+  if (!parsed.success) return failure('malformed', `Invalid job manifest: ${parsed.message}`);
   const bytes = encodeWire(manifest);
   if (bytes.length > jobManifestBytesMax) {
     return failure(
       'too-large',
-      `The description of a job may have ${jobManifestBytesMax / 1024} KiB; this one has ${Math.ceil(bytes.length / 1024)}.`,
+      `The job manifest is ${Math.ceil(bytes.length / 1024)} KiB; the limit is ${jobManifestBytesMax / 1024} KiB.`,
     );
   }
   const id = jobId(hexOf(await digest.sha256(bytes)));
   return success({ id, manifest, signed: { bytes, signature: await signer.sign(jobStatement(id)) } });
 }
 
-/** Reads a job without checking the signature, for jobs that this tab has checked and stored itself. */
+/** Skips the signature check, for jobs that this tab has verified and stored itself. */
 export async function readJob({ digest }: Crypto, signed: SignedJob): Promise<Outcome<OpenedJob>> {
   const parsed = parse(jobManifestSchema, decodeWire(signed.bytes));
-  if (!parsed.success) return failure('malformed', `That is not a job: ${parsed.message}`);
+  if (!parsed.success) return failure('malformed', `Invalid job manifest: ${parsed.message}`);
   return success({ id: jobId(hexOf(await digest.sha256(signed.bytes))), manifest: parsed.output, signed });
 }
 
-/** Reads a job from outside. Faults: 'malformed'; 'refused' if the submitter did not sign it. */
+/** Decodes and verifies a job from a peer. Faults: 'malformed'; 'refused' if the submitter did not sign it. */
 export async function openJob(crypto: Crypto, signed: SignedJob): Promise<Outcome<OpenedJob>> {
   const read = await readJob(crypto, signed);
   if (!read.ok) return read;
@@ -60,14 +59,14 @@ export async function openJob(crypto: Crypto, signed: SignedJob): Promise<Outcom
   return valid ? read : failure('refused', 'The job is not signed by its submitter.');
 }
 
-/** Faults: 'too-large', 'malformed': what nobody would accept is not signed. */
+/** Faults: 'too-large', 'malformed'. An event that peers would reject is not signed. */
 export async function signEvent({ digest, signer }: Crypto, event: LedgerEvent): Promise<Outcome<OpenedEvent>> {
   const parsed = parse(eventSchema, event);
-  if (!parsed.success) return failure('malformed', `That is not an event: ${parsed.message}`);
-  // With the fields in the order of the schema, so that the event table can make the same bytes again.
+  if (!parsed.success) return failure('malformed', `Invalid event: ${parsed.message}`);
+  // Use the schema's field order, so that the event table can re-encode the same bytes.
   event = parsed.output;
   const bytes = encodeWire(event);
-  if (bytes.length > eventBytesMax) return failure('too-large', `An event may have ${eventBytesMax / 1024} KiB.`);
+  if (bytes.length > eventBytesMax) return failure('too-large', `The event exceeds the limit of ${eventBytesMax / 1024} KiB.`);
   const id = eventId(hexOf(await digest.sha256(bytes)));
   return success({ id, event, signed: { bytes, signature: await signer.sign(eventStatement(event.job, bytes)) } });
 }

@@ -1,4 +1,4 @@
-// What a committed part costs a member that keeps its job's ledger: on disk, in memory, and over a bridge.
+// Measures what a committed part costs each member: on disk, in memory and in a message.
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
@@ -23,7 +23,7 @@ const itemsEach = 20;
 /** Three hashes and a signature are 160 of them. */
 const snapshotBytesMax = 200;
 const aloneBytesMax = 350;
-/** What else the process does meanwhile is measured too; without it they are 364 and 528. */
+/** The measurement includes other activity of the process; without it the figures are 364 and 528. */
 const memoryBytesMax = 900;
 const acceptedMemoryBytesMax = 1_300;
 
@@ -62,7 +62,7 @@ async function written(): Promise<Uint8Array[]> {
   return events;
 }
 
-/** As it comes from outside: nothing of it is shared with what was there before. */
+/** As if received from a peer: shares no memory with existing objects. */
 async function arrived(bytes: Uint8Array): Promise<OpenedEvent> {
   const signed = decodeWire(bytes) as SignedEvent;
   return { id: await idOfEvent(crypto, signed), event: readEvent(signed)!, signed };
@@ -74,7 +74,7 @@ async function diskBytes(storage: Storage): Promise<number> {
 }
 
 describe('a committed part', () => {
-  it('has a bounded size in memory, in the clock and when it is told, whoever ran it', async () => {
+  it('has a bounded size in memory, in the clock and in a message, whoever ran it', async () => {
     const events = await written();
     const log = new JobLog(job);
     const before = await usedBytes();

@@ -43,7 +43,7 @@ async function signed(by: number, n: number, body: EventBody): Promise<OpenedEve
   return unwrap(await signEvent(crypto, event));
 }
 
-/** After a reload: what the disk alone says. */
+/** The state after a reload, from disk alone. */
 async function reloaded(profile: Profile): Promise<JobLog> {
   const book = bookOf(profile);
   unwrap(await book.load());
@@ -116,7 +116,7 @@ async function eventsOf(steps: readonly Step[]): Promise<OpenedEvent[]> {
 }
 
 describe('snapshots', () => {
-  it('fold with what came after them to what all events fold to, wherever they were taken, and after a reload too', async () => {
+  it('fold to the same state as the loose events, wherever they were taken, also after a reload', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(step, { maxLength: 30 }),
@@ -154,7 +154,7 @@ describe('snapshots', () => {
     return { book, log };
   }
 
-  it('take the place of their events on disk, and what the submitter set stays by itself', async () => {
+  it('replace their events on disk, except for settings', async () => {
     const profile = profileOf();
     const { book, log } = await withEvents(profile, 7);
     unwrap(await book.keepOpenedEvents(log, [await signed(0, 1, { kind: 'setting', version: 1, priority: 3 })]));
@@ -165,7 +165,7 @@ describe('snapshots', () => {
     expect((await reloaded(profile)).size).toBe(8);
   });
 
-  it('leave everything as it was where the disk refuses them, and are taken later', async () => {
+  it('change nothing when the write fails, and are taken later', async () => {
     const profile = profileOf();
     const { book, log } = await withEvents(profile, 7);
     const { write } = profile.storage;
@@ -178,7 +178,7 @@ describe('snapshots', () => {
     expect([log.loose, (await keysOf(profile)).length]).toEqual([1, 3]);
   });
 
-  it('lose nothing in a crash, even on a disk that had not yet let go of what they hold', async () => {
+  it('lose nothing in a crash, even if the loose events were not yet deleted', async () => {
     const profile = profileOf();
     const { book, log } = await withEvents(profile, 6);
     const before = unwrap(await profile.storage.entries('events', ''));
@@ -187,7 +187,7 @@ describe('snapshots', () => {
     expect(pictureOf(await reloaded(profile))).toEqual(pictureOf(log));
   });
 
-  it('are left out, with a word, where the disk damaged them; the rest is there', async () => {
+  it('are skipped with a warning when damaged, and the rest is loaded', async () => {
     const profile = profileOf();
     const { book } = await withEvents(profile, 7);
     await book.tidy();
@@ -196,10 +196,10 @@ describe('snapshots', () => {
     bytes[40]! ^= 1;
     unwrap(await profile.storage.write([{ table: 'events', key: damaged!, value: bytes }]));
     expect((await reloaded(profile)).size).toBe(4);
-    expect(profile.reports).toEqual([`What was kept at ${damaged} is damaged and was left out.`]);
+    expect(profile.reports).toEqual([`The stored ledger entry ${damaged} is damaged and was skipped.`]);
   });
 
-  it('go with a cancel, also one that comes while they are written; the tombstone stays', async () => {
+  it('are deleted by a cancel, even during their write, and the tombstone stays', async () => {
     const profile = profileOf();
     const { book, log } = await withEvents(profile, 7);
     const { write } = profile.storage;
@@ -217,7 +217,7 @@ describe('snapshots', () => {
     expect([again.size, again.fold.state]).toEqual([1, 'cancelled']);
   });
 
-  it('go when the job is over', async () => {
+  it('are deleted when the job expires', async () => {
     const clock = new VirtualClock(manifest.createdAt);
     const profile = profileOf(clock);
     const { book } = await withEvents(profile, 7);

@@ -10,7 +10,7 @@ import type { JobLog } from './job-log.ts';
 const lookupEveryMs = 5_000;
 const retryMs = 1_000;
 const retryMsMax = 60_000;
-/** Then an ended job is no longer offered. A store node that knows the job catches up by itself when it starts. */
+/** After this many failures an ended job is no longer pushed. A store node that knows the job catches up by itself when it starts. */
 const failuresMax = 6;
 
 interface Push {

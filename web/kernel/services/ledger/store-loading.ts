@@ -1,5 +1,4 @@
-// Reads what the database holds for this service when the page starts. Everything was checked when it came, so only the hashes are compared
-// again, because a disk may make mistakes.
+// Loads the ledger from storage at startup. Everything was verified on arrival, so only hashes are checked again, to detect disk corruption.
 import * as v from 'valibot';
 import { hexOf } from '../../lib/bytes.ts';
 import type { JobId } from '../../lib/ids.ts';
@@ -23,11 +22,7 @@ export interface KeptPiece {
   readonly events: readonly OpenedEvent[];
 }
 
-/**
- * Hands over every job of `network` with its events, in the order of their ids. A read takes a millisecond or two, however little it
- * brings. So events are read for a sixteenth of the jobs at a time, not for each job, and the next sixteenth is read while one is being
- * processed. Faults: 'storage'.
- */
+/** Calls `onJob` for every job of `network` with its events, in id order. Each read costs a millisecond or two, so events are read for a sixteenth of the jobs at a time, and the next sixteenth is prefetched. Faults: 'storage'. */
 export async function loadLedger(
   platform: Platform,
   network: string,
@@ -68,7 +63,7 @@ async function openKept(platform: Platform, network: string, key: string, value:
   const signed = parseKept(signedJobSchema, value);
   const read = signed === undefined ? undefined : await readJob(platform, signed);
   if (read === undefined || !read.ok || read.value.id !== key) {
-    platform.report('warning', `The kept job ${key} is damaged and was left out.`);
+    platform.report('warning', `The stored job ${key} is damaged and was skipped.`);
     return undefined;
   }
   const job = read.value;
@@ -84,7 +79,7 @@ async function openPiece(platform: Platform, job: JobId, key: string, value: unk
   const opened = await Promise.all((held ?? []).map((each) => openEvent(platform, each)));
   const events = opened.filter((event) => event !== undefined);
   if (held !== undefined && events.length === held.length && (!loose || events[0]!.id === name)) return { key, loose, events };
-  platform.report('warning', `What was kept at ${key} is damaged and was left out.`);
+  platform.report('warning', `The stored ledger entry ${key} is damaged and was skipped.`);
   return undefined;
 }
 
@@ -97,7 +92,7 @@ async function openSnapshot({ digest }: Platform, job: JobId, hash: string, valu
   return value instanceof Uint8Array && hexOf(await digest.sha256(value)) === hash ? openPacked(job, value) : undefined;
 }
 
-/** If the hash of a piece is right, its events were checked before they were packed. */
+/** If a snapshot's hash matches, its events were verified before they were packed. */
 async function openEvent(platform: Platform, { signed, event = readEvent(signed) }: Unpacked): Promise<OpenedEvent | undefined> {
   return event === undefined ? undefined : { id: await idOfEvent(platform, signed), event, signed };
 }

@@ -1,18 +1,17 @@
-// What the submitter has accepted of computed events (rule 6). Only row numbers are kept; the details are read from the acceptances when
-// they are needed.
+// Indexes the submitter's acceptances by the computed event that they name (rule 6). Only row numbers are stored; details are read on demand.
 import type { EventId } from '../../lib/ids.ts';
 import type { EventTable } from './event-table.ts';
 import type { Taking } from './batch-fold.ts';
 
 export class Takings {
-  /** Acceptances of computed events that have not come yet. */
+  /** Acceptances that arrived before their computed event. */
   readonly #early = new Map<EventId, Taking[]>();
   /** For the row of each computed event, the rows of the acceptances that name it. */
   readonly #takenBy = new Map<number, number | number[]>();
 
   constructor(private readonly table: EventTable) {}
 
-  /** The acceptance in `byRow` takes something of event `of`. Returns the row of that event, if it is here and a computed one. */
+  /** Records that the event in `byRow` accepts part of event `of`. Returns the row of `of`, if it is here and is a computed event. */
   add(of: EventId, byRow: number, taking: Taking): number | undefined {
     const row = this.table.rowOf(of);
     if (row === undefined) {
@@ -26,7 +25,7 @@ export class Takings {
     return row;
   }
 
-  /** What was taken of a computed event that has just come. */
+  /** The acceptances that were waiting for a newly added computed event. */
   ofNew(row: number): readonly Taking[] {
     const id = this.table.idAt(row);
     const early = this.#early.get(id);
@@ -36,7 +35,7 @@ export class Takings {
     return early;
   }
 
-  /** What was taken of the computed event in `row`. */
+  /** The acceptances of the computed event in `row`. */
   of(row: number): Taking[] {
     const of = this.table.idAt(row);
     return [this.#takenBy.get(row) ?? []].flat().flatMap((byRow) => {

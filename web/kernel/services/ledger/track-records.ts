@@ -1,4 +1,4 @@
-// Who has agreed with others often enough to be believed alone, in answers that nobody could have copied (rule 14).
+// Tracks which donors have agreed with others often enough, in sealed results, for their results to count alone (rule 14).
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { sealOf } from '../../lib/seal.ts';
 import { agreedMin, agreedWithOneMax } from '../../limits.ts';
@@ -6,7 +6,7 @@ import { quorumOf, sealedHashOf, type JobManifest } from '../../protocol/job-man
 import { campsOf, type Answer, type Part } from './answers.ts';
 
 export class TrackRecords {
-  /** In how many parts two people have agreed. */
+  /** The number of parts in which two donors have agreed. */
   readonly #together = new Map<IdentityId, Map<IdentityId, number>>();
   readonly #needed: number;
   readonly #knownBefore: ReadonlySet<IdentityId>;
@@ -19,9 +19,9 @@ export class TrackRecords {
     this.#knownBefore = new Set(manifest.redundancy === 'adaptive' ? [manifest.submitter, ...(manifest.known ?? [])] : []);
   }
 
-  /** Counts who agrees in this part, and returns whoever has become known by that, or is no longer. */
+  /** Counts the agreements in this part, and returns the donors that gained or lost trust. */
   agree(part: Part): IdentityId[] {
-    const sealed = [...part.answers.values()].filter((answer) => this.isSealed(part, answer));
+    const sealed = [...part.results.values()].filter((answer) => this.isSealed(part, answer));
     const agreed = campsOf(part, sealed)
       .filter((camp) => camp.length >= this.#needed)
       .map((camp) => camp.map(({ event }) => event.identity));
@@ -42,7 +42,7 @@ export class TrackRecords {
     }
   }
 
-  /** In how many parts somebody has agreed with others. No single person counts for much, so that none can make another known. */
+  /** The number of parts in which a donor has agreed with others. Each partner's share is capped, so that one accomplice cannot confer trust. */
   agreedOf(identity: IdentityId): number {
     let sum = 0;
     for (const times of this.#together.get(identity)?.values() ?? []) sum += Math.min(times, agreedWithOneMax);
@@ -53,7 +53,7 @@ export class TrackRecords {
     return this.#knownBefore.has(identity) || (this.manifest.redundancy === 'adaptive' && this.agreedOf(identity) >= agreedMin);
   }
 
-  /** Whether the answer was named only after enough people had shown that they have one, and is the only one that its author has sealed. */
+  /** Whether the result was revealed only after a quorum had sealed theirs, and matches its author's only seal. */
   isSealed({ seals }: Part, { event }: Answer): boolean {
     const { opens } = event.body;
     if (opens === undefined) return false;

@@ -1,4 +1,4 @@
-// Narrows a disagreement down to single items, and tells when there are too many of those (rule 14).
+// Narrows a disagreement down to single items, and detects when too many of those are nondeterministic (rule 14).
 import { countItems, intersect, union } from '../../lib/range-list.ts';
 import { nondeterministicItemsMin, splitFanOut } from '../../limits.ts';
 import type { Range } from '../../protocol/schemas.ts';
@@ -10,10 +10,7 @@ export function splitRange([first, end]: Range): Range[] {
   return Array.from({ length: Math.ceil((end - first) / size) }, (_, i) => [first + i * size, Math.min(end, first + (i + 1) * size)]);
 }
 
-/**
- * How many of a job's first items are mostly unsteady; undefined if no prefix is. Unlike a share of the items decided so far, this cannot be
- * undone by results that are still on their way.
- */
+/** The length of a prefix of the job whose items are mostly nondeterministic; undefined if there is none. Unlike a share of the items decided so far, this cannot be undone by results still in flight. */
 function unsteadyPrefix(unsteady: readonly Range[]): number | undefined {
   for (let items = nondeterministicItemsMin; items < 2 * countItems(unsteady); items *= 2)
     if (2 * countItems(intersect(unsteady, [[0, items]])) > items) return items;
@@ -30,7 +27,7 @@ export class UnsteadyItems {
     this.#cached = undefined;
   }
 
-  /** `failed` counts all failed items: while it stays the same, so does the answer. */
+  /** Cached while `failed`, the count of all failed items, stays the same. */
   prefix(failed: number, batches: readonly BatchFold[], votes: { readonly unsteady: readonly Range[] }): number | undefined {
     if (this.#cached?.failed !== failed) {
       const runs = union([...votes.unsteady, ...this.#inShards]).flatMap((range) =>

@@ -29,7 +29,7 @@ const sealBy = (by: number, range: [number, number], resultHash = right) =>
 const openBy = (by: number, range: [number, number], seals: readonly Named[], resultHash = right) =>
   named(computed(range, { resultHash, opens: { salt, seals: seals.map(([id]) => id) } }), by);
 
-/** These people compute a part without seeing each other's answers. */
+/** These donors compute a part without seeing each other's results. */
 function together(range: [number, number], answers: Readonly<Record<number, string>>): Named[] {
   const people = Object.entries(answers).map(([by, hash]) => [Number(by), hash] as const);
   const seals = people.map(([by, hash]) => sealBy(by, range, hash));
@@ -45,8 +45,8 @@ const caught = (fold: JobFold) =>
     .filter((person) => person.caught)
     .map(({ identity }) => identity);
 
-describe('answers that are checked against each other', () => {
-  it('count when enough different people agree, and not before', () => {
+describe('voted results', () => {
+  it('count only once enough distinct donors agree', () => {
     const seals = [sealBy(1, part(0)), sealBy(2, part(0))];
     const fold = foldFor(2, seals);
     expect(fold.undecided(0, 1, 9)).toMatchObject([{ range: part(0), said: { answered: [], disputed: false } }]);
@@ -59,7 +59,7 @@ describe('answers that are checked against each other', () => {
     expect(fold.decidedSpans(0, 1)[0]!.checked!.others).toMatchObject([{ by: someIdentity(2) }]);
   });
 
-  it('do not count when they could have been copied: named before enough others had sealed theirs, or another than was sealed', () => {
+  it('do not count if revealed before a quorum had sealed, or if they differ from their seal', () => {
     const first = sealBy(1, part(0));
     const early = openBy(1, part(0), [first]);
     const copier = sealBy(2, part(0));
@@ -69,12 +69,12 @@ describe('answers that are checked against each other', () => {
     expect(outcomes(foldFor(2, [...seals, openBy(1, part(0), seals), openBy(2, part(0), seals)]))).toEqual([]);
   });
 
-  it('do not count of somebody who has sealed two, to choose later', () => {
+  it('do not count from a donor who sealed two to choose later', () => {
     const seals = [sealBy(1, part(0)), sealBy(1, part(0), wrong), sealBy(2, part(0), wrong)];
     expect(outcomes(foldFor(2, [...seals, openBy(1, part(0), seals, wrong), openBy(2, part(0), seals, wrong)]))).toEqual([]);
   });
 
-  it('are decided by a third where two differ, and who was outvoted is caught; nobody is by one person alone', () => {
+  it('are decided by a third donor when two differ; the outvoted donor is caught, but never by one vote', () => {
     const two = together(part(0), { 1: right, 2: wrong });
     const fold = foldFor(2, two);
     expect([outcomes(fold), caught(fold)]).toEqual([[], []]);
@@ -83,7 +83,7 @@ describe('answers that are checked against each other', () => {
     expect([outcomes(fold), caught(fold)]).toEqual([[[0, 1, 'ok', right]], [someIdentity(2)]]);
   });
 
-  it('of two who lie in league are taken back once both are caught elsewhere', () => {
+  it('from two colluding liars are withdrawn once both are caught elsewhere', () => {
     const league = together(part(0), { 1: wrong, 2: wrong });
     const fold = foldFor(2, league);
     expect(outcomes(fold)).toEqual([[0, 1, 'ok', wrong]]);
@@ -97,7 +97,7 @@ describe('answers that are checked against each other', () => {
     expect(fold.votes!.standing(someIdentity(1))).toMatchObject({ caught: true, again: 1 });
   });
 
-  it('make an honest person no liar whom a league outvotes, when more people contradict the league', () => {
+  it('do not convict an honest donor outvoted by colluders whom more donors contradict', () => {
     const events = [
       ...together(part(0), { 1: wrong, 2: wrong, 3: right }),
       ...together(part(1), { 1: wrong, 4: right, 5: right }),
@@ -108,7 +108,7 @@ describe('answers that are checked against each other', () => {
     expect(caught(foldFor(2, events)).toSorted()).toEqual([someIdentity(1), someIdentity(2)]);
   });
 
-  it('that differ only in the last digits accuse nobody, and agree where the job says so', () => {
+  it('that differ only in the last digits accuse no donor, and agree if the job has a tolerance', () => {
     const near = hexNumber(7);
     const answer = (by: number, resultHash: string) => named(computed(part(0), { resultHash, near }), by);
     const seals = [sealBy(1, part(0), hexNumber(1)), sealBy(2, part(0), hexNumber(2))];
@@ -122,7 +122,7 @@ describe('answers that are checked against each other', () => {
     expect(outcomes(foldFor(2, [...seals, ...opened], { close: 1e-9 }))).toHaveLength(1);
   });
 
-  it('fail an item where everybody gets another one', () => {
+  it('fail an item when every donor gets a different one', () => {
     const many = together(part(0), { 1: hexNumber(1), 2: hexNumber(2), 3: hexNumber(3), 4: hexNumber(4) });
     const fold = foldFor(2, [...many, ...together(part(1), { 5: right, 6: right })]);
     expect(fold.failed).toBe(0);
@@ -131,7 +131,7 @@ describe('answers that are checked against each other', () => {
     expect(fold.decidedSpans(0, 1)[0]).toMatchObject({ outcome: 'failed', checked: { unsteady: true } });
   });
 
-  it('fail an item at which as many people failed as have to agree', () => {
+  it('fail an item at which a quorum of donors failed', () => {
     const seals = [1, 2].map((by) => sealBy(by, [0, 4]));
     const failing = [1, 2].map((by) =>
       named(computed([0, 4], { resultHash: right, failed: [[1, 2]], opens: { salt, seals: seals.map(([id]) => id) } }), by),
@@ -141,14 +141,14 @@ describe('answers that are checked against each other', () => {
   });
 });
 
-describe('with people who are known', () => {
-  /** 1, 2 and 3 agree in pairs until they are known. */
+describe('with trusted donors', () => {
+  /** Donors 1, 2 and 3 agree in pairs until they are trusted. */
   const warmUp = Array.from({ length: 1.5 * agreedMin }, (_, n) =>
     together(part(n), { [1 + (n % 3)]: right, [1 + ((n + 1) % 3)]: right }),
   ).flat();
   const alone = (by: number, n: number, resultHash = right) => named(computed(part(n), { resultHash }), by);
 
-  it('one answer is enough, but not of those who have agreed only with one and the same person', () => {
+  it('one result is enough, unless its donor has only ever agreed with one partner', () => {
     const fold = foldFor('adaptive', [...warmUp, alone(1, 50)]);
     expect(fold.decidedSpans(50, 1)[0]).toMatchObject({ range: part(50), checked: { others: [] } });
     const pair = Array.from({ length: 3 * agreedMin }, (_, n) => together(part(n), { 1: right, 2: right })).flat();
@@ -157,7 +157,7 @@ describe('with people who are known', () => {
     expect(foldFor('adaptive', [alone(1, 50)], { known: [someIdentity(1)] }).isDecided(50, 51)).toBe(true);
   });
 
-  it('whoever is caught loses what they did alone', () => {
+  it("a caught donor's unconfirmed results are withdrawn", () => {
     const fold = foldFor('adaptive', [...warmUp, alone(1, 50, wrong), alone(1, 51), alone(1, 52, wrong)]);
     expect(fold.isDecided(50, 53)).toBe(true);
     fold.add(...alone(2, 52));
@@ -167,12 +167,12 @@ describe('with people who are known', () => {
     expect(fold.votes!.standing(someIdentity(1))).toMatchObject({ caught: true, known: false, again: 3 });
   });
 
-  it('strangers cannot open again what somebody known has answered', () => {
+  it("untrusted donors cannot reopen a trusted donor's result", () => {
     const fold = foldFor('adaptive', [...warmUp, alone(1, 50), alone(8, 50, wrong), alone(9, 50, wrong)]);
     expect(fold.decidedSpans(50, 1)[0]!.resultHash).toBe(right);
   });
 
-  it('keeps what the submitter has accepted, whoever is caught', () => {
+  it('accepted results stay, whoever is caught', () => {
     const taken = alone(1, 50, wrong);
     const fold = foldFor('adaptive', [...warmUp, taken]);
     fold.add(...named({ kind: 'accepted', spans: [{ range: part(50), event: taken[0] }] }, 0));
@@ -193,7 +193,7 @@ const repeated = (by: number, n: number, of: number, same: boolean) =>
 describe('closing checks', () => {
   const job = { votes: 2 as const, known: [someIdentity(1)], input: manifestOf(2).input };
 
-  it('keep a job from ending until the latest lone answer is confirmed', () => {
+  it('keep a job from ending until the latest unconfirmed result is confirmed', () => {
     const lone = [answer(1, 1), answer(1, 0)];
     const fold = foldFor('adaptive', [...lone, answer(2, 1)], job);
     expect([fold.state, fold.closingChecks()]).toMatchObject(['running', [{ range: part(0) }]]);
@@ -231,7 +231,7 @@ describe('with a comparator', () => {
   const job = { comparator: 'export default () => true' };
   const similar = hexNumber(101);
 
-  it('only an answer that somebody else has accepted is delivered, and its author may object', () => {
+  it("a result is delivered only if another donor's comparator accepts it, and its author may object", () => {
     const fold = foldFor(2, together(part(0), { 1: wrong, 2: right }), job);
     expect(fold.votes!.comparisonsOf(someIdentity(1))).toMatchObject([{ own: { resultHash: wrong }, other: { resultHash: right } }]);
     fold.add(...compared(1, 0, right, true));
@@ -240,7 +240,7 @@ describe('with a comparator', () => {
     expect(outcomes(fold)).toEqual([]);
   });
 
-  it('nothing fails and nobody is caught before it has run', () => {
+  it('nothing fails and no donor is caught before the comparator has run', () => {
     const fold = foldFor(2, together(part(0), { 1: right, 2: similar, 3: wrong }), job);
     expect(outcomes(fold)).toEqual([]);
     for (const event of [compared(2, 0, right, true), compared(1, 0, wrong, false)]) fold.add(...event);
@@ -253,7 +253,7 @@ describe('with a comparator', () => {
 describe('with intervals', () => {
   const missed = [answer(1, 0, wrong), repeated(2, 0, 1, true), answer(2, 0, wrong, { resumed: true })];
 
-  it('nobody confirms their own answer', () => {
+  it('no donor confirms its own result', () => {
     expect(outcomes(foldFor('intervals', [answer(1, 0), answer(1, 0, right, { resumed: true })]))).toEqual([]);
   });
 
@@ -264,7 +264,7 @@ describe('with intervals', () => {
     expect([outcomes(fold), caught(fold)]).toEqual([[[0, 1, 'ok', right]], [someIdentity(1)]]);
   });
 
-  it('what rests on the states of somebody who is caught elsewhere is opened again', () => {
+  it('results resumed from the checkpoints of a caught donor are reopened', () => {
     const handedOver = [...missed.slice(1), repeated(3, 0, 2, true), answer(3, 0, wrong, { resumed: true })];
     const fold = foldFor('intervals', handedOver);
     expect(fold.decidedSpans(0, 1)).toMatchObject([{ checked: { how: 'intervals', provisional: true } }]);
@@ -289,7 +289,7 @@ describe('from manifest version 4 on', () => {
     expect(caught(foldFor(2, inTurn.flat(), current))).toEqual([]);
   });
 
-  it('one lost vote withdraws lone answers, without an accusation', () => {
+  it('one lost vote withdraws unconfirmed results, without an accusation', () => {
     const job = { ...current, known: [someIdentity(1)] };
     expect(foldFor('adaptive', [answer(1, 50)], job).isDecided(50, 51)).toBe(true);
     const fold = foldFor('adaptive', [answer(1, 50), ...outvoted(0, 1, [2, 3])], job);
@@ -310,7 +310,7 @@ describe('from manifest version 4 on', () => {
     expect(fold.decidedSpans(0, 1)).toMatchObject([{ checked: { how: 'agreed', others: [{ by: someIdentity(2) }] } }]);
   });
 
-  it("strangers neither outvote nor convict the submitter's own machine", () => {
+  it("other donors neither outvote nor convict the submitter's own machine", () => {
     const parts = Array.from({ length: lossesToConvict }, (_, n) => [
       ...together(part(n), { 0: right, 1: wrong, 2: wrong }),
       recomputed(part(n), right),
@@ -319,7 +319,7 @@ describe('from manifest version 4 on', () => {
     expect([outcomes(fold), caught(fold)]).toEqual([parts.map((_, n) => [...part(n), 'ok', right]), []]);
   });
 
-  it("the submitter's machine overrules a quorum only by repeating its answer", () => {
+  it("the submitter's machine overrules a quorum only by repeating its result", () => {
     const after = (...events: Named[]) => foldFor(2, [...together([0, 2], { 0: wrong, 1: right, 2: right }), ...events], current);
     const isSplit = (fold: JobFold) => fold.undecided(0, 2, 9).map(({ said }) => said?.split === true);
     expect(isSplit(after())).toEqual([false]);

@@ -1,10 +1,9 @@
-// Which answers count in a job whose answers are checked against each other (rule 14). Like the whole fold it depends on the set of events
-// alone, not on their order. It is worked out in three steps, none of which looks at a later one:
+// Decides by vote which results of a checked job count (rule 14). Like the rest of the fold it depends only on the set of events. There are three steps, and none depends on a later one:
 //
-//   1. who is known:  has agreed with others often enough, in answers that nobody could have copied (track-records.ts)
-//   2. who is caught: loses more votes than a flaky function explains (convictions.ts)
-//   3. what counts:   in each part, the answer on which enough people agree, those who were caught left out. A part without one is split,
-//                     and a single item without one fails
+//   1. trusted: agreed with others often enough, in sealed results (track-records.ts)
+//   2. caught:  loses more votes than a flaky function explains (convictions.ts)
+//   3. verdict: the result with a quorum, ignoring caught donors. A part without one is split,
+//               and a single item without one fails
 import type { Evidence } from '../../lib/evidence.ts';
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
 import { differingMax } from '../../limits.ts';
@@ -46,17 +45,17 @@ import type { Computed } from './packed-events.ts';
 import { awaitsSecondRun, isDeclaredTied, winnerOf } from './quorum.ts';
 import { TrackRecords } from './track-records.ts';
 
-/** What people say about a part besides their answers. */
+/** An event about a part other than a result. */
 export type Remark = EventOf<'sealed' | 'tied' | 'recomputed' | 'compared' | 'repeated'>;
 
-/** What has changed in a part: its old verdict (rows that no longer count, if any) and the rows that count now. */
+/** A change of a part's verdict. `added` lists the rows that have started to count. */
 export interface Turn {
   readonly batch: EventId | null;
   readonly range: Range;
   readonly round: number;
   readonly added: readonly number[];
-  /** Whether something that counted does not any more. */
-  readonly taken: boolean;
+  /** Whether a result that counted has been withdrawn. */
+  readonly withdrawn: boolean;
 }
 
 export class Votes {
@@ -70,14 +69,14 @@ export class Votes {
   readonly #alone = new Set<Part>();
   readonly #unsteady = new Set<Part>();
   readonly #rows = new Map<number, Part>();
-  /** Parts in which somebody has yet to run the comparator. */
+  /** Parts in which a donor has yet to run the comparator. */
   readonly #comparing = new Set<Part>();
   /** Cache of `#passedAt`. */
   readonly #passed = new Map<IdentityId, number>();
-  /** The row of each person's latest answer to a part that was decided alone. */
+  /** The row of each donor's latest result for a part that was decided alone. */
   readonly #checkedAt = new Map<IdentityId, number>();
   #problem = '';
-  /** How many different answers fail a part. It depends on how many people there are. */
+  /** How many different results fail a part. It depends on the number of donors. */
   #differingMin = 0;
   #judged: Judgement = { caught: new Set(), suspected: new Set(), distrusted: new Set() };
   /** Undefined where one lost vote convicts (caught.ts). */
@@ -112,7 +111,7 @@ export class Votes {
       if (body.problem !== undefined && body.problem > this.#problem) this.#problem = body.problem;
     } else {
       part.sampled?.repeated.push({ ...event, body });
-      // The part is weighed again if whoever computed the interval is caught.
+      // The part is re-evaluated if the interval's author is caught.
       this.#partFor(body.by, body);
     }
     return this.#weigh(part);
@@ -121,14 +120,14 @@ export class Votes {
   answer(id: EventId, row: number, event: Computed): Turn[] {
     const { body, identity } = event;
     const part = this.#partFor(identity, body);
-    // The part is weighed again if an earlier author of its lane is caught.
+    // The part is re-evaluated if an earlier author of its lane is caught.
     for (const author of body.lane?.authors ?? []) this.#partFor(author, body);
     this.#rows.set(row, part);
     if (this.#alone.has(part) && body.opens === undefined) this.#checkedAt.set(identity, row);
-    const answers = body.lane === undefined ? ((body.resumed && part.sampled) ?? part).answers : part.relayed;
-    const before = answers.get(identity);
+    const results = body.lane === undefined ? ((body.resumed && part.sampled) ?? part).results : part.relayed;
+    const before = results.get(identity);
     if (before !== undefined && before.id <= id) return [];
-    answers.set(identity, { id, row, event, key: answerKeyOf(this.manifest, body), hasFailures: body.failed.length > 0 });
+    results.set(identity, { id, row, event, key: answerKeyOf(this.manifest, body), hasFailures: body.failed.length > 0 });
     return this.#weigh(part);
   }
 
@@ -143,8 +142,8 @@ export class Votes {
   checkOf(row: number, job: { readonly ended: boolean; readonly open: boolean }): NonNullable<DecidedSpan['checked']> {
     const part = this.#rows.get(row)!;
     const { how, camp: winners = [] } = part.verdict ?? {};
-    const has = (answers: readonly Answer[]) => answers.some((answer) => answer.row === row);
-    // An accepted answer outlives its verdict, as when its donors come under suspicion. They have agreed on it all the same.
+    const has = (results: readonly Answer[]) => results.some((answer) => answer.row === row);
+    // An accepted result outlives its verdict, as when its donors come under suspicion. They still agreed on it.
     const camp =
       has(winners) || !this.#byItem
         ? winners
@@ -171,7 +170,7 @@ export class Votes {
     return part && this.#said(part);
   }
 
-  /** The latest lone answer of everybody who has passed no check since: whoever has turned bad for good fails there. */
+  /** The latest unconfirmed result of each donor who has passed no check since. A donor who has turned malicious fails there. */
   closingChecks(decides: (row: number, range: Range) => boolean): ClosingCheck[] {
     const latest = new Map<IdentityId, readonly [Part, Answer]>();
     for (const part of this.#alone) {
@@ -183,7 +182,7 @@ export class Votes {
     }
     return [...latest.values()]
       .slice(0, checksPerAnswerMax)
-      .map(([part, { event }]) => ({ ...placeOf(part), answered: [...part.answers.keys()], tookMs: event.body.tookMs }));
+      .map(([part, { event }]) => ({ ...placeOf(part), answered: [...part.results.keys()], tookMs: event.body.tookMs }));
   }
 
   comparisonsOf(self: IdentityId): Comparison[] {
@@ -196,12 +195,12 @@ export class Votes {
     return all.slice(0, checksPerAnswerMax);
   }
 
-  /** Parts in which `self` has answered, and that only a further donor or a declared tie can settle; or `self`, if not among `answered`. */
+  /** Parts that `self` has computed and that need a tie-breaker or a declared tie. If `self` is not in `answered`, it is the tie-breaker. */
   tiesOf(self: IdentityId): ClosingCheck[] {
     const ties = [...(this.#byItem ? this.open.voting : [])].flatMap((part) => {
-      const own = part.answers.get(self);
+      const own = part.results.get(self);
       if (own === undefined || uncomparedBy(part, own).length > 0) return [];
-      const answered = [...part.answers.keys()].filter((identity) => !this.#judged.caught.has(identity));
+      const answered = [...part.results.keys()].filter((identity) => !this.#judged.caught.has(identity));
       // For its second run, the submitter counts as a further donor.
       const pending = awaitsSecondRun(this.manifest, part) ? this.manifest.submitter : undefined;
       if (answered.length < this.#needed || (part.ties.has(self) && self !== pending)) return [];
@@ -215,13 +214,10 @@ export class Votes {
     return [...this.#unsteady].map(({ range }) => range);
   }
 
-  /**
-   * A lone answer for `self` to check: the one at `share` (0 to 1) of those that have arrived since their last check. A draw among all would
-   * hardly ever hit the late ones. It is advice to this tab, so it may depend on the order of arrival.
-   */
+  /** Picks an unconfirmed result for `self` to check: the one at `share` (0 to 1) of those that arrived since its last check. A draw among all would rarely hit the late ones. This is only advice, so it may depend on arrival order. */
   aloneAt(share: number, self: IdentityId): { readonly range: [number, number]; readonly round: number } | undefined {
     const rowOf = (part: Part) => part.verdict!.rows[0]!;
-    const all = [...this.#alone].filter((part) => !part.answers.has(self));
+    const all = [...this.#alone].filter((part) => !part.results.has(self));
     const fresh = all.filter((part) => rowOf(part) > (this.#checkedAt.get(self) ?? -1));
     const among = fresh.length > 0 ? fresh : all;
     const part = among[Math.min(among.length - 1, Math.floor(share * among.length))];
@@ -238,10 +234,10 @@ export class Votes {
     return this.#convictions?.evidence(this.#judged.caught, beginsIn(within)) ?? [];
   }
 
-  /** What the job waits for because answers differ; '' if none do. */
+  /** What the job waits for because results differ; '' if none do. */
   get reason(): string {
     const tied = this.#tied();
-    return tied.length === 0 ? '' : (causeIn(tied, this.#problem) ?? 'Some answers differ, and wait for another donor to decide.');
+    return tied.length === 0 ? '' : (causeIn(tied, this.#problem) ?? 'Some results differ and need another donor to break the tie.');
   }
 
   /** Why donors could not agree on items, if it is not the job's function. */
@@ -276,23 +272,23 @@ export class Votes {
     const disputed = doubted || this.#differs(part);
     const seals = [...part.seals].map(([event, { identity }]) => ({ event, identity }));
     const sealers = [...new Set(seals.map(({ identity }) => identity))];
-    const opening = sealers.length >= this.#needed && sealers.some((identity) => !part.answers.has(identity));
-    // An unsealed answer leaves a sealed one without a partner, so its author may compute the part again.
+    const opening = sealers.length >= this.#needed && sealers.some((identity) => !part.results.has(identity));
+    // An unsealed result leaves a sealed one without a partner, so its author may compute the part again.
     const needsSeal = this.#byItem && !disputed && part.relayed.size === 0 && sealers.length > 0 && sealers.length < this.#needed;
-    const answers = (doubted ? [...part.answers.values()] : allAnswers(part)).map(({ event }) => event.identity);
-    const answered = needsSeal ? answers.filter((identity) => sealers.includes(identity)) : answers;
+    const results = (doubted ? [...part.results.values()] : allAnswers(part)).map(({ event }) => event.identity);
+    const answered = needsSeal ? results.filter((identity) => sealers.includes(identity)) : results;
     const settling = opening || this.#comparing.has(part) || awaitsSecondRun(this.manifest, part);
     const lanes = [...part.relayed.values()].map(({ event }) => event.body.lane!);
     return { seals, answered, disputed, settling, ...(lanes.length > 0 && { lanes }) };
   }
 
-  /** Whether the submitter's own machine has an answer that it has not opened yet. */
-  #awaitsSubmitter({ seals, answers }: Part): boolean {
+  /** Whether the submitter's own machine has sealed a result and not yet revealed it. */
+  #awaitsSubmitter({ seals, results }: Part): boolean {
     const { submitter } = this.manifest;
-    return this.#byItem && !answers.has(submitter) && [...seals.values()].some(({ identity }) => identity === submitter);
+    return this.#byItem && !results.has(submitter) && [...seals.values()].some(({ identity }) => identity === submitter);
   }
 
-  /** Whether the part rests on the word of somebody who has passed no check since. */
+  /** Whether the part rests on one donor who has passed no check since. */
   #awaitsCheck(part: Part): boolean {
     if (!this.#hasClosingChecks || part.verdict?.how !== 'alone') return false;
     const answer = part.verdict.camp[0]!;
@@ -300,41 +296,41 @@ export class Votes {
     return identity !== this.manifest.submitter && computedAt(part, answer) > this.#passedAt(identity);
   }
 
-  /** When somebody computed the latest of their answers that another person has confirmed. */
+  /** When the donor computed its latest result that another donor has confirmed. */
   #passedAt(identity: IdentityId): number {
     let at = this.#passed.get(identity);
     if (at !== undefined) return at;
     at = -Infinity;
     for (const part of this.#partsOf.get(identity)!) {
-      const own = part.answers.get(identity);
+      const own = part.results.get(identity);
       if (own === undefined) continue;
-      for (const [by, other] of part.answers)
+      for (const [by, other] of part.results)
         if (by !== identity && !this.#judged.suspected.has(by) && supports(part, other, own)) at = Math.max(at, computedAt(part, own));
     }
     this.#passed.set(identity, at);
     return at;
   }
 
-  /** With 'intervals': samples are no longer enough, and only answers count that were computed from the beginning. */
+  /** With 'intervals': whether samples are no longer enough, so that only results computed from the start count. */
   #isDoubted(part: Part): boolean {
     if (part.sampled === undefined) return false;
-    const answers = allAnswers(part);
+    const results = allAnswers(part);
     return (
       part.relayed.size > 0 ||
       part.sampled.repeated.some(({ body }) => !body.same || this.#judged.caught.has(body.by)) ||
-      answers.some(({ key, event }) => key !== answers[0]!.key || this.#judged.caught.has(event.identity))
+      results.some(({ key, event }) => key !== results[0]!.key || this.#judged.caught.has(event.identity))
     );
   }
 
-  /** What nobody else who was not caught had agreed on when it was given. */
+  /** The number of items that counted on this caught donor's results, with no other support than from caught donors. */
   #againFor(identity: IdentityId): number {
     if (!this.#judged.caught.has(identity)) return 0;
     let items = 0;
     for (const part of this.#partsOf.get(identity)!) {
-      const own = part.answers.get(identity);
+      const own = part.results.get(identity);
       if (own === undefined) continue;
       const others = (own.event.body.opens?.seals ?? []).flatMap((id) => {
-        const other = part.answers.get(part.seals.get(id)?.identity ?? identity);
+        const other = part.results.get(part.seals.get(id)?.identity ?? identity);
         return other === undefined || other === own || !supports(part, other, own) ? [] : [other.event.identity];
       });
       const counted = this.#records.isSealed(part, own)
@@ -355,7 +351,7 @@ export class Votes {
     return part;
   }
 
-  /** Something was said about `part`. */
+  /** Call after any event about `part`. */
   #weigh(part: Part): Turn[] {
     this.#passed.clear();
     if ([...votersOf(part).values()].some((own) => uncomparedBy(part, own).length > 0)) this.#comparing.add(part);
@@ -397,36 +393,36 @@ export class Votes {
   /** Whether a part without a quorum is given up. Several items are split after one tie-breaker; a single one gets more. */
   #isExhausted(part: Part): boolean {
     if (!this.#byItem || votersOf(part).size < this.#needed) return false;
-    const answers = this.#eligible(part.relayed.size > 0 ? [...votersOf(part).values()] : this.#counted(part));
-    if (answers.length < this.#needed || campsOf(part, answers).length < 2) return false;
+    const results = this.#eligible(part.relayed.size > 0 ? [...votersOf(part).values()] : this.#counted(part));
+    if (results.length < this.#needed || campsOf(part, results).length < 2) return false;
     const answersMax = isSingle(part) ? this.#differingMin : this.#needed + 1;
     const isSettling = this.#comparing.has(part) || awaitsSecondRun(this.manifest, part);
-    return isDeclaredTied(this.manifest, part) || (answers.length >= answersMax && !isSettling);
+    return isDeclaredTied(this.manifest, part) || (results.length >= answersMax && !isSettling);
   }
 
-  #eligible(answers: readonly Answer[]): Answer[] {
-    return answers.filter((answer) => !authorsOf(answer).some((author) => this.#judged.caught.has(author)));
+  #eligible(results: readonly Answer[]): Answer[] {
+    return results.filter((answer) => !authorsOf(answer).some((author) => this.#judged.caught.has(author)));
   }
 
   #isTrusted(identity: IdentityId): boolean {
     return this.#records.isKnown(identity) && !this.#judged.distrusted.has(identity);
   }
 
-  /** Answers that count for something. Once two of those differ, copying is a gamble, and every answer counts. */
+  /** The results that take part in the vote. Once two of those differ, copying is a gamble, and every result counts. */
   #counted(part: Part): Answer[] {
-    const answers = [...part.answers.values()];
-    // Seals would hide nothing: the last checkpoint gives the answer away.
-    if (part.sampled !== undefined || part.relayed.size > 0 || isDeclaredTied(this.manifest, part)) return answers;
-    const sure = answers.filter((answer) => this.#records.isKnown(answer.event.identity) || this.#records.isSealed(part, answer));
-    if (sure.length === 0 || sure.length === answers.length) return sure;
+    const results = [...part.results.values()];
+    // Seals would hide nothing: the last checkpoint gives the result away.
+    if (part.sampled !== undefined || part.relayed.size > 0 || isDeclaredTied(this.manifest, part)) return results;
+    const sure = results.filter((answer) => this.#records.isKnown(answer.event.identity) || this.#records.isSealed(part, answer));
+    if (sure.length === 0 || sure.length === results.length) return sure;
     const camps = campsOf(part, sure);
     // There may be only newcomers left for a closing check. It takes two of them to object.
-    const objections = this.#hasClosingChecks ? answers.filter((answer) => opinionOf(part, answer, camps[0]![0]!) === false) : [];
-    return camps.length > 1 || objections.length >= 2 ? answers : sure;
+    const objections = this.#hasClosingChecks ? results.filter((answer) => opinionOf(part, answer, camps[0]![0]!) === false) : [];
+    return camps.length > 1 || objections.length >= 2 ? results : sure;
   }
 
   #differs(part: Part): boolean {
-    return part.answers.size > 1 && campsOf(part, this.#counted(part)).length > 1;
+    return part.results.size > 1 && campsOf(part, this.#counted(part)).length > 1;
   }
 
   #verdictOf(part: Part): Verdict | undefined {
@@ -439,33 +435,33 @@ export class Votes {
       );
       return winner && verdictFor('agreed', winner);
     }
-    if (part.sampled !== undefined && part.answers.size < this.#needed) {
-      const [camp = []] = campsOf(part, [...new Map([...part.sampled.answers, ...part.answers]).values()]);
+    if (part.sampled !== undefined && part.results.size < this.#needed) {
+      const [camp = []] = campsOf(part, [...new Map([...part.sampled.results, ...part.results]).values()]);
       if (camp.length < this.#needed || this.#isDoubted(part)) return undefined;
-      // Whoever did most of the work decides, because parts are sized by that event's time.
+      // The donor who did most of the work decides, because parts are sized by that event's time.
       const [longest] = camp.toSorted((a, b) => b.event.body.tookMs - a.event.body.tookMs);
       return { how: 'intervals', camp, rows: [longest!.row] };
     }
     const counted = this.#counted(part);
     const ignored = isDeclaredTied(this.manifest, part) ? this.#judged.caught : this.#judged.suspected;
-    const answers = counted.filter(({ event }) => !ignored.has(event.identity));
-    if (answers.length === 0) return undefined;
-    // Where nobody disagrees, what somebody has agreed on with a person who was caught elsewhere stays.
-    const camps = campsOf(part, this.#differs(part) ? answers : counted);
+    const results = counted.filter(({ event }) => !ignored.has(event.identity));
+    if (results.length === 0) return undefined;
+    // If no donor disagrees, an agreement with a donor who was caught elsewhere still stands.
+    const camps = campsOf(part, this.#differs(part) ? results : counted);
     const most = camps[0]!;
     const next = camps[1];
     const winner = winnerOf(this.manifest, part, camps);
     if (winner !== undefined) return verdictFor('agreed', winner);
     if (next === undefined) {
       const { hasFailures, event } = most[0]!;
-      // A sealed answer has a partner, which may still contradict it.
+      // A sealed result has a partner, which may still contradict it.
       const isLone = this.#byItem
         ? this.#isTrusted(event.identity) && event.body.opens === undefined
         : this.#records.isKnown(event.identity);
       return isLone && !hasFailures ? verdictFor('alone', most) : undefined;
     }
     if (this.#byItem || most.length > 1 || camps.length < this.#differingMin) return undefined;
-    const rejectAll = answers.filter((own) => answers.every((other) => other === own || opinionOf(part, own, other) === false));
+    const rejectAll = results.filter((own) => results.every((other) => other === own || opinionOf(part, own, other) === false));
     return rejectAll.length >= 2 ? verdictFor('unsteady', most) : undefined;
   }
 
@@ -479,12 +475,12 @@ export class Votes {
     toggle(this.#alone, part, verdict?.how === 'alone');
     toggle(this.#unsteady, part, verdict?.how === 'unsteady');
     const [was, is] = [before?.rows ?? [], verdict?.rows ?? []];
-    const taken =
+    const withdrawn =
       was.some((row) => !is.includes(row)) || (before !== undefined && (before.how === 'unsteady') !== (verdict?.how === 'unsteady'));
     const added = is.filter((row) => !was.includes(row));
-    if (!taken && added.length === 0) return undefined;
+    if (!withdrawn && added.length === 0) return undefined;
     const { batch, range, round } = part;
-    return { batch, range, round, added, taken };
+    return { batch, range, round, added, withdrawn };
   }
 }
 

@@ -1,8 +1,7 @@
-// Tells the names that people have chosen to the members of the group and, over bridges, to the neighbouring groups, but no further. While
-// nobody has chosen a name, nothing is sent.
+// The names service: gossips users' display names within the group and, over bridges, to the neighbouring groups, but no further. Nothing is sent until a user has chosen a name.
 //
-//   a tab whose person has a name  -> every member it meets, and again when the name changes
-//   a tab that speaks for a bridge -> its own group's names to the other side, and the names from there to its own members
+//   a tab with a name   -> every member it meets, and again when the name changes
+//   an active bridge    -> its group's names to the neighbour, and the neighbour's to its members
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import { ownNameOf } from '../../lib/own-name.ts';
@@ -13,18 +12,18 @@ import { membershipContract, type Member } from '../../protocol/contracts/member
 import { namesContract, namesMax, namesPerMessageMax, nameStatement, type SignedName } from '../../protocol/contracts/names.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 
-/** How long to wait before telling a tab again that could not be reached. */
+/** Delay before resending to an unreachable tab. */
 const againMs = 5_000;
 
 export const namesService: ServiceFactory<typeof namesContract> = (context): Service<typeof namesContract> => {
   const { self } = context;
   const { signer, clock } = context.platform;
   const cancels: Cancel[] = [];
-  /** The latest last. */
+  /** Ordered from least to most recently updated. */
   const known = new Map<IdentityId, SignedName>();
-  /** Names that this tab received over a bridge, and so has to tell its own group. */
+  /** Names received over a bridge, which this tab forwards to its own group. */
   const brought = new Set<IdentityId>();
-  /** Which names each tab was told, and when these were chosen. */
+  /** The names sent to each tab, with their timestamps. */
   const told = new Map<PeerId, Map<IdentityId, number>>();
   let members: readonly Member[] = [];
   let bridges: readonly PeerId[] = [];
@@ -49,7 +48,7 @@ export const namesService: ServiceFactory<typeof namesContract> = (context): Ser
     told.set(peer, has);
     for (const { identity, at } of news) has.set(identity, at);
     const answer = await context.ask(namesContract, 'told', 'update', { names: news }, { peer });
-    // A tab that does not have this service is not told again.
+    // Do not retry a tab that lacks this service.
     if (answer.ok || answer.fault.code === 'unknown-uri' || cancels.length === 0) return;
     for (const { identity } of news) has.delete(identity);
     again ??= clock.after(againMs, () => {
@@ -67,7 +66,7 @@ export const namesService: ServiceFactory<typeof namesContract> = (context): Ser
   };
 
   const keep = (name: SignedName) => {
-    // Moved to the end, so that the name heard of longest ago is the first to be dropped.
+    // Reinsert, so that the least recently updated name is evicted first.
     known.delete(name.identity);
     known.set(name.identity, name);
     forgetOldest(known, namesMax);

@@ -1,5 +1,4 @@
-// Appends parts to the queue (rules 2 and 7). One append is one lineage with one set of holders. The holders are told first, then everybody
-// else.
+// Appends parts to the queue (rules 2 and 7). One append is one lineage with one set of holders. The holders are written first, then the other members are notified.
 import type { JobId, PeerId, StoreId } from '../../lib/ids.ts';
 import { FaultError, failure, success, type Outcome } from '../../lib/outcome.ts';
 import { callTimeoutMs } from '../../limits.ts';
@@ -16,7 +15,7 @@ import { sealRecord, type SealedRecord } from './slices.ts';
 const messageBytesMax = 128 * 1024;
 /** The size of a part in a message, without its slice. */
 const labelBytes = 112;
-/** How often a member is told that does not answer. One that was away for longer asks when it is back. */
+/** Attempts to notify an unresponsive member. One that is away for longer pulls the records when it returns. */
 const tellTriesMax = 3;
 
 /** The labels of one append as messages, with the slices of holder `index`, or without slices. */
@@ -81,7 +80,7 @@ export class Appender {
     if (inOrder.some(([first], at) => at > 0 && first < inOrder[at - 1]![1]))
       throw new FaultError('malformed', 'Parts of one append may not overlap.');
     const silent = new Set<StoreId>();
-    let why = 'no store could be found to hold it';
+    let why = 'No store is available to hold them.';
     for (let tries = 0; tries < 3; tries++) {
       const lineage = `${this.context.self.peer}.${++this.#appends}`;
       const holders = chooseHolders(`${job} ${lineage}`, this.group.candidates(silent));
@@ -95,7 +94,7 @@ export class Appender {
       );
       const acknowledged = answers.filter(({ outcome }) => outcome.ok).length;
       if (acknowledged >= majorityOf(holders.length)) {
-        // The others are told only now, so that the holders already know whatever a claimant asks for.
+        // Notify the others only now, so that the holders already have whatever a claimant requests.
         this.keepHere(entries.map(({ record, sealed }) => ({ id: sealed.id, record, slice: null, charged: this.context.self.identity })));
         const informed = new Set<PeerId>([
           this.context.self.peer,
@@ -114,7 +113,7 @@ export class Appender {
     throw new FaultError('unreachable', `The parts could not be queued: ${why}`);
   }
 
-  /** Tells a member of records that it may not know, without slices. */
+  /** Sends a member the labels of records that it may lack, without slices. */
   offer(peer: PeerId, entries: readonly KeptRecord[]): void {
     this.#tell(peer, labelsOf(entries.map(({ id, record }) => ({ id, record, slice: null }))), tellTriesMax);
   }
@@ -133,7 +132,7 @@ export class Appender {
 
   /** Fails if any of them is refused. */
   async #sendAll(peer: PeerId | undefined, messages: readonly Labels[]): Promise<Outcome<void>> {
-    if (peer === undefined) return failure('unreachable', 'A tab that was to hold it has left.');
+    if (peer === undefined) return failure('unreachable', 'A chosen holder has left the group.');
     let outcome: Outcome<void> = success(undefined);
     for (const labels of messages) {
       const reply = await this.context.ask(queueContract, 'records', 'insert', labels, { peer, timeoutMs: callTimeoutMs });

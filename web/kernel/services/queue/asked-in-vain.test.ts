@@ -7,7 +7,7 @@ import { AskedInVain, goneSaidMs, vanishedMs, type InVain } from './asked-in-vai
 
 const id = recordId('ab'.repeat(32));
 
-describe('a part that was asked for in vain', () => {
+describe('a part whose claim failed', () => {
   const untils = (how: InVain, fraction: number) => {
     const inVain = new AskedInVain();
     return Array.from({ length: 8 }, () => {
@@ -18,14 +18,14 @@ describe('a part that was asked for in vain', () => {
     });
   };
 
-  it('is left alone for longer each time, up to a bound, and by each claimant for a time of its own', () => {
+  it('backs off exponentially up to a bound, with jitter', () => {
     expect(untils('out-of-reach', 1)).toEqual([1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000, 30_000]);
     expect(untils('out-of-reach', 0)).toEqual([500, 1_000, 2_000, 4_000, 8_000, 15_000, 15_000, 15_000]);
     expect(untils('contended', 1)).toEqual([400, 800, 1_600, 3_200, 3_200, 3_200, 3_200, 3_200]);
     expect(untils('contended', 0)).toEqual([0, 400, 800, 1_600, 1_600, 1_600, 1_600, 1_600]);
   });
 
-  it('is lost when no majority answered for long enough, until a holder is back or it was had', () => {
+  it('is lost when no majority responds for long enough, until a holder returns or a claim succeeds', () => {
     const failing = () => {
       const inVain = new AskedInVain();
       inVain.failed(id, 'out-of-reach', false, 0, 1);
@@ -48,8 +48,8 @@ describe('a part that was asked for in vain', () => {
   });
 });
 
-describe('a part that holders without it leave no majority for', () => {
-  it('has vanished when that was so for longer than an append may be on its way', () => {
+describe('a part that too few holders have for a majority', () => {
+  it('has vanished once that lasts longer than an append can be in flight', () => {
     const inVain = new AskedInVain();
     const failed = (gone: boolean | undefined, now: number) => {
       inVain.failed(id, 'out-of-reach', gone, now, 1);
@@ -59,7 +59,7 @@ describe('a part that holders without it leave no majority for', () => {
     expect([failed(false, vanishedMs), failed(true, vanishedMs), failed(true, 2 * vanishedMs)]).toEqual([false, false, true]);
   });
 
-  it('has not vanished for what was said of it long ago', () => {
+  it('has not vanished on an expired report', () => {
     const inVain = new AskedInVain();
     inVain.failed(id, 'out-of-reach', true, 0, 1);
     inVain.failed(id, 'contended', undefined, goneSaidMs + 1, 1);
@@ -68,7 +68,7 @@ describe('a part that holders without it leave no majority for', () => {
     expect(inVain.hasVanished(id, goneSaidMs + 2)).toBe(false);
   });
 
-  it('has vanished too where too few had answered in between to tell', () => {
+  it('has vanished even if some attempts in between were inconclusive', () => {
     const inVain = new AskedInVain();
     const failed = (gone: boolean | undefined, now: number) => {
       inVain.failed(id, gone === true ? 'out-of-reach' : 'contended', gone, now, 1);
@@ -83,7 +83,7 @@ describe('a part that holders without it leave no majority for', () => {
   });
 });
 
-/** Claims over and over, as a donor with nothing to do; answers how often `holder` granted meanwhile. */
+/** Claims repeatedly, like an idle donor. Returns how often `holder` granted a lease meanwhile. */
 async function claimFor(cluster: Cluster, claimants: readonly Tab[], holder: Tab, ms: number): Promise<number> {
   const { storage } = holder;
   let grants = 0;
@@ -101,7 +101,7 @@ async function claimFor(cluster: Cluster, claimants: readonly Tab[], holder: Tab
 }
 
 describe('donors cut off from a majority of holders', () => {
-  it('do not wear out the disks of those they reach, and go on as soon as a holder is back', async () => {
+  it('do not wear out the disks of reachable holders, and resume as soon as a holder returns', async () => {
     const cluster = await Cluster.of('abcdef');
     unwrap(await cluster.append(cluster.tabs[0]!, [[0, 10]]));
     const away = cluster.tabs.slice(3);
@@ -115,7 +115,7 @@ describe('donors cut off from a majority of holders', () => {
     expect(cluster.bugs).toEqual([]);
   });
 
-  it('give up a part that half of its holders have forgotten, so that it is appended anew', async () => {
+  it('give up a part that half of its holders have lost, so that it is appended again', async () => {
     const cluster = await Cluster.of('abcdef');
     unwrap(await cluster.append(cluster.tabs[0]!, [[0, 10]]));
     await forgetRecords(cluster, cluster.tabs.slice(3));
@@ -125,7 +125,7 @@ describe('donors cut off from a majority of holders', () => {
     expect(cluster.bugs).toEqual([]);
   });
 
-  it('give up at once, if they are no holders, what most holders have forgotten: each asks every holder once', async () => {
+  it('as non-holders, give up a part that most holders have lost after one request to each', async () => {
     const cluster = await Cluster.of('abcdefgh');
     const { holders } = unwrap(await cluster.append(cluster.tabs[0]!, [[0, 10]])).body;
     await cluster.clock.advance(100);
@@ -141,7 +141,7 @@ describe('donors cut off from a majority of holders', () => {
   });
 });
 
-/** Each comes back with the store it had, without what it kept of parts. */
+/** Each restarts with its store, but without its records. */
 async function forgetRecords(cluster: Cluster, tabs: readonly Tab[]): Promise<void> {
   for (const tab of tabs) {
     await cluster.kill(tab);

@@ -1,11 +1,8 @@
-// Remembers parts that could not be claimed, and when to ask again (rules 3, 4 and 7). Each holder that grants a lease writes to its disk
-// for it, so after both kinds of failure the next wait is longer:
+// Exponential backoff for parts that could not be claimed (rules 3, 4 and 7). Pure. Every granted lease costs a holder a disk write, so both kinds of failure back off:
 //
-//   contended      somebody else has the missing leases. The winner will soon say so, and tells when it gives the part back
-//   out of reach   too few holders would give a lease for anybody to own the part: this tab is cut off from the others, or they have left,
-//                  lost their records, or cannot write. It asks again as soon as a holder comes back
-//
-// Pure.
+//   contended      another peer has the missing leases, and will announce its claim and release
+//   out of reach   too few holders can grant a lease: this tab is partitioned, or they have left,
+//                  lost their records or cannot write. Retried as soon as a holder returns
 import { backOffMs } from '../../lib/back-off.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { RecordId } from '../../lib/ids.ts';
@@ -15,9 +12,9 @@ export type InVain = 'contended' | 'out-of-reach';
 
 const firstMs: Record<InVain, number> = { contended: 400, 'out-of-reach': 1_000 };
 export const inVainMsMax: Record<InVain, number> = { contended: 3_200, 'out-of-reach': 30_000 };
-/** How long an append may be on its way to its holders. Whoever does not know the part by then never will. */
+/** How long an append may be in flight to its holders. A holder that lacks the part by then will never get it. */
 export const vanishedMs = 1_000;
-/** How long that a part is gone stays believed without being repeated: somebody may have had the part in the meantime. */
+/** How long a report that a part is gone stays valid unless repeated: a peer may have owned the part meanwhile. */
 export const goneSaidMs = 5_000;
 
 interface Failing {
@@ -26,19 +23,16 @@ interface Failing {
   readonly last: number;
   readonly until: number;
   readonly times: number;
-  /** Since when so many holders have said that they do not have it that the others are no majority. */
+  /** Since when so many holders have lacked the record that the others are no majority. */
   readonly goneSince: number | undefined;
-  /** When they last said so. */
+  /** When they last reported that. */
   readonly goneAt: number;
 }
 
 export class AskedInVain {
   readonly #of = new Map<RecordId, Failing>();
 
-  /**
-   * Notes a failed claim. `gone`: whether the holders that still have it are too few for a majority; undefined if too few have answered to
-   * tell. `fraction` in [0, 1) spreads those who want the same part, the first time over the whole wait, so that one of them wins soon.
-   */
+  /** Records a failed claim. `gone`: whether the holders that still have the record are too few for a majority; undefined if too few have replied to know. `fraction` in [0, 1) is the jitter. The first contended retry uses the full interval, so that one claimant wins soon. */
   failed(id: RecordId, how: InVain, gone: boolean | undefined, now: number, fraction: number): void {
     const known = this.#of.get(id);
     const before = known?.how === how ? known : undefined;
@@ -59,23 +53,22 @@ export class AskedInVain {
     forgetOldest(this.#of, 4_096);
   }
 
-  /** Whether it is too early to ask for it again. */
   waits(id: RecordId, now: number): boolean {
     const failing = this.#of.get(id);
     return failing !== undefined && now < failing.until;
   }
 
-  /** How often it was asked for with the same kind of failure. */
+  /** The number of consecutive failures of the same kind. */
   times(id: RecordId): number {
     return this.#of.get(id)?.times ?? 0;
   }
 
-  /** It was owned, given back, or is gone, so nothing speaks against asking. */
+  /** Call when the part was claimed, released or removed. */
   forget(id: RecordId): void {
     this.#of.delete(id);
   }
 
-  /** Whether no majority has answered for `holdersLostMs`, as far as this tab knows from its own attempts. */
+  /** Whether this tab's own attempts have reached no majority for `holdersLostMs`. */
   isLost(id: RecordId, now: number): boolean {
     const failing = this.#of.get(id);
     if (failing === undefined || failing.how !== 'out-of-reach') return false;
@@ -87,7 +80,7 @@ export class AskedInVain {
     return since !== undefined && now - since >= vanishedMs;
   }
 
-  /** Holders are back, so parts that were out of reach without them may be asked for at once. */
+  /** Ends the backoff of parts that were out of reach without the returning holders. */
   holdersBack(now: number, concerns: (id: RecordId) => boolean): void {
     for (const [id, failing] of this.#of)
       if (failing.how === 'out-of-reach' && concerns(id)) this.#of.set(id, { ...failing, since: now, last: now, until: now, times: 0 });

@@ -1,4 +1,4 @@
-// The records this tab knows, by job and in order: their labels, and this tab's slices of those it holds. Locks are kept by holder.ts.
+// The in-memory index of queued records, by job and in queue order: their labels, and this tab's slices of those that it holds. Locks are in holder.ts.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import type { RecordLabel } from '../../protocol/record.ts';
@@ -9,18 +9,15 @@ export interface KeptRecord {
   readonly record: RecordLabel;
   /** This tab's slice, if it is a holder and was given one. */
   readonly slice: Uint8Array | null;
-  /** Whose budget it counts against: the identity that sent it. */
+  /** The identity that sent the record, whose quota it counts against. */
   readonly charged: string;
 }
 
 export const recordsMax = 200_000;
 export const recordsPerIdentityMax = 120_000;
-/**
- * How many parts of one job one identity may have here. A steward keeps no more than 1 024 waiting, and nobody may take up all the room of
- * a job.
- */
+/** A steward queues at most 1 024 waiting parts, and no identity may use up a job's whole capacity. */
 export const recordsPerJobOfOneMax = 8_192;
-/** How many ended records are remembered, so that a late copy does not bring one back. */
+/** Tombstones keep a late copy from reviving an ended record. */
 export const tombstonesMax = 20_000;
 
 /** The order of the queue: by first item, then by lineage. */
@@ -55,12 +52,12 @@ export class RecordBook {
     return [...this.#byJob.keys()];
   }
 
-  /** In order. This is a view that must not be kept across a change. */
+  /** In queue order. A live view that must not be held across a change. */
   ofJob(job: JobId): readonly KeptRecord[] {
     return this.#byJob.get(job) ?? [];
   }
 
-  /** Whether there is room for one more record of `job` from `charged`, besides `coming` others that are not added yet. */
+  /** Whether one more record of `job` from `charged` fits, besides `pending` others that are not added yet. */
   hasRoom(job: JobId, charged: string, coming = 0): boolean {
     return (
       this.size + coming < recordsMax &&
@@ -75,7 +72,7 @@ export class RecordBook {
     const list = this.#byLineage.get(`${job} ${lineage}`) ?? [];
     let low = 0;
     let high = list.length;
-    // They do not overlap each other, so their ends are in order as their beginnings are.
+    // They are disjoint, so their ends are sorted like their starts.
     while (low < high) {
       const middle = (low + high) >> 1;
       if (list[middle]!.record.range[1] <= range[0]) low = middle + 1;
@@ -86,7 +83,7 @@ export class RecordBook {
     return found;
   }
 
-  /** False if it is known already, or its lineage has another part for some of its items. What the author says itself outranks hearsay. */
+  /** False for a duplicate, or if the record overlaps another of its lineage. A record from the lineage's author replaces forwarded ones. */
   add(entry: KeptRecord): boolean {
     if (this.#byId.has(entry.id)) return false;
     const others = this.overlapping(entry.record);
@@ -109,7 +106,7 @@ export class RecordBook {
     for (const list of this.#listsOf(entry.record)) list[placeOf(list, before)] = entry;
   }
 
-  /** Forgets a record. With `ended`, it is also not taken again. */
+  /** With `ended`, leaves a tombstone so that the record is not accepted again. */
   remove(id: RecordId, ended: boolean): KeptRecord | undefined {
     const entry = this.#byId.get(id);
     if (ended) {
@@ -144,7 +141,7 @@ export class RecordBook {
     }
   }
 
-  /** Up to `max` records of jobs that `wanted` accepts, sorted by id, starting after `after`: one page for a member that joins. */
+  /** One page for a joining member: up to `max` records of the jobs that `includes` accepts, sorted by id, starting after `after`. */
   page(after: RecordId | null, max: number, wanted: (job: JobId) => boolean): KeptRecord[] {
     const ids: RecordId[] = [];
     for (const [id, { record }] of this.#byId) if ((after === null || id > after) && wanted(record.job)) ids.push(id);

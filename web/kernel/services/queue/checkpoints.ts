@@ -1,6 +1,6 @@
-// Where the states of unfinished items are (rule 16). Every member with a store keeps this, so whoever claims an item next finds it.
+// Stores and replicates the checkpoints of unfinished items (rule 16). Every member with a store has them, so the next claimant of an item finds its state.
 //
-//   the owner's tab --checkpoint--> members: does the sender own a part with the item? --> disk, drop what it replaces --> answer
+//   owner --checkpoint--> members: verify ownership --> write, drop replaced objects --> reply
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { JobId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../lib/outcome.ts';
@@ -25,25 +25,25 @@ import type { Group } from './group.ts';
 import { trailOf } from './trail.ts';
 
 const checkpointsMax = 8_192;
-/** A donor leaves one unfinished item in each part that it gives back. */
+/** A donor leaves one unfinished item in each part that it releases. */
 const checkpointsOfOneMax = 512;
-/** Whoever claims a part waits for its members' answers only this long. */
+/** How long a claimant waits for the members' checkpoints. */
 const askMs = 2_000;
 const learnedMax = 10_000;
 const table = 'meta';
 const prefix = 'checkpoint/';
 
-/** A new round of an item begins anew. */
+/** Includes the round, because a new round restarts the item. */
 const keyOf = ({ job, item, round }: Pick<Checkpoint, 'job' | 'item' | 'round'>) => `${prefix}${job}/${item}/${round}`;
 
-/** Those of an item's checkpoints whose objects are kept. */
+/** The checkpoints of an item whose objects are retained. */
 function withObjects(all: readonly Checkpoint[]): Checkpoint[] {
   const heads = furthest(all);
   return [...new Set([...heads, ...trailOf(heads[0], all)])];
 }
 
 export interface CheckpointFacts {
-  /** Whether the job has checkpoints and is not over, as far as this tab knows. */
+  /** Whether the job has checkpoints and has not ended, as far as this tab knows. */
   wants(job: JobId): boolean;
   owns(peer: PeerId, job: JobId, item: number): boolean;
   /** The round that the item is in; null once it is decided, undefined where the ledger cannot say. */
@@ -51,10 +51,10 @@ export interface CheckpointFacts {
 }
 
 export class Checkpoints {
-  /** Besides those that count, the last one of each stretch: the objects of these are gone, but they tell who has computed the item. */
+  /** Also holds the last checkpoint of each donor's run segment: its objects are gone, but it records who computed the item. */
   readonly #known = new Map<string, readonly Checkpoint[]>();
   readonly #learned = new Set<JobId>();
-  /** Objects that are kept no longer, because others were further. */
+  /** Objects that were deleted because other checkpoints were further. */
   readonly #dropped = new Set<ObjectId>();
 
   constructor(
@@ -77,10 +77,10 @@ export class Checkpoints {
     }
   }
 
-  /** Signs it and tells everybody. True once enough people have it on disk (as many as an event needs), or all there are. */
+  /** Signs and broadcasts a checkpoint. True once it is durable at as many identities as an event needs, or at all there are. */
   async announce(fresh: NewCheckpoint): Promise<boolean> {
     if (objectsOf(fresh).some((object) => this.#dropped.has(object)))
-      throw new FaultError('conflict', 'Others were further, so a part of it is gone.');
+      throw new FaultError('conflict', 'The checkpoint builds on a state that was replaced by a later one.');
     const { self, platform } = this.context;
     const unsigned = { ...fresh, by: self.identity };
     const checkpoint = { ...unsigned, signature: await platform.signer.sign(checkpointStatement(unsigned)) };
@@ -97,14 +97,15 @@ export class Checkpoints {
     });
   }
 
-  /** Keeps what a member, or this tab, says of an item that it computes. Durable when this resolves. @throws FaultError */
+  /** Stores a checkpoint from the member, or this tab, that computes the item. Durable when this resolves. @throws FaultError */
   async take(checkpoint: Checkpoint, { from, identity, local }: Pick<Call, 'from' | 'identity' | 'local'>): Promise<void> {
     const { job, item, by } = checkpoint;
     const { storage, profileRole } = this.context.platform;
-    if (!local && (profileRole === 'second' || !storage.durable)) throw new FaultError('refused', 'This tab keeps nothing past its page.');
-    if (!this.facts.wants(job)) throw new FaultError('refused', 'That job has no checkpoints.');
-    if (by !== identity || !this.facts.owns(from, job, item)) throw new FaultError('refused', 'Only who owns a part saves its items.');
-    if (!(await this.#isSigned(checkpoint))) throw new FaultError('refused', 'The signature is not right.');
+    if (!local && (profileRole === 'second' || !storage.durable)) throw new FaultError('refused', 'This tab has no persistent storage.');
+    if (!this.facts.wants(job)) throw new FaultError('refused', 'The job does not accept checkpoints.');
+    if (by !== identity || !this.facts.owns(from, job, item))
+      throw new FaultError('refused', "Only a part's owner may save checkpoints for its items.");
+    if (!(await this.#isSigned(checkpoint))) throw new FaultError('refused', "The checkpoint's signature is invalid.");
     await this.#keep(checkpoint);
   }
 
@@ -113,7 +114,7 @@ export class Checkpoints {
     const key = keyOf(checkpoint);
     const known = this.#known.get(key) ?? [];
     const before = withObjects(known);
-    if (before.length === 0 && !this.#hasRoom(by)) throw new FaultError('overloaded', 'Too many items are saved here already.');
+    if (before.length === 0 && !this.#hasRoom(by)) throw new FaultError('overloaded', 'This tab has reached its checkpoint limit.');
     const after = withObjects([...before, checkpoint]);
     const all = [...new Set([...after, ...stretchEnds([...known, checkpoint])])];
     this.#known.set(key, all);
@@ -124,7 +125,7 @@ export class Checkpoints {
     this.#dropObjects([...before, checkpoint].flatMap(objectsOf).filter((object) => !named.has(object)));
   }
 
-  /** What this tab has of these items. */
+  /** This tab's checkpoints for these items. */
   of(job: JobId, [first, end]: Range): Checkpoint[] {
     return [...this.#known.values()]
       .filter(([one]) => one?.job === job && one.item >= first && one.item < end)
@@ -132,9 +133,9 @@ export class Checkpoints {
       .slice(0, checkpointsPerAnswerMax);
   }
 
-  /** What anybody here has of them, of each item the furthest first, and where its stretches end. */
+  /** The group's checkpoints for these items, furthest first, and the ends of their run segments. */
   async ofAll(job: JobId, range: Range, foreign: readonly Checkpoint[] = []): Promise<Record<'checkpoints' | 'ends', Checkpoint[]>> {
-    const told = await Promise.all(
+    const replies = await Promise.all(
       this.#others().map(async ({ peer }) => {
         const reply = await this.context.ask(queueContract, 'checkpoints', 'query', { job, range: [...range] }, { peer, timeoutMs: askMs });
         return reply.ok ? reply.value.body.checkpoints : [];
@@ -142,7 +143,7 @@ export class Checkpoints {
     );
     const found = new Map<string, Checkpoint[]>();
     const seen = new Set<string>();
-    for (const one of [...this.of(job, range), ...told.flat(), ...foreign]) {
+    for (const one of [...this.of(job, range), ...replies.flat(), ...foreign]) {
       const statement = `${keyOf(one)} ${one.by} ${one.step} ${one.object}`;
       if (one.job !== job || seen.has(statement) || !(await this.#isSigned(one))) continue;
       seen.add(statement);
@@ -156,23 +157,23 @@ export class Checkpoints {
     return { checkpoints: select(furthest), ends: select(stretchEnds) };
   }
 
-  /** What this tab has of the way to `head`. */
+  /** This tab's checkpoints that lead to `head`. */
   trail(head: Checkpoint): Checkpoint[] {
     return trailOf(head, this.#known.get(keyOf(head)) ?? []);
   }
 
-  /** The same, of what anybody here has. */
+  /** The group's checkpoints that lead to `head`. */
   async trailOfAll(head: Checkpoint): Promise<Checkpoint[]> {
-    const told = await Promise.all(
+    const replies = await Promise.all(
       this.#others().map(({ peer }) => this.context.ask(queueContract, 'trails', 'query', head, { peer, timeoutMs: askMs })),
     );
     const found = new Map(this.trail(head).map((one) => [one.object, one]));
-    for (const one of told.flatMap((reply) => (reply.ok ? reply.value.body.checkpoints : [])))
+    for (const one of replies.flatMap((reply) => (reply.ok ? reply.value.body.checkpoints : [])))
       if (keyOf(one) === keyOf(head) && !found.has(one.object) && (await this.#isSigned(one))) found.set(one.object, one);
     return trailOf(head, [...found.values()]);
   }
 
-  /** Whoever comes later learns what the others know: it may outlive them, and has to know what is replaced. Once for each job. */
+  /** Fetches the group's checkpoints, once for each job. A late joiner may outlive the others, and must know what a checkpoint replaces. */
   async learn(job: JobId, items: number): Promise<void> {
     if (this.#learned.has(job) || items === 0 || !this.facts.wants(job) || this.#others().length === 0) return;
     this.#learned.add(job);
@@ -181,7 +182,7 @@ export class Checkpoints {
     for (const one of new Set([...checkpoints, ...ends.toReversed()])) await this.#keep(one).catch(() => undefined);
   }
 
-  /** Forgets the states of items that are decided or in a later round, and of jobs that are over. */
+  /** Deletes the checkpoints of items that are decided or in a later round, and of ended jobs. */
   async sweep(among: (one: Checkpoint) => boolean = () => true): Promise<void> {
     const gone = new Map<string, readonly Checkpoint[]>();
     for (const [key, list] of this.#known) {
@@ -221,7 +222,7 @@ export class Checkpoints {
     return this.context.platform.signer.verify(checkpoint.by, checkpointStatement(checkpoint), checkpoint.signature);
   }
 
-  /** Those who can keep something. */
+  /** The alive members that have a store. */
   #others() {
     return this.group.others().filter(({ status, store }) => status === 'alive' && store !== null);
   }

@@ -14,8 +14,8 @@ const entry = (n: number, lineage = 'a.1', id = n, charged = 'somebody'): KeptRe
 });
 const always = () => true;
 
-describe('the room of a job', () => {
-  it('is not for one identity alone', () => {
+describe("a job's record capacity", () => {
+  it('cannot be used up by one identity', () => {
     const book = new RecordBook();
     for (let n = 0; n < recordsPerJobOfOneMax; n++) book.add(entry(n));
     expect(book.hasRoom(job, 'somebody')).toBe(false);
@@ -28,18 +28,18 @@ describe('the room of a job', () => {
 describe('the next part', () => {
   const queue = Array.from({ length: 40 }, (_, n) => entry(n));
 
-  it('is the first free one where one claims', () => {
+  it('is the first free one for a single claimant', () => {
     expect(chooseNext(queue, always, peers[0]!, [peers[0]!])).toBe(queue[0]);
     expect(chooseNext(queue, ({ id }) => id !== queue[0]!.id, peers[0]!, [peers[0]!])).toBe(queue[1]);
   });
 
-  it('is inside the window, and mostly another for each of many', () => {
+  it('is inside the window, and mostly differs between claimants', () => {
     const chosen = peers.map((self) => chooseNext(queue, always, self, peers)!.record.range[0]);
     for (const first of chosen) expect(first).toBeLessThan(claimWindow(peers.length));
     expect(new Set(chosen).size).toBeGreaterThanOrEqual(3);
   });
 
-  it('is asked for by one alone while it is new, by more with every turn, and soon by anybody', () => {
+  it('is open to one claimant at first, to one more in each slot, and soon to all', () => {
     const [only] = queue;
     const asking = (freeMs: number) =>
       peers.filter((self) => chooseNext([only!], always, self, peers, () => turnAfter(freeMs)) !== undefined).length;
@@ -47,7 +47,7 @@ describe('the next part', () => {
     expect(turnAfter(10 * turnMs)).toBe(Infinity);
   });
 
-  it('is none where none is free', () => {
+  it('is undefined when none is free', () => {
     expect(chooseNext(queue, () => false, peers[0]!, peers)).toBeUndefined();
   });
 });
@@ -55,7 +55,7 @@ describe('the next part', () => {
 describe('a vote', () => {
   const vote = (granted: number, pending: number, slices = granted) =>
     verdictOf({ holders: 3, k: 1, granted, slices, read: slices > 0, pending });
-  it('is won by a majority with enough slices, lost when no majority can come, open in between', () => {
+  it('is won by a majority with enough slices, lost when no majority is possible, and open otherwise', () => {
     expect(vote(2, 1)).toBe('owned');
     expect(vote(1, 1)).toBe('open');
     expect(vote(1, 0)).toBe('refused');
@@ -64,7 +64,7 @@ describe('a vote', () => {
     expect(vote(2, 1, 0)).toBe('open');
   });
 
-  it('needs a majority and a body: slices that make none are not enough, however many came', () => {
+  it('needs a majority and a body: slices that do not decode are not enough', () => {
     const coded = (granted: number, read: boolean, pending: number) =>
       verdictOf({ holders: 6, k: 2, granted, slices: granted, read, pending });
     expect(coded(3, true, 3)).toBe('open');
@@ -75,11 +75,11 @@ describe('a vote', () => {
   });
 });
 
-describe('whose records lead to nothing', () => {
-  it('comes last for a while, longer each time, until one of its records is had', () => {
+describe('a sender of bogus records', () => {
+  it('is deferred for longer each time, until one of its records is claimed', () => {
     const deferrals = new Deferrals();
     deferrals.failed('junk', 0);
-    for (let n = 0; n < 5; n++) deferrals.failed('junk', 10 + n); // one round of tries
+    for (let n = 0; n < 5; n++) deferrals.failed('junk', 10 + n); // one burst of attempts
     expect(deferrals.isDeferred('junk', 900)).toBe(true);
     expect(deferrals.isDeferred('junk', 1_100)).toBe(false);
     deferrals.failed('junk', 1_100);
@@ -92,7 +92,7 @@ describe('whose records lead to nothing', () => {
     expect(deferrals.isDeferred('junk', 600_001)).toBe(false);
   });
 
-  it('takes turns with others in the same case', () => {
+  it('is served round-robin with other deferred senders', () => {
     const deferrals = new Deferrals();
     deferrals.failed('a', 0);
     deferrals.failed('b', 1);
@@ -102,8 +102,8 @@ describe('whose records lead to nothing', () => {
   });
 });
 
-describe('the book of records', () => {
-  it('keeps a job in order of items, then of lineages, however records come', () => {
+describe('the record index', () => {
+  it('sorts a job by item, then by lineage, regardless of arrival order', () => {
     const book = new RecordBook();
     const entries = [entry(5), entry(1), entry(3, 'b.1', 30), entry(3, 'a.2', 31), entry(0)];
     for (const one of entries) book.add(one);
@@ -114,7 +114,7 @@ describe('the book of records', () => {
     expect(book.size).toBe(4);
   });
 
-  it('has no two parts of one lineage for the same items, and believes the author of a lineage before others', () => {
+  it('rejects overlapping parts in a lineage, and prefers those from its author', () => {
     const author = `${hex(3, 32)}-${hex(1, 16)}`;
     const wide = (from: number, to: number, charged: string): KeptRecord => {
       const one = entry(from, `${author}.1`, 100 * from + to, charged);
@@ -137,14 +137,14 @@ describe('the book of records', () => {
     ]);
   });
 
-  it('remembers a bounded number of the ended', () => {
+  it('keeps a bounded number of tombstones', () => {
     const book = new RecordBook();
     for (let n = 0; n <= tombstonesMax; n++) book.remove(entry(n).id, true);
     expect(book.hasEnded(entry(0).id)).toBe(false);
     expect(book.hasEnded(entry(1).id)).toBe(true);
   });
 
-  it('gives pages by id of the jobs asked for', () => {
+  it('pages through the requested jobs by id', () => {
     const book = new RecordBook();
     for (let n = 9; n >= 0; n--) book.add(entry(n));
     const first = book.page(null, 4, always);

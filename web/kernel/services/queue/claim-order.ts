@@ -1,4 +1,4 @@
-// Which record a claimant asks for next, and what follows from its holders' answers. Pure.
+// Chooses the record that a claimant requests next, and tallies its holders' replies. Pure.
 import { backOffMs } from '../../lib/back-off.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { PeerId } from '../../lib/ids.ts';
@@ -9,21 +9,14 @@ import { majorityOf } from './holders.ts';
 /** How far down the queue a claimant looks for a record on which it ranks high: two for each claimant, or one if it is alone. */
 export const claimWindow = (claimants: number) => (claimants <= 1 ? 1 : 2 * claimants);
 
-/**
- * A record that has just become free belongs first to whoever ranks first on it. The next one may ask this much later, and so on, up to
- * this many. Otherwise all who are idle would ask its holders at once, and nobody would get a majority.
- */
+/** Staggers the claims on a newly free record: each rank waits one more slot, up to `claimSlotsMax`. Otherwise all idle donors would request it together, and none would get a majority. */
 export const turnMs = 50;
 export const turnsMax = 6;
 
-/** The highest rank that may ask for a record by now, when it has been free for this long. */
+/** The highest rank that may request a record that has been free for `freeMs`. */
 export const turnAfter = (freeMs: number) => (freeMs >= turnsMax * turnMs ? Infinity : Math.floor(freeMs / turnMs));
 
-/**
- * The first free record if this is the only claimant. Otherwise, of the first `claimWindow` free ones, the record on which `self` ranks
- * highest, so that claimants do not fight over one. If ranks are equal, the order of the queue decides. `turnOf`: the highest rank that may
- * ask already.
- */
+/** The first free record if this is the only claimant. Otherwise, among the first `claimWindow` free ones, the record on which `self` ranks highest, which avoids contention. Queue order breaks ties. `maxRankOf`: the highest rank that may request a record yet. */
 export function chooseNext(
   records: Iterable<KeptRecord>,
   isFree: (entry: KeptRecord) => boolean,
@@ -46,14 +39,14 @@ export function chooseNext(
 
 export type Verdict = 'owned' | 'refused' | 'unreadable' | 'open';
 
-/** To own a record takes a majority of its named holders, and a body read from their slices. */
+/** Owning a record takes a majority of its named holders, and a body decoded from their slices. */
 export function verdictOf(tally: {
   readonly holders: number;
   readonly k: number;
   readonly granted: number;
-  /** Slices that came, forged ones included. */
+  /** Slices received, including forged ones. */
   readonly slices: number;
-  /** Whether k of them made up the body. */
+  /** Whether k of them decoded to the body. */
   readonly read: boolean;
   readonly pending: number;
 }): Verdict {
@@ -68,17 +61,13 @@ export function verdictOf(tally: {
 const deferFirstMs = 1_000;
 const deferMsMax = 30_000;
 
-/**
- * Remembers whose records have led to nothing lately: their holders are not there or know nothing of them, or their slices make no body.
- * Such records come after everybody else's for a time that doubles, and take turns among themselves. So one member's made-up records cannot
- * use up all tries of a claim. If all records are from one member, nothing changes.
- */
+/** Backs off from senders whose records recently proved bogus: the holders are absent or lack them, or the slices do not decode. Their records come last for a time that doubles, round-robin among such senders, so that one member's fake records cannot use up all attempts of a claim. If all records are from one member, nothing changes. */
 export class Deferrals {
   readonly #of = new Map<string, { readonly times: number; readonly at: number; readonly until: number }>();
 
   failed(charged: string, now: number): void {
     const before = this.#of.get(charged);
-    // Failures in one round of tries count once.
+    // Failures in one burst of attempts count once.
     const times = before === undefined ? 1 : now < before.at + deferFirstMs ? before.times : before.times + 1;
     this.#of.delete(charged);
     this.#of.set(charged, { times, at: now, until: now + backOffMs(times, deferFirstMs, deferMsMax) });
@@ -94,7 +83,7 @@ export class Deferrals {
     return one !== undefined && now < one.until;
   }
 
-  /** Those deferred now, starting with whoever failed longest ago. */
+  /** The deferred senders, least recently failed first. */
   inTurn(now: number): string[] {
     return [...this.#of].flatMap(([charged, { until }]) => (now < until ? [charged] : []));
   }

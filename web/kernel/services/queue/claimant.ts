@@ -1,4 +1,4 @@
-// The claimant's side of the queue: asks holders for the next part, renews its leases, and tells others what it owns (rules 3 and 4).
+// The claimant's side of the queue: requests the next part from its holders, renews the leases, and announces what it owns (rules 3 and 4).
 import type { JobId, PeerId, RecordId, StoreId } from '../../lib/ids.ts';
 import type { Outcome } from '../../lib/outcome.ts';
 import { rendezvousRank } from '../../lib/rendezvous.ts';
@@ -19,12 +19,12 @@ import { forgedAmong, labelAgrees, openRecord, type OpenedRecord } from './slice
 
 /** How long to wait for the first holder before asking the others. */
 const firstAnswerMs = 300;
-/** How many records one call asks for before it answers that there is none to be had. */
+/** How many records one call tries before it reports that none is available. */
 const triesPerCallMax = 6;
 const waitingCountMax = 1_000;
 const ownClaimsMax = 1_024;
 const locksPerMessage = 256;
-/** A part that somebody else has decided is stopped only after this time, because this tab's own commit may be what decided it. */
+/** A decided part is stopped only after this delay, because this tab's own commit may be what decided it. */
 const decidedGraceMs = 500;
 
 interface OwnClaim {
@@ -34,7 +34,7 @@ interface OwnClaim {
   stopAt: number;
   stopTimer: Cancel;
   ended: boolean;
-  /** Whether it was finished. Then a grant that comes late is finished too. */
+  /** Whether the part was finished. A late grant is then finished too, not released. */
   done: boolean;
 }
 
@@ -53,11 +53,11 @@ export interface Findings {
 export class Claimant {
   readonly #claims = new Map<RecordId, OwnClaim>();
   readonly #asking = new Set<RecordId>();
-  /** Until when this tab leaves a record alone. */
+  /** Until when this tab skips a record. */
   readonly #avoid = new Map<RecordId, number>();
-  /** Who has said that it owns a record. This is only advice, and ends after the length of a lease. */
+  /** The announced owner of each record. Only advisory, and expires after one lease. */
   readonly #hinted = new Map<RecordId, { owner: PeerId; until: number }>();
-  /** Records whose holders have all answered, and whose slices make no body. */
+  /** Records whose holders have all replied, and whose slices do not decode. */
   readonly #unreadable = new Set<RecordId>();
   readonly #inVain = new AskedInVain();
   /** Since when a record has been free without a break. */
@@ -98,19 +98,19 @@ export class Claimant {
     return [...this.#claims.keys()];
   }
 
-  /** The owner, as far as this tab was told. */
+  /** The owner, as far as this tab knows. */
   ownerOf(id: RecordId): PeerId | null {
     if (this.#claims.has(id) || this.#asking.has(id)) return this.context.self.peer;
     const hint = this.#hinted.get(id);
     if (hint === undefined) return null;
     if (this.context.platform.clock.now() < hint.until && !this.group.isLost(hint.owner)) return hint.owner;
     this.#hinted.delete(id);
-    // The owner is lost, and whoever takes the part over continues its work, so nobody has to wait for a turn.
+    // The owner is lost and the next one resumes its work, so claims need not be staggered.
     this.#freeSince.set(id, -Infinity);
     return null;
   }
 
-  /** A member says what it owns and what it has given up. This is believed for the length of a lease. */
+  /** A member announces what it owns and has released. Valid for one lease. */
   hear(from: PeerId, owned: readonly RecordId[], released: readonly RecordId[]): void {
     const until = this.context.platform.clock.now() + leaseMs;
     for (const id of owned) if (this.book.get(id) !== undefined) this.#hinted.set(id, { owner: from, until });
@@ -131,7 +131,7 @@ export class Claimant {
     return count;
   }
 
-  /** The next part in order among `jobs`, or null. `tried`: there was one to ask for, though others may have got it. */
+  /** Claims the next part among `jobs`, or null. `tried`: there was a candidate, though another peer may have won it. */
   async claim(jobs: readonly JobId[]): Promise<{ readonly claim: Claim | null; readonly tried: boolean }> {
     const { clock, random } = this.context.platform;
     let tried = false;
@@ -151,7 +151,7 @@ export class Claimant {
     return { claim: null, tried };
   }
 
-  /** The next free record, first of those whose records lead somewhere, then of the others in turn. 'soon': it is others' turn now. */
+  /** The next free record, with those of deferred senders last. 'soon': one is free, but this tab's slot has not come yet. */
   #next(jobs: readonly JobId[]): KeptRecord | 'soon' | undefined {
     const now = this.context.platform.clock.now();
     const claimants = this.group.claimants();
@@ -183,12 +183,12 @@ export class Claimant {
     return soon ? 'soon' : undefined;
   }
 
-  /** Nobody can read it, or no majority of its holders answers, so its items must be appended again (rule 7). */
+  /** Whether the record is unreadable or no majority of its holders responds, so that its items must be appended again (rule 7). */
   isLost(id: RecordId): boolean {
     return this.#unreadable.has(id) || this.#inVain.isLost(id, this.context.platform.clock.now());
   }
 
-  /** These stores are back. Parts that were out of reach without them are asked for again. */
+  /** Retries the parts that were out of reach without these stores. */
   storesBack(stores: ReadonlySet<StoreId>): void {
     if (stores.size === 0) return;
     const isHeldThere = (id: RecordId) => this.book.get(id)?.record.holders.some((store) => stores.has(store)) === true;
@@ -207,7 +207,7 @@ export class Claimant {
     else this.hints.released(id);
   }
 
-  /** The job has ended, or the items were decided. A claim of this tab on them ends too: at once, or after its commit has had some time. */
+  /** The job has ended, or the items were decided. Ends this tab's claim too: immediately, or after a grace period for its commit. */
   recordEnded(id: RecordId, atOnce: boolean): void {
     this.#hinted.delete(id);
     this.#avoid.delete(id);
@@ -222,7 +222,7 @@ export class Claimant {
     else this.context.platform.clock.after(decidedGraceMs, stop);
   }
 
-  /** Forgets what has expired, so that memory stays bounded. */
+  /** Evicts expired entries, so that memory stays bounded. */
   sweep(): void {
     const now = this.context.platform.clock.now();
     for (const [id, until] of this.#avoid) if (now >= until) this.#avoid.delete(id);
@@ -249,21 +249,17 @@ export class Claimant {
       .then((reply) => (reply.ok ? { ok: true, value: reply.value.body } : reply));
   }
 
-  /** Whether others are likely to ask for it too, or to have it. */
+  /** Whether other claimants are likely to request or own the record. */
   #isContended({ id }: KeptRecord): boolean {
     const claimants = this.group.claimants();
     return claimants.length > 1 && (this.#inVain.times(id) > 0 || rendezvousRank(id, this.context.self.peer, claimants) > 0);
   }
 
-  /**
-   * Asks one holder before the others. Most who want the same part learn from it that the part is taken, with one message instead of one
-   * for each holder. And whoever gets the lease there gets it from the others too, so votes are seldom split. The next attempt starts with
-   * another holder, because one may lie. A single holder is believed only when it says that the part is leased.
-   */
+  /** Requests the lease from one holder before the others. Most losers then learn with one message that the part is taken, and the winner there usually wins everywhere, so votes are seldom split. The next attempt starts with another holder, because one may lie. A single holder is trusted only when it reports the part as leased. */
   async #askFirst({ id, record: { holders } }: KeptRecord) {
     const from = this.#inVain.times(id);
     const order = holders.map((_, i) => (i + from) % holders.length);
-    // A suspected holder is not worth waiting for. If there is no other, all are asked at once.
+    // Skip suspected holders. If there is no other, all are asked in parallel.
     const index = order.find((at) => {
       const peer = this.group.peerOf(holders[at]!);
       return peer !== undefined && this.group.isAlive(peer);
@@ -278,13 +274,13 @@ export class Claimant {
     return { index, reply, refusal };
   }
 
-  /** Asks the holders, at once unless others want the part too, until the answers decide it. Later grants are kept or given back. */
+  /** Requests leases from all holders, after a probe if the part is contended, until the replies decide the claim. Late grants are added or released. */
   async #ask(entry: KeptRecord): Promise<OwnClaim | undefined> {
     const { clock, digest } = this.context.platform;
     const { id, record } = entry;
     const { holders, k } = record;
     this.#asking.add(id);
-    // Counted from before the question, so that no holder's lease ends earlier (rule 4).
+    // Measured from before the request, so that no holder's lease ends earlier (rule 4).
     const askedAt = clock.now();
     const first = this.#isContended(entry) ? await this.#askFirst(entry) : undefined;
     if (first?.refusal !== undefined) {
@@ -366,7 +362,7 @@ export class Claimant {
     this.#deferrals.succeeded(entry.charged);
     this.#inVain.forget(id);
     if (this.book.get(id) === undefined || now >= claim.stopAt) {
-      // It was decided while the answers were on their way, or they took as long as a lease.
+      // The part was decided while the replies were in flight, or they took as long as a lease.
       for (const [store, fence] of claim.fences) this.#giveBack(id, store, fence, 'release');
       return undefined;
     }
@@ -376,7 +372,7 @@ export class Claimant {
     return claim;
   }
 
-  /** All have answered. A tab that is no holder hears of a record once a majority has it, so if most do not have it, it has ended. */
+  /** All holders have replied. A non-holder learns of a record only once a majority has it, so if most lack it, it has ended. */
   #allRefused({ id, record }: KeptRecord, refusals: readonly Refusal[]): void {
     const holds = record.holders.includes(this.group.selfStore());
     if (!holds && !this.#claims.has(id) && 2 * refusals.filter(isGone).length > record.holders.length)
@@ -388,7 +384,7 @@ export class Claimant {
     this.findings.vanished(id);
   }
 
-  /** `granted` and `pending`: how many holders granted it, and how many had not answered when it was refused. */
+  /** `granted` and `pending`: how many holders had granted the claim, and how many had not replied, when it was refused. */
   #refused(
     { id, record, charged }: KeptRecord,
     { granted, pending }: { readonly granted: number; readonly pending: number },
@@ -400,14 +396,14 @@ export class Claimant {
     const gone = refusals.filter(isGone).length;
     const leased = refusals.length - gone;
     const outOfReach = granted + pending + leased < majority;
-    // Neither granted nor owned by anybody: that is what made-up records look like.
+    // Neither granted nor leased to another peer: that is what fake records look like.
     if (outOfReach) this.#deferrals.failed(charged, now);
-    // Most claims are refused before all have answered, and then there may be too few answers to tell whether a majority has it.
+    // Most claims are refused before all holders reply, which may leave too few replies to know whether a majority has the record.
     const noMajority = holders - gone < majority ? true : granted + leased >= majority ? false : undefined;
     this.#inVain.failed(id, outOfReach ? 'out-of-reach' : 'contended', noMajority, now, this.context.platform.random.fraction());
     if (noMajority === true && this.#inVain.hasVanished(id, now)) return this.#vanish(id, now);
     if (refusals.some(({ why }) => why === 'decided' || why === 'ended')) return void this.#avoid.set(id, now + leaseMs);
-    // After a split vote only some holders name an owner. Nobody has the part yet, so it is soon asked for again.
+    // After a split vote only some holders name an owner. No peer owns the part yet, so it is retried soon.
     for (const { owner, retryMs } of refusals) {
       const agreeing = refusals.filter((other) => other.owner === owner).length;
       if (owner !== null && owner !== this.context.self.peer && 2 * agreeing > holders)
@@ -418,7 +414,7 @@ export class Claimant {
   #giveBack(record: RecordId, store: StoreId, fence: number, how: 'done' | 'release'): void {
     if (how === 'release') return this.#releases.release(record, store, fence);
     const peer = this.group.peerOf(store);
-    // Even if this gets no answer, the holder drops the record once its items are decided.
+    // Even if this is lost, the holder drops the record once its items are decided.
     if (peer !== undefined) void this.context.ask(queueContract, 'records', 'delete', { record, fence }, { peer });
   }
 
@@ -479,7 +475,7 @@ export class Claimant {
         }
       } else if (claim.fences.get(store) === fence) {
         claim.fences.delete(store);
-        // Granted to somebody else, or forgotten. Below a majority the part is no longer ours, and waiting would not change that.
+        // Granted to another peer, or lost by the holder. Below a majority the claim is gone, and waiting would not change that.
         if (verdictOf({ holders: holders.length, k: 0, granted: claim.fences.size, slices: 0, read: true, pending: 0 }) === 'refused')
           this.#lose(claim);
       }

@@ -1,4 +1,4 @@
-// What happens to parts held as coded slices when holders lie, leave or come back, and when many claim at once.
+// Tests erasure-coded records when holders lie, leave or return, and under concurrent claims.
 import { describe, expect, it } from 'vitest';
 import { recordId, storeId, type RecordId, type StoreId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
@@ -24,8 +24,8 @@ const tell = (cluster: Cluster, from: Tab, to: Tab, labels: Labels) =>
   cluster.clock.finish(from.dispatcher.bus('test').ask(queueContract, 'records', 'insert', labels, { peer: to.peer }));
 const keptBy = async (tab: Tab) => unwrap(await tab.storage.keys('records', ''));
 
-describe('a part in a group of many', () => {
-  it('is held by six, each with its slice only, and owned by who gathers two slices and a majority', async () => {
+describe('a part in a large group', () => {
+  it('has six holders with one slice each, and is claimed with two slices and a majority', async () => {
     const cluster = await Cluster.of('abcdefgh');
     const appended = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 4))).body;
     expect(appended.holders).toHaveLength(6);
@@ -34,7 +34,7 @@ describe('a part in a group of many', () => {
     expect((await cluster.claim(outsider))?.lineage).toBe(appended.lineage);
   });
 
-  it('goes on with any two holders away, and is lost with three', async () => {
+  it('survives the loss of any two holders, but not of three', async () => {
     const cluster = await Cluster.of('abcdefgh');
     const { holders } = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 2))).body;
     const held = cluster.tabs.filter(({ storage }) => holders.includes(storage.store));
@@ -49,7 +49,7 @@ describe('a part in a group of many', () => {
     expect((await cluster.views(outsider)).map(({ state }) => state)).toContain('lost');
   });
 
-  it('is claimed although four of its six holders forge their slices, and they are named', async () => {
+  it('is claimed although four of six holders forge their slices, and the forgers are reported', async () => {
     const cluster = await Cluster.of('abcdefgh');
     const { holders } = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1))).body;
     const held = cluster.tabs.filter(({ storage }) => holders.includes(storage.store));
@@ -66,7 +66,7 @@ describe('a part in a group of many', () => {
     );
   });
 
-  it('whose slices make no body is owned by nobody, and shown as lost, so that its items are appended anew', async () => {
+  it('whose slices do not decode has no owner and is reported lost, so that its items are appended again', async () => {
     const cluster = await Cluster.of('abcdefgh');
     const { holders } = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1))).body;
     const held = cluster.tabs.filter(({ storage }) => holders.includes(storage.store));
@@ -74,7 +74,7 @@ describe('a part in a group of many', () => {
     for (const tab of held.slice(1)) cluster.forging.add(tab);
     expect(await cluster.claim(outsider)).toBeNull();
     expect((await cluster.views(outsider))[0]!.state).toBe('lost');
-    // What it was granted it gave back.
+    // The claimant has released its grants.
     await cluster.clock.advance(100);
     cluster.forging.clear();
     await cluster.clock.advance(leaseMs / 4);
@@ -82,14 +82,14 @@ describe('a part in a group of many', () => {
     expect(await cluster.claim(other)).not.toBeNull();
   });
 
-  it('is believed by its slices, not by the label somebody told of it', async () => {
+  it('is identified by its slices, not by a forged label', async () => {
     const cluster = await Cluster.of('abcdefgh');
     const [a, , , , , , liar] = cluster.tabs;
     const { holders } = unwrap(await cluster.append(a!, singles(0, 1))).body;
     const record = (await cluster.views(a!))[0]!.record;
     const { lineage, round } = (await cluster.views(a!))[0]!;
     const late = await cluster.add('late');
-    // Told before it can ask anybody: other items, the right holders.
+    // The forged label arrives first: wrong items, right holders.
     unwrap(
       await tell(cluster, liar!, late, {
         job: theJob,
@@ -108,7 +108,7 @@ describe('a part in a group of many', () => {
     expect((await cluster.views(late)).map(({ range }) => range)).toEqual([[0, 1]]);
   });
 
-  it('is had although one member filled the queue with parts that nobody holds', async () => {
+  it('is claimed although one member has flooded the queue with fake parts', async () => {
     const cluster = await Cluster.of('abcdef');
     const [a, b, hostile] = cluster.tabs;
     const nowhere: StoreId[] = [1, 2, 3, 4, 5, 6].map((n) => storeId(n.toString(16).padStart(32, '0')));
@@ -121,14 +121,14 @@ describe('a part in a group of many', () => {
     unwrap(await cluster.append(cluster.tabs[3]!, singles(2_000, 20)));
     const had: Claim[] = [];
     for (let call = 0; call < 12; call++) for (const { claim } of await claimAll(cluster, [a!, b!])) had.push(claim);
-    // At most a try in vain now and then.
+    // At most an occasional wasted attempt.
     expect(had.length).toBeGreaterThanOrEqual(18);
     for (const { range } of had) expect(range[0]).toBeGreaterThanOrEqual(2_000);
   });
 });
 
-describe('a group that went home', () => {
-  it('has all its parts again, in whatever order its tabs come back', async () => {
+describe('a group that restarts', () => {
+  it('recovers all its parts, in whatever order its tabs return', async () => {
     for (let seed = 0; seed < 6; seed++) {
       const cluster = await Cluster.of('abcdefgh', `home ${seed}`);
       const appends = [0, 1, 2, 3].map((n) => singles(100 * n, 5));
@@ -156,9 +156,9 @@ describe('a group that went home', () => {
   });
 });
 
-describe('claims of two to eight at once', () => {
-  it('make progress in a bounded number of tries, whatever the delays', async () => {
-    // Each call of `claims create` tries up to six records: all of eight claimants for one record have one winner after so many calls.
+describe('two to eight concurrent claims', () => {
+  it('make progress in a bounded number of attempts, whatever the delays', async () => {
+    // Each `claims create` call tries up to six records. Eight claimants for one record find a winner within this many calls.
     const callsMax = 12;
     for (let claimants = 2; claimants <= 8; claimants++) {
       for (let seed = 0; seed < 6; seed++) {
@@ -174,7 +174,7 @@ describe('claims of two to eight at once', () => {
             expect(had.get(claim.record)).toBeUndefined();
             had.set(claim.record, tab);
           }
-          // A record that was refused is left alone for a while: a call that finds nothing else ends at once.
+          // A refused record is in backoff, so a call that finds nothing else returns immediately.
           await cluster.clock.advance(200);
         }
         expect(had.size, `${claimants} claimants, seed ${seed}`).toBe(3);
@@ -187,7 +187,7 @@ describe('order', () => {
   it('is exact for one claimant, and within the window for many', async () => {
     const alone = await Cluster.of('abcdef', 'order of one');
     const [one] = alone.tabs;
-    // The others lend their stores and claim nothing.
+    // The others only hold records and claim nothing.
     alone.workers = 0;
     await alone.seeEachOther();
     unwrap(await alone.append(alone.tabs[3]!, singles(0, 30)));
@@ -200,7 +200,7 @@ describe('order', () => {
     for (let call = 0; call < 60 && open.size > 0; call++) {
       const before = [...open].toSorted((a, b) => a - b);
       for (const { claim } of await claimAll(many, many.tabs)) {
-        // All of this call ask at once: each may be as far down as the window and those that others have taken meanwhile.
+        // These claims are concurrent: each may be as far down as the window plus the parts that others have taken meanwhile.
         expect(before.indexOf(claim.range[0])).toBeLessThan(claimWindow(6) + 6 * 6);
         open.delete(claim.range[0]);
       }
@@ -216,7 +216,7 @@ describe('an owner that dies', () => {
     const held = cluster.tabs.filter(({ storage }) => holders.includes(storage.store));
     const [owner, other] = cluster.tabs.filter((tab) => !held.includes(tab));
     const claim = (await cluster.claim(owner!))!;
-    // Frozen: nobody hears of it, nobody suspects it, and it wakes later.
+    // Frozen: silent but not suspected, and it wakes later.
     owner!.alive = false;
     const died = cluster.clock.now();
     let taken: Claim | null = null;
@@ -233,7 +233,7 @@ describe('an owner that dies', () => {
           .bus('test')
           .ask(queueContract, 'records', 'delete', { record: claim.record, fence: claim.fence }, { peer: holder.peer }),
       );
-      if (late.ok) continue; // a holder that was not asked by the new owner, or too late: it has no say alone
+      if (late.ok) continue; // a holder that the new owner did not reach in time; it cannot decide alone
       expect(late.fault.code).toBe('conflict');
     }
     expect((await cluster.views(other!)).map(({ record }) => record)).toEqual([claim.record]);
@@ -241,7 +241,7 @@ describe('an owner that dies', () => {
   });
 });
 
-it('a label alone gives nobody a slice that passes', async () => {
+it('a label alone is not enough to forge a valid slice', async () => {
   const cluster = await Cluster.of('abcdefgh');
   unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
   const [view] = await cluster.views(cluster.tabs[0]!);

@@ -5,7 +5,7 @@ import { Forgeries } from './forgeries.ts';
 
 const hex = (n: number, digits: number) => n.toString(16).padStart(digits, '0');
 
-it('who forged is listed once, with how often and the latest record, and the list is bounded', () => {
+it('lists each forger once, with a count and the latest record, up to a bound', () => {
   const forgeries = new Forgeries();
   const note = (n: number, record: number) =>
     forgeries.note('slice', identityId(hex(n, 64)), storeId(hex(n, 32)), recordId(hex(record, 64)));

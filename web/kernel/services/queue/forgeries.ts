@@ -1,4 +1,4 @@
-// Who was caught with a false slice or a false label: a bounded list for people to see.
+// A bounded log of the peers that sent a forged slice or label, for display.
 import type { RecordId, StoreId } from '../../lib/ids.ts';
 import { forgeriesMax, type Forgery } from '../../protocol/contracts/queue.ts';
 

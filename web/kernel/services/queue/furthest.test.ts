@@ -15,7 +15,7 @@ const checkpoint = ([by, step, object]: readonly number[]): Checkpoint => ({
   signature: new Uint8Array(64),
 });
 
-test('the furthest counts, and the furthest of somebody else is kept', () => {
+test('retains the furthest checkpoint and the furthest of another donor', () => {
   const kept = furthest(
     [
       [1, 10, 1],
@@ -36,7 +36,7 @@ test('the furthest counts, and the furthest of somebody else is kept', () => {
   ).toBe(hex(3));
 });
 
-test('everybody keeps the same, in whatever order checkpoints come, one by one or together', () => {
+test('retains the same checkpoints regardless of order and batching', () => {
   const some = fc.array(fc.tuple(fc.nat(4), fc.nat(6), fc.nat(15)), { maxLength: 12 });
   const names = (kept: readonly Checkpoint[]) => kept.map(({ by, step, object }) => `${by} ${step} ${object}`);
   fc.assert(
@@ -50,7 +50,7 @@ test('everybody keeps the same, in whatever order checkpoints come, one by one o
   );
 });
 
-test('of each stretch its end is remembered, also when somebody comes back', () => {
+test('retains the end of each run segment, also when a donor returns', () => {
   const told = [
     [1, 10, 1],
     [1, 12, 2],

@@ -1,7 +1,7 @@
-// Which checkpoints of one item are kept. Pure, and the same in whatever order they arrive.
+// Selects which checkpoints of an item are retained. Pure, and independent of arrival order.
 import { laneKeyOf, type Checkpoint } from '../../protocol/checkpoint.ts';
 
-/** The furthest one, and the furthest of somebody else: where a state cannot be had or does not work, an item goes on from the other. */
+/** The furthest checkpoint, and another donor's furthest as a fallback for when the first is unavailable or broken. */
 const peopleMax = 2;
 /** The newest lanes are kept, or one that restarts would never catch up with those that were abandoned. */
 const lanesMax = 8;
@@ -9,10 +9,10 @@ const lanesMax = 8;
 const order = (a: Checkpoint, b: Checkpoint) => b.step - a.step || (nameOf(a) < nameOf(b) ? -1 : 1);
 const nameOf = ({ object, by }: Checkpoint) => `${object} ${by}`;
 
-/** Of who has computed the item before, so much is remembered. */
+/** How much of an item's history is retained. */
 const stretchesMax = 16;
 
-/** Where each stretch of one person's work has ended, the last ones: who has computed the item, and how far each of them came. */
+/** The last checkpoint of each recent run segment (one donor's uninterrupted work): who computed the item, and how far each got. */
 export const stretchEnds = (all: readonly Checkpoint[]): Checkpoint[] => byLane(all).flatMap(stretchEndsOfLane);
 
 const stretchEndsOfLane = (all: readonly Checkpoint[]): Checkpoint[] =>
@@ -21,7 +21,7 @@ const stretchEndsOfLane = (all: readonly Checkpoint[]): Checkpoint[] =>
     .filter(({ by }, place, sorted) => sorted[place + 1]?.by !== by)
     .slice(-stretchesMax);
 
-/** Of each lane, in a job that has lanes. */
+/** The furthest checkpoints of each lane; a job without lanes has one. */
 export const furthest = (all: readonly Checkpoint[]): Checkpoint[] => byLane(all).flatMap(furthestOfLane);
 
 function byLane(all: readonly Checkpoint[]): Checkpoint[][] {

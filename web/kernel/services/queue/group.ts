@@ -1,4 +1,4 @@
-// What the queue needs from the membership view: which peer speaks for a store, who is suspected, and which stores are away.
+// The queue's index of the membership view: which peer leads each store, who is suspected, and which stores are away.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
 import { holdersLostMs } from '../../limits.ts';
@@ -9,7 +9,7 @@ export class Group {
   #members: readonly Member[] = [];
   readonly #everSeen = new Set<PeerId>();
   #alive = new Set<StoreId>();
-  /** Worked out once for each view, because every claim asks for it many times. */
+  /** Built once for each view, because every claim reads it many times. */
   #byPeer: ReadonlyMap<PeerId, Member> = new Map();
   #speakers = new Map<StoreId, Member>();
   #claimants: readonly PeerId[];
@@ -19,14 +19,14 @@ export class Group {
   constructor(
     readonly self: PeerId,
     private readonly identity: IdentityId,
-    /** Where this tab's own records are kept: the profile's store or, if this tab does not speak for it, one that ends with the page. */
+    /** Where this tab's records are stored: the profile's store or, unless this is the leader tab, one that ends with the page. */
     private readonly ownStore: StoreId,
     private readonly ownDurable: boolean,
   ) {
     this.#claimants = [self];
   }
 
-  /** Takes a view, and returns the stores that are alive now and were not before. */
+  /** Returns the stores that have become alive with this view. */
   see(view: GroupView): ReadonlySet<StoreId> {
     this.#members = view.members;
     this.#byPeer = new Map(view.members.map((member) => [member.peer, member]));
@@ -66,7 +66,7 @@ export class Group {
     return store === this.selfStore() ? this.identity : this.#members.find((member) => member.store === store)?.identity;
   }
 
-  /** Suspected, or gone after having been here. Somebody never seen may only not be known yet (rule 4). */
+  /** Suspected, or gone after having been a member. A peer that was never seen may just not be known yet (rule 4). */
   isLost(peer: PeerId): boolean {
     if (peer === this.self) return false;
     const member = this.#byPeer.get(peer);
@@ -77,7 +77,7 @@ export class Group {
     return peer === this.self || this.#byPeer.get(peer)?.status === 'alive';
   }
 
-  /** Those who may claim: this tab, and every member with workers for it. */
+  /** The peers that may claim: this tab, and every alive member that allows workers. */
   claimants(): readonly PeerId[] {
     return this.#claimants;
   }
@@ -89,13 +89,13 @@ export class Group {
       const durable = peer === this.self ? this.ownDurable : (offer?.storage.allowedMiB ?? 0) > 0;
       found.push({ store, identity, keeps: durable && offer?.storage.keeps === true, durable });
     }
-    // Nobody announces a store, as in a lone tab whose browser refuses IndexedDB. This page then keeps the records itself while it lives.
+    // No member has a store, as in a lone tab whose browser refuses IndexedDB. This page then holds the records in memory.
     if (found.length === 0 && !without.has(this.ownStore))
       found.push({ store: this.ownStore, identity: this.identity, keeps: false, durable: this.ownDurable });
     return found;
   }
 
-  /** Rule 7: for `holdersLostMs` so few of these stores have been alive that no majority can answer. */
+  /** Whether a majority of these stores has been unavailable for `holdersLostMs` (rule 7). */
   holdersLost(holders: readonly StoreId[], now: number): boolean {
     let away = 0;
     for (const store of holders) {

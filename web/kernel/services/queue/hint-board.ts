@@ -1,9 +1,9 @@
-// Collects what this tab has to say about its claims, so that one small message tells every member several things at once.
+// Batches this tab's hints about its claims into small messages for all members.
 import type { RecordId } from '../../lib/ids.ts';
 import type { Cancel, Clock } from '../../platform.ts';
 
 const hintDelayMs = 20;
-/** Members that are up to date know from the decided items that a part has ended. So that news can wait for the next hint. */
+/** Members also learn from the decided items that a part has ended, so this hint can wait. */
 const endedDelayMs = 500;
 const perMessageMax = 64;
 
@@ -39,7 +39,7 @@ export class HintBoard implements Hints {
     this.#note(id, 'ended');
   }
 
-  /** Takes back what has not been sent about a record yet. */
+  /** Discards the unsent hint about a record. */
   withhold(id: RecordId): void {
     this.#news.delete(id);
   }
@@ -51,7 +51,7 @@ export class HintBoard implements Hints {
     this.#news.clear();
   }
 
-  /** Only the last word on a record counts. */
+  /** Only the latest hint about a record is sent. */
   #note(id: RecordId, what: keyof HintMessage): void {
     this.#news.set(id, what);
     const delayMs = what === 'ended' ? endedDelayMs : hintDelayMs;

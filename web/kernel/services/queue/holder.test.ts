@@ -13,7 +13,7 @@ import { Holder, tooManyOfOne } from './holder.ts';
 
 const job = jobId('a'.repeat(64));
 
-test('whoever appends them, one submitter has so many parts here and no more, and is told so', async () => {
+test("limits one submitter's queued parts, whoever appends them, and gives the reason", async () => {
   const clock = new VirtualClock();
   const transport = new MemoryNetwork(clock, seededRandom('holder')).transport();
   const { platform } = testPlatform({ name: 'holder', clock, transport });
@@ -47,7 +47,7 @@ test('whoever appends them, one submitter has so many parts here and no more, an
   expect(await append(3, 7, 1)).toMatchObject({ kept: 1, refused: 0 });
 });
 
-/** A store whose every write takes until it is let through, and a part that is on its way into it. */
+/** A store whose writes block until released, and a part that is being written to it. */
 function onItsWay() {
   const clock = new VirtualClock();
   const transport = new MemoryNetwork(clock, seededRandom('holder')).transport();
@@ -86,7 +86,7 @@ function onItsWay() {
   return { clock, kept, holder, id, inserted, written: () => written(), claimant: makePeerId(identity, platform.random.bytes(8)) };
 }
 
-test('what ended while it was being written does not stay in the store', async () => {
+test('deletes a record that ended while it was being written', async () => {
   const { clock, kept, holder, id, inserted, written } = onItsWay();
   await clock.advance(1);
   await holder.forget([id], true);
@@ -99,7 +99,7 @@ test('what ended while it was being written does not stay in the store', async (
   expect(await kept.keys('records', '')).toMatchObject({ value: [] });
 });
 
-test('whoever asks for a part that is being written waits for that and is not told that it is unknown', async () => {
+test('makes a lock request wait for a record that is being written', async () => {
   const { clock, holder, id, inserted, written, claimant } = onItsWay();
   const granted = holder.lock(id, claimant);
   await clock.advance(1);

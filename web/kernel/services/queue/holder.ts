@@ -1,4 +1,4 @@
-// The holder's side of the queue: keeps slices and locks of the records that name this store, and makes them durable before it answers.
+// The holder's side of the queue: stores the slices and locks of the records that name this store, and makes them durable before it replies.
 import { isHex64, isPeerId, recordId, type JobId, type PeerId, type RecordId } from '../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { unreachable } from '../../lib/unreachable.ts';
@@ -13,19 +13,19 @@ import { majorityOf } from './holders.ts';
 import { decide, freeLock, restoredLock, type LockState } from './locks.ts';
 import { labelAgrees, openRecord } from './slices.ts';
 
-/** How many leases one identity may have at one holder, so that nobody hoards parts. */
+/** How many leases one identity may have at one holder, which prevents hoarding. */
 export const leasesPerIdentityMax = 512;
 
-/** In the store: the peer id of the last page that spoke for it. */
+/** Storage key for the peer id of the store's last leader tab. */
 const speakerKey = 'queue/speaker';
 
-/** Whose budget the records count against that this tab's own store brought back. */
+/** The quota owner of records restored from this tab's own store. */
 const restored = 'store';
 
-/** How many deletions are remembered for a retry. The next start finds out about the others. */
+/** How many failed deletions are queued for a retry. The next start finds the others. */
 const leavingMax = 10_000;
 
-export const tooManyOfOne = `One submitter has at most ${partsPerSubmitterMax} parts queued here; more are taken when some of them are done.`;
+export const tooManyOfOne = `A submitter may have at most ${partsPerSubmitterMax} queued parts. More are accepted as parts finish.`;
 
 export interface Refusal {
   readonly granted: false;
@@ -38,7 +38,7 @@ export type Grant = { readonly granted: true; readonly fence: number; readonly l
 export const isGone = ({ why }: Refusal): boolean => why !== 'leased';
 const refusal = (why: 'decided' | 'unknown', retryMs = 0): Refusal => ({ granted: false, why, retryMs, owner: null });
 
-/** Why a label cannot be accepted, in a sentence; undefined if it is sound. `itemsOf` knows how long known jobs are. */
+/** Why a label is invalid; undefined if it is valid. `itemsOf` gives the item count of known jobs. */
 export function flawOf(
   { job, range: [first, end], k, holders }: RecordLabel,
   itemsOf: (job: JobId) => number | undefined,
@@ -47,15 +47,15 @@ export function flawOf(
   if (items !== undefined && end > items) return 'The job has no such items.';
   if (end - first > recordItemsMax) return `A part has at most ${recordItemsMax} items.`;
   if (new Set(holders).size !== holders.length) return 'A holder is named twice.';
-  if (k > majorityOf(holders.length)) return 'A majority of the holders could not read it.';
+  if (k > majorityOf(holders.length)) return 'The part needs more slices than a majority of its holders has.';
   return undefined;
 }
 
 export interface Inserted {
-  /** How many of the sent parts are known now, whoever told of them first. */
+  /** How many of the sent parts are now present, including duplicates. */
   readonly kept: number;
   readonly refused: number;
-  /** Why the first refused one was refused; '' if none was. */
+  /** The reason for the first refusal; '' if there was none. */
   readonly why: string;
   readonly added: readonly KeptRecord[];
 }
@@ -63,14 +63,11 @@ export interface Inserted {
 export class Holder {
   readonly #locks = new Map<RecordId, LockState>();
   readonly #leases = new Map<string, number>();
-  /**
-   * Parts that are being written. Whoever asks for one of them waits for that. Otherwise a claimant that was told sooner would hear that
-   * the part is unknown, and stay away for a second.
-   */
+  /** Parts that are being written. Lock requests wait for them; otherwise an early claimant would get 'unknown' and back off for a second. */
   readonly #arriving = new Map<RecordId, Promise<Inserted>>();
   /** Records that have ended and are still in the store. */
   readonly #leaving = new Set<RecordId>();
-  /** Locks that the store brought back. This tab may never have met their owners. */
+  /** Locks restored from storage. This tab may never have seen their owners. */
   readonly #restored = new Set<RecordId>();
   #loadedAt = Infinity;
   readonly #speaks: boolean;
@@ -86,7 +83,7 @@ export class Holder {
     this.#speaks = platform.profileRole !== 'second';
   }
 
-  /** Loads what the store has kept over a restart. What cannot be read is dropped, and the stewards append it again. */
+  /** Restores records and locks from storage. Unreadable records are dropped, and the stewards append their items again. */
   async load(): Promise<void> {
     if (!this.#speaks) return;
     const { storage, clock } = this.platform;
@@ -109,7 +106,7 @@ export class Holder {
     for (const [key, value] of locks.value) {
       const lock = v.safeParse(storedLock, value);
       if (!isHex64(key) || !lock.success) continue;
-      // Only one page at a time speaks for a store. So the page before this one has ended, and the leases it had are free.
+      // A store has one leader tab at a time, so the previous one has ended and its leases are free.
       const owner = spoke.ok && spoke.value === lock.output.owner ? null : lock.output.owner;
       if (owner !== lock.output.owner) ops.push({ table: 'locks', key, value: { fence: lock.output.fence, owner } });
       this.#set(recordId(key), restoredLock(lock.output.fence, owner, clock.now()));
@@ -125,7 +122,7 @@ export class Holder {
     return slice !== null && record.holders.includes(this.group.selfStore());
   }
 
-  /** The records that the store brought back from an earlier page and that are still here. */
+  /** The records restored from storage that are still queued. */
   restored(): KeptRecord[] {
     return this.book.jobs().flatMap((job) => this.book.ofJob(job).filter(({ charged }) => charged === restored));
   }
@@ -138,19 +135,13 @@ export class Holder {
       : lock.owner;
   }
 
-  /**
-   * Whether the owner is suspected or gone. An owner that only the store remembers would have been met within the time after which a silent
-   * member is suspected. Without this, a holder that was reloaded would keep a part for a whole lease for somebody who has left.
-   */
+  /** Whether the owner is suspected or gone. The owner of a restored lock counts as gone if it is not alive `suspectAfterMs` after loading. Otherwise a reloaded holder would reserve a part for a full lease for a peer that has left. */
   #isLost(id: RecordId, owner: PeerId): boolean {
     const late = this.#restored.has(id) && this.platform.clock.now() - this.#loadedAt >= suspectAfterMs;
     return this.group.isLost(owner) || (late && !this.group.isAlive(owner));
   }
 
-  /**
-   * Takes those parts that stay within the bounds. Slices for this store are durable when this resolves. @throws FaultError 'storage' if
-   * the store refuses parts that name it
-   */
+  /** Accepts the parts that are within the limits. Slices for this store are durable when this resolves. @throws FaultError 'storage' if they cannot be written */
   async insert(labels: Labels, charged: string, local: boolean): Promise<Inserted> {
     const taking = this.#take(labels, charged, local);
     for (const { record } of labels.functions) this.#arriving.set(record, taking);
@@ -187,8 +178,8 @@ export class Holder {
         flawOf(record, this.itemsOf) ??
         (known === undefined && !this.book.hasRoom(head.job, charged, fresh.length) ? 'Too many parts are queued already.' : undefined) ??
         (known === undefined && fresh.length >= room ? tooManyOfOne : undefined) ??
-        (slice !== null && !keeps ? 'This tab keeps nothing past its page.' : undefined) ??
-        (slice !== null && !(await this.#fits(id, record, slice, index)) ? 'The slice is not of that part.' : undefined);
+        (slice !== null && !keeps ? 'This tab has no persistent storage.' : undefined) ??
+        (slice !== null && !(await this.#fits(id, record, slice, index)) ? 'The slice does not belong to the part.' : undefined);
       if (flaw !== undefined) {
         refuse(flaw);
         continue;
@@ -201,17 +192,17 @@ export class Holder {
     if (ops.length > 0) unwrap(await this.#write(ops));
     const added: KeptRecord[] = [];
     for (const entry of fresh) {
-      // It ended while it was being written, and goes with the next sweep.
+      // It ended during the write; the next sweep deletes it.
       if (this.book.hasEnded(entry.id)) {
         if (entry.slice !== null) this.#leaving.add(entry.id);
         continue;
       }
       const known = this.book.get(entry.id);
-      // Hearsay that has to give way must leave the store too. What is still in the book is not deleted.
+      // Forwarded records that get replaced must leave storage too. Those that stay in the index are not deleted.
       for (const { id, slice } of this.book.overlapping(entry.record)) if (slice !== null) this.#leaving.add(id);
       if (known !== undefined) this.book.update({ ...entry, charged: known.charged });
       else if (!this.book.add(entry)) {
-        refuse('That append has another part for some of its items.');
+        refuse('The part overlaps another part of the same append.');
         if (entry.slice !== null) this.#leaving.add(entry.id);
         continue;
       }
@@ -221,7 +212,7 @@ export class Holder {
     return { kept, refused, why, added };
   }
 
-  /** The record's body contradicts the label that was here, so the true label replaces it. Returns the new entry, if it is acceptable. */
+  /** Replaces a label that the record's body contradicts. Returns the new entry, if the true label is valid. */
   async correct(id: RecordId, record: RecordLabel): Promise<KeptRecord | undefined> {
     const before = this.book.remove(id, false);
     if (before === undefined) return undefined;
@@ -248,7 +239,7 @@ export class Holder {
 
   /** The first half of lock-read-delete (rule 3). @throws FaultError 'storage', 'overloaded' */
   async lock(id: RecordId, by: PeerId): Promise<Grant> {
-    // Only waits: whoever sent the record is told how that went.
+    // Only waits: errors go to the record's sender.
     if ((this.book.get(id)?.slice ?? null) === null) await this.#arriving.get(id)?.catch(() => undefined);
     const entry = this.book.get(id);
     if (entry === undefined || entry.slice === null || !this.holds(entry)) return refusal(this.book.hasEnded(id) ? 'decided' : 'unknown');
@@ -259,10 +250,10 @@ export class Holder {
       this.platform.clock.now(),
     );
     if (answer.kind === 'leased') return { granted: false, why: 'leased', retryMs: answer.retryMs, owner: answer.owner };
-    if (answer.kind !== 'granted') throw new Error(`a lock was answered with ${answer.kind}`);
+    if (answer.kind !== 'granted') throw new Error(`Unexpected decision for a lock request: ${answer.kind}.`);
     if (before.owner !== by && (this.#leases.get(identityPart(by)) ?? 0) >= leasesPerIdentityMax)
-      throw new FaultError('overloaded', 'That identity has too many leases here.');
-    // Taken in memory first, so that nobody else gets it in the meantime. The number is not told before it is durable.
+      throw new FaultError('overloaded', 'The identity has too many leases at this holder.');
+    // Set in memory first, to exclude concurrent claimants. The fencing number is not revealed before it is durable.
     this.#set(id, after);
     const written = await this.#write([{ table: 'locks', key: id, value: { fence: after.fence, owner: after.owner } }]);
     if (!written.ok) {
@@ -273,10 +264,7 @@ export class Holder {
     return { granted: true, fence: answer.fence, leaseMs, slice: entry.slice };
   }
 
-  /**
-   * Which of these the asker still owns. Their leases start again. How long they last is not written down, because a restart grants them in
-   * full anyway.
-   */
+  /** Renews the leases that the requester still owns, and returns their records. Expiry times are not persisted, because a restart grants a full lease anyway. */
   renew(locks: readonly { record: RecordId; fence: number }[], by: PeerId): RecordId[] {
     return locks.flatMap(({ record, fence }) => {
       const before = this.#locks.get(record);
@@ -288,7 +276,7 @@ export class Holder {
     });
   }
 
-  /** Returns what is free now. An outdated number releases nothing. */
+  /** Returns the released records. A stale fencing number releases nothing. */
   async release(locks: readonly { record: RecordId; fence: number }[], by: PeerId): Promise<RecordId[]> {
     const released: RecordId[] = [];
     const ops: WriteOp[] = [];
@@ -306,7 +294,7 @@ export class Holder {
     return released;
   }
 
-  /** The owner is done (rule 5c). True if the record may go. @throws FaultError 'conflict' if the number is outdated */
+  /** The owner is done (rule 5c). True if the record may be deleted. @throws FaultError 'conflict' if the fencing number is stale */
   mayEnd(id: RecordId, by: PeerId, fence: number): boolean {
     const entry = this.book.get(id);
     if (entry === undefined || !this.holds(entry)) return false;
@@ -315,21 +303,18 @@ export class Holder {
       case 'ended':
         return true;
       case 'superseded':
-        throw new FaultError('conflict', 'Somebody else was granted this part since.');
+        throw new FaultError('conflict', 'The part has since been leased to another peer.');
       case 'granted':
       case 'leased':
       case 'renewed':
       case 'released':
-        throw new Error(`an end was answered with ${answer.kind}`);
+        throw new Error(`Unexpected decision for an end request: ${answer.kind}.`);
       default:
         return unreachable(answer);
     }
   }
 
-  /**
-   * Removes records and their locks from memory and store. If the store refuses now, the next call tries again, so that nothing that has
-   * ended stays in it.
-   */
+  /** Removes records and their locks from memory and storage. The next call retries failed deletions, so that no ended record stays on disk. */
   async forget(ids: readonly RecordId[], ended: boolean): Promise<void> {
     for (const id of ids) {
       const entry = this.book.remove(id, ended);

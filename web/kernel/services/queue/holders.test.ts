@@ -13,7 +13,7 @@ const candidate = (n: number, more: Partial<HolderCandidate> = {}): HolderCandid
 const watcher = (n: number) => candidate(n, { keeps: false });
 
 describe('the holders of a record', () => {
-  it('are as many donors as their number asks for, whoever else is there', () => {
+  it('are chosen by the number of donors, ignoring other members', () => {
     const expected = [
       [3, 3, 1],
       [4, 3, 1],
@@ -32,11 +32,11 @@ describe('the holders of a record', () => {
     expect(chooseHolders('job', [candidate(1), candidate(2)])).toHaveLength(2);
   });
 
-  it('are never so few in a majority that it could not read the record', () => {
+  it('always have enough slices in a majority to decode the record', () => {
     for (let holders = 1; holders <= holdersMax; holders++) expect(slicesNeeded(holders)).toBeLessThanOrEqual(majorityOf(holders));
   });
 
-  it('are the same whatever the order of the view, and differ from one append to the next', () => {
+  it('do not depend on the order of the view, and differ between appends', () => {
     const donors = Array.from({ length: 9 }, (_, n) => candidate(n));
     expect(chooseHolders('job a.1', donors.toReversed())).toEqual(chooseHolders('job a.1', donors));
     const all = new Set(Array.from({ length: 20 }, (_, n) => chooseHolders(`job a.${n}`, donors)).flat());
@@ -53,7 +53,7 @@ describe('the holders of a record', () => {
     expect(chooseHolders('job', [candidate(1), candidate(2)])).toHaveLength(2);
   });
 
-  it('are a lone donor only, or any durable store where nobody donates', () => {
+  it('are the lone donor only, or any durable store if there is no donor', () => {
     expect(chooseHolders('job', [candidate(1), watcher(2)])).toEqual([candidate(1).store]);
     expect(chooseHolders('job', [watcher(2), watcher(3), candidate(4, { keeps: false, durable: false })]).toSorted()).toEqual([
       watcher(2).store,
@@ -61,12 +61,12 @@ describe('the holders of a record', () => {
     ]);
   });
 
-  it('are the tab itself when it is alone and keeps nothing past the page', () => {
+  it('are the tab itself when it is alone and has no durable store', () => {
     const alone = candidate(1, { keeps: false, durable: false });
     expect(chooseHolders('job', [alone])).toEqual([alone.store]);
   });
 
-  it('have majorities that meet', () => {
+  it('have majorities that intersect', () => {
     for (let n = 1; n <= 6; n++) expect(2 * majorityOf(n)).toBeGreaterThan(n);
   });
 });

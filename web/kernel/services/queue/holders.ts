@@ -1,4 +1,4 @@
-// Who holds a record (rule 2). Whoever appends it chooses the holders once, and they are named in the record for as long as it exists.
+// Chooses the holders of a record (rule 2). The appender chooses them once, and the record names them for as long as it exists.
 import type { IdentityId, StoreId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
 import { holdersMax } from '../../limits.ts';
@@ -22,12 +22,7 @@ export const majorityOf = (holders: number) => Math.floor(holders / 2) + 1;
 /** k for this many holders, never more than a majority. */
 export const slicesNeeded = (holders: number) => (holders >= codedFrom ? 2 : 1);
 
-/**
- * Chooses the stores that keep a record: of different identities, in rendezvous order for `key`, donors first. With five donors or more, up
- * to six stores have a coded slice each; with fewer, three have a copy each. Two donors are joined by another durable store if there is
- * one, because a majority of two is both of them. A lone donor is not, because somebody who only watches may leave at any time. If nobody
- * donates, any durable store will do, and a tab that is alone without one uses its own.
- */
+/** Chooses stores of distinct identities, in rendezvous order for `key`, donors first. With five or more donors, up to six stores get a coded slice each; with fewer, three get a copy each. Two donors are joined by another durable store if there is one, because a majority of two is both. A lone donor is not, because a visitor may leave at any time. Without donors any durable store will do, and a lone tab without one uses its own. */
 export function chooseHolders(key: string, candidates: readonly HolderCandidate[]): StoreId[] {
   const distinct = (among: readonly HolderCandidate[], without: readonly HolderCandidate[]) => {
     const seen = new Set(without.map(({ identity }) => identity));

@@ -16,12 +16,12 @@ describe('a lock', () => {
     expect(held).toEqual({ fence: 7, owner: ann, until: leaseMs });
   });
 
-  it('is refused while a live owner has it, saying for how long', () => {
+  it('is refused with a retry time while a live owner has it', () => {
     const [held] = lock(freeLock, ann, 0);
     expect(lock(held, bob, 4_000)).toEqual([held, { kind: 'leased', retryMs: leaseMs - 4_000, owner: ann }]);
   });
 
-  it('is granted anew once the lease has run out', () => {
+  it('is granted again once the lease has expired', () => {
     const [held] = lock(freeLock, ann, 0);
     expect(lock(held, bob, leaseMs)[1]).toEqual({ kind: 'granted', fence: 2 });
   });
@@ -31,21 +31,21 @@ describe('a lock', () => {
     expect(lock(held, bob, 2_000, true)[1]).toEqual({ kind: 'granted', fence: 2 });
   });
 
-  it('is granted afresh to the owner who asks again', () => {
+  it('is granted with a new number to an owner that asks again', () => {
     const [held] = lock(freeLock, ann, 0);
     const [again, answer] = lock(held, ann, 500);
     expect(answer).toEqual({ kind: 'granted', fence: 2 });
     expect(again.until).toBe(500 + leaseMs);
   });
 
-  it.each(['renew', 'release', 'end'] as const)('refuses to %s with a superseded number, or by another', (kind) => {
+  it.each(['renew', 'release', 'end'] as const)('refuses to %s with a superseded number, or for another peer', (kind) => {
     const [first] = lock(freeLock, ann, 0);
     const [second] = lock(first, bob, 1_000, true);
     expect(decide(second, { kind, by: ann, fence: 1 }, 1_100)).toEqual([second, { kind: 'superseded' }]);
     expect(decide(second, { kind, by: ann, fence: 2 }, 1_100)).toEqual([second, { kind: 'superseded' }]);
   });
 
-  it.each(['renew', 'release', 'end'] as const)('refuses to %s with an older number of the same owner, whose message came late', (kind) => {
+  it.each(['renew', 'release', 'end'] as const)("refuses to %s with an older number from the same owner's delayed message", (kind) => {
     const [first] = lock(freeLock, ann, 0);
     const [again] = lock(first, ann, 1_000);
     expect(decide(again, { kind, by: ann, fence: 1 }, 1_100)).toEqual([again, { kind: 'superseded' }]);
@@ -58,14 +58,14 @@ describe('a lock', () => {
     expect(lock(free, bob, 11)[1]).toEqual({ kind: 'granted', fence: 2 });
   });
 
-  it('found in the store after a restart counts as leased in full', () => {
+  it('counts as a full lease when restored after a restart', () => {
     const found = restoredLock(3, ann, 50_000);
     expect(lock(found, bob, 50_000 + leaseMs - 1)[1].kind).toBe('leased');
     expect(lock(found, bob, 50_000 + leaseMs)[1]).toEqual({ kind: 'granted', fence: 4 });
     expect(lock(restoredLock(3, null, 50_000), bob, 50_000)[1]).toEqual({ kind: 'granted', fence: 4 });
   });
 
-  it('gives numbers that only rise, whatever is asked in whatever order', () => {
+  it('grants strictly increasing numbers for any sequence of requests', () => {
     const request = fc.record({
       kind: fc.constantFrom('lock', 'renew', 'release', 'end'),
       by: fc.integer({ min: 1, max: 4 }),
@@ -97,15 +97,14 @@ describe('a lock', () => {
 });
 
 describe('ownership by majority', () => {
-  // Owners count 80 % of the lease from before they asked, holders the whole from their grant, each on its own clock. With clocks
-  // that run apart by less than the difference, no two claimants ever believe to own one record at the same moment.
-  it('is never two at once, under any interleaving and with clocks that drift', () => {
+  // Owners count 80 % of the lease from before their request, and holders all of it from their grant, each on its own clock. While the clocks drift by less than the difference, two claimants never own one record at the same time.
+  it('is exclusive under any interleaving and with clock drift', () => {
     const claimants = 4;
     const step = fc.record({
       who: fc.nat({ max: claimants - 1 }),
       what: fc.constantFrom('claim', 'renew', 'release', 'wait', 'restart'),
       ms: fc.integer({ min: 0, max: leaseMs }),
-      /** Which holders the request reaches, and how long it is under way. */
+      /** Which holders the request reaches, and its latency. */
       reaches: fc.array(fc.boolean(), { minLength: 3, maxLength: 3 }),
       delay: fc.integer({ min: 0, max: 400 }),
     });
@@ -128,14 +127,14 @@ describe('ownership by majority', () => {
             holders[holder] = restoredLock(holders[holder]!.fence, holders[holder]!.owner, holderNow(holder));
           }
           if (what === 'release') {
-            mine.stopAt = -1; // an owner stops before it says so
+            mine.stopAt = -1; // an owner stops before it releases
             holders.forEach(
               (state, h) =>
                 reaches[h] && ([holders[h]] = decide(state, { kind: 'release', by: peer(who), fence: mine.fences[h]! }, holderNow(h))),
             );
           }
           if (what === 'claim' || what === 'renew') {
-            // While it asks anew it owns nothing: a fresh grant voids its older number.
+            // While it claims again it owns nothing: a new grant voids its older number.
             if (what === 'claim') mine.stopAt = -1;
             else if (ownNow(who) >= mine.stopAt) continue;
             let favourable = 0;

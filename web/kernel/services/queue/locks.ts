@@ -1,4 +1,4 @@
-// What a holder decides about the lock of one record (rules 3 and 4). Pure: the caller makes the new state durable, then answers.
+// The state machine of one record's lock at a holder (rules 3 and 4). Pure: the caller persists the new state, then replies.
 //
 //            lock: fence + 1                         release, end: by the owner, with its fence
 //   free  ------------------>  leased  -------------------------------------------------------->  free / deleted
@@ -25,7 +25,7 @@ export type LockAnswer =
   | { readonly kind: 'granted'; readonly fence: number }
   | { readonly kind: 'leased'; readonly retryMs: number; readonly owner: PeerId }
   | { readonly kind: 'renewed' | 'released' | 'ended' }
-  /** The fencing number or the asker is no longer the present one. */
+  /** The fencing number or the requester is not the current one. */
   | { readonly kind: 'superseded' };
 
 export const freeLock: LockState = { fence: 0, owner: null, until: 0 };
@@ -49,7 +49,7 @@ export function decide(state: LockState, request: LockRequest, now: number): rea
       { kind: 'granted', fence },
     ];
   }
-  // A lease that has run out still belongs to its owner, as long as nobody was granted a higher number.
+  // An expired lease still belongs to its owner until a higher number is granted.
   if (state.owner !== request.by || state.fence !== request.fence) return [state, { kind: 'superseded' }];
   if (request.kind === 'renew') return [{ ...state, until: now + leaseMs }, { kind: 'renewed' }];
   return [{ ...state, owner: null, until: 0 }, { kind: request.kind === 'release' ? 'released' : 'ended' }];

@@ -22,8 +22,8 @@ async function claimed() {
   return { cluster, owner, other, holder, claim };
 }
 
-describe('a lease given back while its holder is away', () => {
-  it('ends there soon after the holder is back, and not when it runs out', async () => {
+describe('a lease released while its holder is away', () => {
+  it('ends soon after the holder returns, without waiting for expiry', async () => {
     const { cluster, owner, other, holder, claim } = await claimed();
     await cluster.kill(holder);
     await cluster.end(owner, claim, 'release');
@@ -34,7 +34,7 @@ describe('a lease given back while its holder is away', () => {
     expect(cluster.bugs).toEqual([]);
   });
 
-  it('is not what its owner was granted there since', async () => {
+  it('does not affect a later lease of the same owner', async () => {
     const { cluster, owner, other, holder, claim } = await claimed();
     await cluster.kill(holder);
     await cluster.end(owner, claim, 'release');
@@ -48,8 +48,8 @@ describe('a lease given back while its holder is away', () => {
   });
 });
 
-describe('a holder loaded anew', () => {
-  it('keeps what it had while its ledger is still being read, and not for long where that knows nothing of the job', async () => {
+describe('a reloaded holder', () => {
+  it('keeps its records while its ledger loads, and drops them soon if the job is unknown', async () => {
     const { cluster, holder, claim } = await claimed();
     await cluster.kill(holder);
     const back = await cluster.add(holder.name, holder.storage, 'speaker', false);
@@ -62,7 +62,7 @@ describe('a holder loaded anew', () => {
     expect(await kept()).toEqual([]);
   });
 
-  it('gives away what was had by somebody who went meanwhile as soon as it would have met them', async () => {
+  it('frees the lease of an owner that has left, once that owner would have been seen', async () => {
     const { cluster, owner, other, holder, claim } = await claimed();
     await cluster.kill(owner);
     await cluster.kill(holder);
@@ -73,21 +73,21 @@ describe('a holder loaded anew', () => {
     expect(took).toBeLessThan(2 * suspectAfterMs);
   });
 
-  it('is not kept from what it had itself before it was loaded anew', async () => {
+  it('frees the leases of its own previous page', async () => {
     const { cluster, owner, claim } = await claimed();
     await cluster.kill(owner);
     const back = await cluster.add(owner.name, owner.storage);
     await cluster.seeEachOther();
     expect(back.peer).not.toBe(owner.peer);
     expect(await grantedAfter(cluster, back, back, claim.record)).toBeLessThan(100);
-    // And once more: it is the last page that counts, not the first.
+    // Reload again: the last page counts, not the first.
     await cluster.kill(back);
     const again = await cluster.add(owner.name, owner.storage);
     await cluster.seeEachOther();
     expect(await grantedAfter(cluster, again, again, claim.record)).toBeLessThan(100);
   });
 
-  it('nor from what a page had before the last one, which took nothing', async () => {
+  it('frees the leases of an earlier page when the last one claimed nothing', async () => {
     const { cluster, owner, claim } = await claimed();
     await cluster.kill(owner);
     await cluster.kill(await cluster.add(owner.name, owner.storage));
@@ -96,7 +96,7 @@ describe('a holder loaded anew', () => {
     expect(await grantedAfter(cluster, last, last, claim.record)).toBeLessThan(100);
   });
 
-  it('keeps what somebody has who is here', async () => {
+  it('keeps the lease of a live member', async () => {
     const { cluster, owner, other, holder, claim } = await claimed();
     await cluster.kill(holder);
     const back = await cluster.add(holder.name, holder.storage);

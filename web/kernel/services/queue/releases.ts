@@ -1,5 +1,4 @@
-// Gives back leases that this tab has and does not want. A holder that does not hear of it would keep the part from everybody until the
-// lease ends, and for a full lease more if it is reloaded. So it is told again until it answers.
+// Releases leases, and retries until the holder acknowledges. Otherwise the holder would block the part until the lease ends, and for a full lease more if it is reloaded.
 import type { RecordId, StoreId } from '../../lib/ids.ts';
 import { leaseMs } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
@@ -7,7 +6,7 @@ import { queueContract } from '../../protocol/contracts/queue.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { Group } from './group.ts';
 
-/** As often as members are probed, so that one that is back is told soon. */
+/** The interval of membership probes, so that a returning holder is notified soon. */
 const againMs = 1_000;
 /** After this time the lease has ended in any case, even if the holder was reloaded in its last moment. */
 const owedMsMax = 2 * leaseMs;
@@ -19,7 +18,7 @@ interface Owed {
 }
 
 export class Releases {
-  /** What each holder has not been told yet. */
+  /** The releases that each holder has not acknowledged. */
   #owed = new Map<StoreId, Owed[]>();
   #running = false;
   #timer: Cancel | undefined;

@@ -13,7 +13,7 @@ import { rendezvousRank } from '../../lib/rendezvous.ts';
 import { turnMs, turnsMax } from './claim-order.ts';
 import { sealRecord } from './slices.ts';
 
-/** One part that everybody may ask for, its first holder, and another tab that is not the first in its ranking. */
+/** A part that any tab may claim, its first holder, and a tab that does not rank first for it. */
 async function contended() {
   const cluster = await Cluster.of('abcdef');
   unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
@@ -25,7 +25,7 @@ async function contended() {
   return { cluster, first, claimant, record };
 }
 
-/** The answers of those holders that were not needed any more are there by then. */
+/** By then the replies that were no longer needed have arrived. */
 const lateMs = 50;
 
 describe('the queue of a lone tab', () => {
@@ -37,7 +37,7 @@ describe('the queue of a lone tab', () => {
     expect(await cluster.claim(a!)).toBeNull();
   });
 
-  it('gives a released part again, after the time it was to be avoided', async () => {
+  it('hands out a released part again after its avoid time', async () => {
     const cluster = await Cluster.of('a');
     const [a] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 1)));
@@ -48,7 +48,7 @@ describe('the queue of a lone tab', () => {
     expect((await cluster.claim(a!))!.fence).toBe(first.fence + 1);
   });
 
-  it('takes the sound parts of a message, and says how many it refused and why', async () => {
+  it('accepts the valid parts of a message, and reports how many it refused and why', async () => {
     const cluster = await Cluster.of('a');
     const [a] = cluster.tabs;
     const store = a!.storage.store;
@@ -82,8 +82,8 @@ describe('the queue of a lone tab', () => {
   });
 });
 
-describe('a tab without a store to speak for', () => {
-  it('alone keeps its own parts for as long as its page lives', async () => {
+describe('a tab that is not the leader of a store', () => {
+  it('holds its own parts in memory when alone', async () => {
     for (const role of ['speaker', 'second'] as const) {
       const cluster = new Cluster(`storeless ${role}`);
       const storage = memoryStorage(seededRandom('store'), { durable: role === 'second' });
@@ -100,14 +100,14 @@ describe('a tab without a store to speak for', () => {
       await cluster.clock.advance(50);
       expect(unwrap(await cluster.append(tab, singles(0, 2))).body.acknowledged).toBe(1);
       expect((await cluster.claim(tab))?.range).toEqual([0, 1]);
-      // The profile's store is left to the tab that speaks for it.
+      // The profile's store is left to the leader tab.
       expect(unwrap(await storage.keys('records', ''))).toHaveLength(role === 'second' ? 0 : 2);
     }
   });
 });
 
-describe('claims of many', () => {
-  it('give each part one owner, and none is forgotten', async () => {
+describe('concurrent claims', () => {
+  it('give each part one owner, and miss none', async () => {
     const cluster = await Cluster.of('abcdef');
     cluster.jitterMs = 15;
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 40)));
@@ -134,7 +134,7 @@ describe('claims of many', () => {
     expect(cluster.bugs).toEqual([]);
   });
 
-  it('resolve split votes for a single part, with one owner at last', async () => {
+  it('resolve split votes for a single part to one owner', async () => {
     for (let seed = 0; seed < 8; seed++) {
       const cluster = await Cluster.of('abcdef', `split ${seed}`);
       cluster.jitterMs = 40;
@@ -155,10 +155,10 @@ describe('claims of many', () => {
     }
   });
 
-  it('learn from one holder each that somebody has what they ask for', async () => {
+  it('learn from a single holder that a part is taken', async () => {
     const cluster = await Cluster.of('abcdef');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
-    // Free for so long that everybody may ask.
+    // Free for so long that any claimant may request it.
     for (const tab of cluster.tabs) await cluster.views(tab);
     await cluster.clock.advance(turnsMax * turnMs + 1_000);
     cluster.delayMs = 20;
@@ -168,13 +168,13 @@ describe('claims of many', () => {
     expect(cluster.sent.get('locks create')).toBeLessThanOrEqual(others + 2 * others);
   });
 
-  it('go on to the others when the first holder is silent', async () => {
+  it('continue with the other holders when the first is silent', async () => {
     const { cluster, first, claimant } = await contended();
     await cluster.kill(first);
     expect(await cluster.claim(claimant)).not.toBeNull();
   });
 
-  it('ask another holder first the next time, when the first says that somebody has it', async () => {
+  it('probe a different holder next time when the first reports the part as leased', async () => {
     const { cluster, first, claimant, record } = await contended();
     const other = cluster.tabs.find((tab) => tab !== first && tab !== claimant)!;
     const asked = other.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record }, { peer: first.peer });
@@ -247,7 +247,7 @@ describe('an owner', () => {
     expect((await cluster.views(b!))[0]).toMatchObject({ state: 'claimed', owner: a!.peer });
   });
 
-  it('that dies loses it early when it is suspected', async () => {
+  it('that dies loses its claim early when it is suspected', async () => {
     const cluster = await Cluster.of('abcd');
     const [a, b] = cluster.tabs;
     unwrap(await cluster.append(b!, singles(0, 1)));
@@ -259,7 +259,7 @@ describe('an owner', () => {
     expect(again?.record).toBe(claim.record);
   });
 
-  it('that dies loses it to the lease where nobody suspects it', async () => {
+  it('that dies unsuspected loses its claim when the lease expires', async () => {
     const cluster = await Cluster.of('abcdefg');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
     const probe = (await cluster.claim(cluster.tabs[0]!))!;
@@ -288,13 +288,13 @@ describe('an owner', () => {
     expect(owner.lost).toEqual([claim.record]);
   });
 
-  it('superseded may neither delete nor release, and is told that it lost', async () => {
+  it('that was superseded may neither delete nor release, and is notified of the loss', async () => {
     const cluster = await Cluster.of('abcd');
     const [a, b] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 1)));
     const claim = (await cluster.claim(a!))!;
     const [holder] = (await cluster.holdersOf(claim)).filter((tab) => tab !== a && tab !== b);
-    // Everybody but a itself wrongly suspects a.
+    // Every tab except a wrongly suspects a.
     await cluster.seeEachOther([a!]);
     const taken = (await cluster.claim(b!))!;
     expect(taken.record).toBe(claim.record);
@@ -307,7 +307,7 @@ describe('an owner', () => {
     expect(b!.lost).toEqual([]);
   });
 
-  it('ends a part for everybody when it is done', async () => {
+  it('ends a finished part at every member', async () => {
     const cluster = await Cluster.of('abcd');
     const [a] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 2)));
@@ -319,7 +319,7 @@ describe('an owner', () => {
 });
 
 describe('a holder', () => {
-  it('that comes back keeps its promise and its numbers', async () => {
+  it('that restarts keeps its leases and fencing numbers', async () => {
     const cluster = await Cluster.of('abcd');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
     const owner = cluster.tabs[0]!;
@@ -339,7 +339,7 @@ describe('a holder', () => {
     expect(unwrap(await asked(other)).body).toMatchObject({ granted: true, fence: 2 });
   });
 
-  it('drops by itself what was decided, and keeps what is decided in part', async () => {
+  it('drops decided records by itself, and keeps partly decided ones', async () => {
     const cluster = await Cluster.of('abc');
     const [a, b] = cluster.tabs;
     unwrap(
@@ -356,7 +356,7 @@ describe('a holder', () => {
     for (const tab of cluster.tabs) expect(unwrap(await tab.storage.keys('records', ''))).toHaveLength(1);
   });
 
-  it('drops everything of an ended job, and its owners stop at once', async () => {
+  it('drops all records of an ended job, and their owners stop immediately', async () => {
     const cluster = await Cluster.of('abc');
     const [a, b] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 4)));
@@ -368,7 +368,7 @@ describe('a holder', () => {
     expect(unwrap(await a!.storage.keys('records', ''))).toEqual([]);
   });
 
-  it('deletes what was decided as soon as its store, which refused, takes it', async () => {
+  it('retries a failed deletion as soon as storage works again', async () => {
     const cluster = new Cluster('abc');
     const inner = memoryStorage(seededRandom('refusing'), { durable: true });
     let refuses = false;
@@ -388,7 +388,7 @@ describe('a holder', () => {
     expect(unwrap(await inner.keys('records', ''))).toHaveLength(1);
   });
 
-  it('drops on its return what was decided meanwhile', async () => {
+  it('drops records that were decided while it was away', async () => {
     const cluster = await Cluster.of('abc');
     const [a, , c] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 3)));
@@ -400,7 +400,7 @@ describe('a holder', () => {
     expect(unwrap(await back.storage.keys('records', ''))).toEqual([]);
   });
 
-  it('that cannot write grants nothing, and no number of it is reused', async () => {
+  it('that cannot write grants nothing, and reuses no fencing number', async () => {
     const cluster = new Cluster('full');
     const storage = memoryStorage(seededRandom('full'), { durable: true, quotaBytes: 3_000 });
     const a = await cluster.add('a', storage);
@@ -443,17 +443,17 @@ describe('records', () => {
     expect((await cluster.views(watcher))[0]!.state).toBe('waiting');
   });
 
-  it('go to other holders when those chosen first do not answer', async () => {
+  it('go to other holders when the first choice does not respond', async () => {
     const cluster = await Cluster.of('abcdefgh');
     const [a, ...others] = cluster.tabs;
-    for (const tab of others.slice(0, 4)) tab.alive = false; // dead, and nobody knows yet
+    for (const tab of others.slice(0, 4)) tab.alive = false; // dead, but not yet suspected
     const appended = unwrap(await cluster.append(a!, singles(0, 3))).body;
     const silent = others.slice(0, 4).map(({ storage }) => storage.store);
     expect(2 * appended.acknowledged).toBeGreaterThan(appended.holders.length);
     expect(2 * appended.holders.filter((store) => silent.includes(store)).length).toBeLessThan(appended.holders.length);
   });
 
-  it('are told to be claimable, so that nobody need poll', async () => {
+  it('are published as claimable, so that donors need not poll', async () => {
     const cluster = await Cluster.of('ab');
     const waiting: number[] = [];
     cluster.tabs[1]!.dispatcher.bus('test').watch(queueContract, 'changed', (change) => waiting.push(change.waiting));
@@ -463,7 +463,7 @@ describe('records', () => {
   });
 });
 
-describe('a foreign member', () => {
+describe('another member', () => {
   it('may not touch the claims of this tab', async () => {
     const cluster = await Cluster.of('ab');
     const [a, b] = cluster.tabs;
@@ -471,7 +471,7 @@ describe('a foreign member', () => {
     expect(reply).toMatchObject({ ok: false, fault: { code: 'refused' } });
   });
 
-  it('cannot end on its word a part that somebody else owns, nor one held here', async () => {
+  it('cannot end a part by a hint if another peer owns it or this tab holds it', async () => {
     const cluster = await Cluster.of('abcde');
     const [a] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 1)));

@@ -20,8 +20,8 @@ const labelOf = (holders: number, k = slicesNeeded(holders)): RecordLabel => ({
 const given = (slices: readonly Uint8Array[], which: readonly number[]) => new Map(which.map((index) => [index, slices[index]!]));
 const all = (n: number) => Array.from({ length: n }, (_, index) => index);
 
-describe('a record in slices', () => {
-  it('is read from any k of them, for every number of holders', async () => {
+describe('an erasure-coded record', () => {
+  it('decodes from any k slices, for every number of holders', async () => {
     for (let holders = 1; holders <= holdersMax; holders++) {
       for (let k = 1; k <= majorityOf(holders); k++) {
         const label = labelOf(holders, k);
@@ -37,7 +37,7 @@ describe('a record in slices', () => {
     }
   });
 
-  it('is not read from fewer than k', async () => {
+  it('does not decode from fewer than k slices', async () => {
     for (const [holders, k] of [
       [5, 2],
       [6, 2],
@@ -50,7 +50,7 @@ describe('a record in slices', () => {
     }
   });
 
-  it('cannot be made out of its label: the salt is in the slices only', async () => {
+  it('cannot be derived from its label, because only the slices hold the salt', async () => {
     const label = labelOf(6);
     const { id } = await sealRecord(testDigest, label, salt);
     const guess = await sealRecord(testDigest, label, new Uint8Array(16));
@@ -58,7 +58,7 @@ describe('a record in slices', () => {
     expect(await openRecord(testDigest, id, label, given(guess.slices, all(6)), 0)).toBeUndefined();
   });
 
-  it('is read whatever is forged as long as k slices are true, and exactly the forged ones are named', async () => {
+  it('decodes while k slices are authentic, and identifies exactly the forged ones', async () => {
     const label = labelOf(6);
     const { id, slices } = await sealRecord(testDigest, label, salt);
     await fc.assert(
@@ -99,7 +99,7 @@ describe('a record in slices', () => {
     );
   });
 
-  it('tells a label that lies about any part of it', async () => {
+  it('detects a false value in any field of the label', async () => {
     const label = labelOf(5);
     const { id, slices } = await sealRecord(testDigest, label, salt);
     const { body } = (await openRecord(testDigest, id, label, given(slices, [1, 4]), 4))!;
@@ -117,14 +117,14 @@ describe('a record in slices', () => {
     expect(labelAgrees(label, body)).toBe(true);
   });
 
-  it('is not read as another record', async () => {
+  it('does not decode under another id', async () => {
     const label = labelOf(1);
     const { slices } = await sealRecord(testDigest, label, salt);
     expect(await openRecord(testDigest, recordId(hex(5, 64)), label, given(slices, [0]), 0)).toBeUndefined();
   });
 });
 
-it('subsets are all of their size', () => {
+it('subsets lists all subsets of a size', () => {
   expect(subsets([1, 2, 3], 0)).toEqual([[]]);
   expect(subsets([1, 2, 3], 2)).toEqual([
     [1, 2],

@@ -1,4 +1,4 @@
-// The body of a record and its coded slices. Bodies are small and a claim waits for them, so they are coded right here and not in a Worker.
+// Erasure-codes a record's body into slices, and decodes it. Bodies are small and a claim waits for them, so this runs inline and not in a Worker.
 import { equalBytes, hexOf } from '../../lib/bytes.ts';
 import { encodeScalar, recoverScalar } from '../../lib/erasure/scalar.ts';
 import { joinSlices } from '../../lib/erasure/slices.ts';
@@ -8,7 +8,7 @@ import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
 import type { Digest } from '../../platform.ts';
 import { recordBodySchema, type RecordBody, type RecordLabel } from '../../protocol/record.ts';
 
-/** The length of the body (u16, little-endian), in front of it, because slices are filled up to whole groups. */
+/** The body's length prefix (u16, little-endian), needed because slices are padded. */
 const headBytes = 2;
 
 export interface SealedRecord {
@@ -30,10 +30,7 @@ export interface OpenedRecord {
   readonly slices: readonly Uint8Array[];
 }
 
-/**
- * Reads the record `id` from k of the given slices, by index. Only sets with the slice `newest` are tried, because the others were tried
- * before. Undefined if no set gives a body whose hash is the id: some slices are forged, or there are too few.
- */
+/** Decodes record `id` from k of the received slices, keyed by index. Only subsets with the slice `newest` are tried, because the others were tried before. Undefined if no subset hashes to the id: some slices are forged, or there are too few. */
 export async function openRecord(
   digest: Digest,
   id: RecordId,
@@ -47,7 +44,7 @@ export async function openRecord(
     const bytes = bodyFrom(new Map([newest, ...set].map((index) => [index, given.get(index)!])), k, n);
     if (bytes === undefined || hexOf(await digest.sha256(bytes)) !== id) continue;
     const parsed = parse(recordBodySchema, decodeWire(bytes));
-    // The author made it like this, so nobody can read it.
+    // The author encoded an invalid body, so no other subset can help.
     if (!parsed.success) return undefined;
     return { body: parsed.output, slices: slicesOf(bytes, k, n) };
   }

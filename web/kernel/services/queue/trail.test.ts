@@ -16,7 +16,7 @@ const at = (step: number, by: number, since?: number): Checkpoint => ({
   signature: new Uint8Array(64),
 });
 
-it('keeps a bounded number of evenly spaced checkpoints of hours of work, and the one that was taken over', () => {
+it('retains a bounded number of evenly spaced checkpoints, and the one that was resumed from', () => {
   const base = at(50_000, 1, 0);
   let kept = [at(9_000, 1, 0), base];
   for (let n = 1; n <= 3_000; n++) {
@@ -28,6 +28,6 @@ it('keeps a bounded number of evenly spaced checkpoints of hours of work, and th
   expect(Math.max(...lengths)).toBeLessThan((2 * 4_000 * 3_000) / intervalsMax);
 });
 
-it('keeps none in other jobs', () => {
+it('retains no trail in jobs that are not checked by intervals', () => {
   expect(trailOf(at(2, 1), [at(1, 1)])).toEqual([]);
 });

@@ -1,5 +1,4 @@
-// The one member that finds work for its group: it hears from the tracker who needs workers, and chooses among their jobs.
-// If that member is an older tab, the first of the current ones is the agent for the jobs that it cannot read.
+// The agent is the one member that finds work for its group: it learns from the tracker which groups need workers, and chooses among their jobs. If it is an older tab, the first current tab is the agent for the jobs that it cannot read.
 import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
@@ -12,12 +11,12 @@ import { isRunning, remoteTimeoutMs, type ShardHost } from './host.ts';
 import { inFairOrder } from './offer-order.ts';
 import { Session } from './session.ts';
 
-/** Donors divide their time among the jobs in the group. With more submitters than this, groups take turns among them. */
+/** Donors divide their time among the jobs in the group. With more submitters than this, groups rotate among them. */
 const submittersMax = 4;
 const rotateEveryMs = 120_000;
 const sessionsMax = 16;
 const offersEveryMs = 10_000;
-/** A shard that the agent has not confirmed for this long is one that it does not know, so its holder tells it. */
+/** A shard that the agent has not confirmed for this long is unknown to it, so its holder sends a reminder. */
 const unconfirmedMs = 15_000;
 
 interface Source {
@@ -124,7 +123,7 @@ export class Agent {
     if (isOlderTab && versionMin === 3)
       reply = await caller.call(group, (peer) => context.ask(shardsContract, 'offers', 'query', {}, options(peer)));
     source.offers = reply.ok ? reply.value.body.offers : [];
-    // The member that answered may lag a moment behind its coordinator.
+    // The member that replied may lag a moment behind its coordinator.
     source.dueAt = clock.now() + (reply.ok && source.offers.length === 0 ? offersEveryMs / 5 : offersEveryMs);
   }
 

@@ -1,4 +1,4 @@
-// Asks the members of this group what they do for a job.
+// Polls the members of this group for their workers and running parts of a job.
 import type { JobId } from '../../lib/ids.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
@@ -23,7 +23,7 @@ export interface Census {
 
 export const workersOf = ({ status, offer }: Member): number => (status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0);
 
-/** The best guess before members have heard of the job. */
+/** The best guess before the members know the job. */
 export function assumeWilling(members: readonly Member[]): Census {
   const donors = members.filter((member) => workersOf(member) > 0);
   const workers = donors.reduce((sum, member) => sum + workersOf(member), 0);

@@ -1,4 +1,4 @@
-// The one member of a job's home that writes its leases, revocations and deliveries into the root ledger.
+// The coordinator is the one member of a job's home that writes its leases, revocations and deliveries to the root ledger.
 import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
@@ -17,13 +17,13 @@ import { isRunning, type ShardHost } from './host.ts';
 import { LeaseMonitor } from './lease-monitor.ts';
 import { planShard, smallestShard, type GroupLoad, type JobLoad } from './planner.ts';
 
-/** The most workers that a group is believed to have. */
+/** Caps the worker count that a group may report. */
 const workersMax = 64 * groupPeersMax;
 const censusEveryMs = 2_000;
 
 export class Coordinator {
   readonly #monitor: LeaseMonitor;
-  /** Changes are serialised, so that two groups that ask at once get different items. */
+  /** Changes are serialised, so that concurrent requests get different items. */
   #lock: Promise<unknown> = Promise.resolve();
   #census: { readonly at: number; readonly taking: Promise<Census> } | undefined;
   #activeGroups = 0;
@@ -108,7 +108,7 @@ export class Coordinator {
     return summary;
   }
 
-  /** Takes back what the group has given up, and what others have decided meanwhile. */
+  /** Revokes the items that the group has given up, and those that others have decided meanwhile. */
   async #renew({ groups, shards }: Heartbeat, workers: number): Promise<void> {
     for (const { shard, needed } of (await this.#status(groups)).leases) {
       const report = shards.find(({ lease }) => lease === shard.lease);
@@ -140,7 +140,7 @@ export class Coordinator {
     const { undecidedItems, leasedItems, itemMs, spentMs, eventsLeft } = status;
     const { totalMs = Infinity } = this.manifest;
     const unleased = uncovered(status.free, started);
-    // Parts that began before the first lease finish here, unless nobody is left to cast their remaining votes.
+    // Parts that began before the first lease finish here, unless no donor is left to cast their remaining votes.
     const isVoting = countItems(unleased.map(({ range }) => range)) < countItems(status.free.map(({ range }) => range));
     return {
       free: unleased.filter(({ voted }) => !(voted && isVoting)),

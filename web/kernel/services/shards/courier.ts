@@ -20,7 +20,7 @@ interface Parcel {
 }
 
 export class Courier {
-  /** Kept between attempts, so that an unreachable home does not cause a new bundle each time. */
+  /** Cached between attempts, so that an unreachable home does not cause a new bundle each time. */
   #parcel: Parcel | undefined;
 
   constructor(

@@ -1,4 +1,4 @@
-// The home group's side of sharding. Any member answers other groups, which spreads links and verification; the coordinator decides.
+// The home group's side of sharding. Any member serves other groups, which spreads links and verification; the coordinator decides.
 import type { GroupId, JobId } from '../../lib/ids.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import { hasEnded } from '../../lib/job-ends.ts';
@@ -79,7 +79,7 @@ export class Home {
     return this.#announced === '' && this.#coordinators.size === 0;
   }
 
-  /** Looks after the jobs that this tab coordinates, and tells the tracker which of them need workers. @throws FaultError */
+  /** Ticks the jobs that this tab coordinates, and announces to the tracker which of them need workers. @throws FaultError */
   async tick(): Promise<void> {
     const { context, jobs } = this.host;
     const coordinated = new Set<JobId>();
@@ -120,7 +120,7 @@ export class Home {
     );
   }
 
-  /** Returns the groups that hold the bundle. If no other group takes it, one has to do. @throws FaultError */
+  /** Returns the groups that hold the bundle: only the source if no other group accepts it. @throws FaultError */
   async #backUp({ bundle, groups }: Delivery): Promise<GroupId[]> {
     const { context, caller, view } = this.host;
     const [source, own] = [groups[0]!, context.self.group()];
@@ -140,7 +140,7 @@ export class Home {
         ),
       );
       if (kept.ok) return [source, group];
-      // Only this group is believed when it says that results are damaged or missing.
+      // Only this group is trusted when it reports results as damaged or missing.
       if (group === own && (kept.fault.code === 'malformed' || kept.fault.code === 'not-found')) unwrap(kept);
     }
     return [source];
@@ -156,7 +156,7 @@ export class Home {
   /** `fromMember` must be a call from inside this group. @throws FaultError */
   #atHome(id: JobId, fromMember?: Call): JobSummary {
     const job = this.host.jobs.get(id);
-    if (job === undefined || job.away) throw new FaultError('conflict', 'The job is not at home in this group.');
+    if (job === undefined || job.away) throw new FaultError('conflict', "This group is not the job's home.");
     if (fromMember?.local === false && !this.host.members.some(({ peer }) => peer === fromMember.from))
       throw new FaultError('refused', 'Only members of the home group may call its coordinator.');
     return job;

@@ -1,4 +1,4 @@
-// What the parts of the shards service share.
+// The state and helpers that the components of the shards service share.
 import type { GroupCaller } from '../../group-caller.ts';
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';

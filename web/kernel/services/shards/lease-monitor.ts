@@ -1,4 +1,4 @@
-// What a coordinator knows beyond the ledger: who is alive, and how far each lease is. Heartbeats rebuild it after a failover.
+// The coordinator's soft state: which groups are alive, and each lease's progress. Heartbeats rebuild it after a failover.
 import { backOffMs } from '../../lib/back-off.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { EventId, GroupId } from '../../lib/ids.ts';
@@ -15,7 +15,7 @@ import { shardMsMax, type GroupLoad, type LeaseLoad } from './planner.ts';
 type Lease = RootStatus['leases'][number];
 
 const groupsMax = 4_096;
-/** How long items that failed in a group are kept for another one to confirm. */
+/** How long items that failed in a group are reserved for another group to confirm. */
 const confirmElsewhereMs = 15_000;
 const slowestBytesPerMs = 100;
 /** How much slower than the job's average a group may be. */

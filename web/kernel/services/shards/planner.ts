@@ -41,7 +41,7 @@ export interface GroupLoad {
 }
 
 export interface JobLoad {
-  /** The lowest items that nobody has, in ascending order, and how many there are in all. */
+  /** The lowest unleased items, in ascending order, and their total number. */
   readonly free: readonly (Scope & { readonly range: Range })[];
   readonly freeItems: number;
   readonly undecidedItems: number;

@@ -22,7 +22,7 @@ export const censusEveryMs = 2_000;
 /** Results of an unfinished shard are delivered after this long. */
 export const flushAfterMs = 45_000;
 const redeliverAfterMs = 2_000;
-/** A group that runs nothing of its shards for this long gives them back. */
+/** A group that runs nothing of its shards for this long releases them. */
 export const stallMs = 20_000;
 const backoffMsMax = 600_000;
 /** Undelivered results are dropped when home has been unreachable for this long. */
@@ -51,7 +51,7 @@ export class Session {
   #heartbeatAt = 0;
   #censusAt = 0;
   #wantedMore = false;
-  readonly #couriers = new Map<EventId, { readonly courier: Courier; readonly since: number; dueAt: number; triedAt: number }>();
+  readonly #deliveries = new Map<EventId, { readonly deliverer: Courier; readonly since: number; dueAt: number; triedAt: number }>();
 
   constructor(
     private readonly host: ShardHost,
@@ -65,12 +65,12 @@ export class Session {
     return Math.min(this.#capacity.workers, this.#isStarved ? this.#pending : Infinity);
   }
 
-  /** Neither side holds a lease that the other should hear about. */
+  /** Neither side holds a lease that it must report to the other. */
   get isIdle(): boolean {
     return this.#held === 0 && ((this.#grant?.shards.length ?? 0) === 0 || this.#failures > 0) && this.#heartbeatAt !== Infinity;
   }
 
-  /** After giving shards back, the group waits before it asks again, unless it has gained workers. */
+  /** After releasing shards, the group backs off before it requests more, unless it has gained workers. */
   get isBackingOff(): boolean {
     return this.#now < this.#stalls.until && assumeWilling(this.host.members).workers <= this.#stalls.workers;
   }
@@ -98,7 +98,7 @@ export class Session {
     }
     const { workers } = this.#capacity;
     // Backpressure: results that cannot be bundled or sent must not pile up.
-    const isCongested = [...this.#couriers.values()].some(({ triedAt }) => this.#now - triedAt > flushAfterMs);
+    const isCongested = [...this.#deliveries.values()].some(({ triedAt }) => this.#now - triedAt > flushAfterMs);
     const mayAsk = this.isChosen && !isCongested && !this.isBackingOff && (summary === undefined || isRunning(summary));
     const wantsMore = mayAsk && needsShard(pending, workers, this.#grant?.itemMs ?? null);
     if (!mayAsk || workers === 0) this.#isStarved = this.isChosen;
@@ -167,7 +167,7 @@ export class Session {
     const reply = await this.#callHome((peer) =>
       context.ask(shardsContract, 'heartbeats', 'update', request, { peer, timeoutMs: remoteTimeoutMs }),
     );
-    // Members must hear from their agent even while home is silent, or they would all remind it.
+    // The agent must confirm shards even while home is silent, or all members would send it reminders.
     if (!reply.ok) await this.#publish((before?.shards ?? []).map(({ shard }) => shard));
     const { grant, manifest, settings } = unwrap(reply).body;
     this.#grant = grant;
@@ -213,31 +213,31 @@ export class Session {
   }
 
   #deliverDue(summary: JobSummary, shards: readonly ShardStatus[]): void {
-    for (const lease of this.#couriers.keys()) if (!shards.some(({ shard }) => shard.lease === lease)) this.#couriers.delete(lease);
+    for (const lease of this.#deliveries.keys()) if (!shards.some(({ shard }) => shard.lease === lease)) this.#deliveries.delete(lease);
     for (const local of shards) {
       const { shard, pending, failed } = local;
       const decided = countItems(decidedOf(local));
       if (decided === 0) continue;
-      const courier = new Courier(this.host.context, this.job, summary.manifest, this.#callHome);
-      const entry = this.#couriers.get(shard.lease) ?? { courier, since: this.#now, dueAt: 0, triedAt: Infinity };
-      this.#couriers.set(shard.lease, entry);
+      const deliverer = new Courier(this.host.context, this.job, summary.manifest, this.#callHome);
+      const entry = this.#deliveries.get(shard.lease) ?? { deliverer, since: this.#now, dueAt: 0, triedAt: Infinity };
+      this.#deliveries.set(shard.lease, entry);
       // Home sizes shards by the first results, and failures may end the job.
       const isAwaited = this.#grant?.itemMs === null || failed > summary.manifest.failuresMax;
       const isRipe = this.#now - entry.since >= (isAwaited ? stallMs / 4 : flushAfterMs) && decided >= (this.#grant?.deliveryItemsMin ?? 1);
       if (this.#now < entry.dueAt || !(pending.length === 0 || isRipe || !isRunning(summary))) continue;
       entry.dueAt = Infinity;
       entry.triedAt = Math.min(entry.triedAt, this.#now);
-      void retryLater(this.host, this.#deliver(entry.courier, shard)).then(
+      void retryLater(this.host, this.#deliver(entry.deliverer, shard)).then(
         () => (entry.dueAt = this.#now + redeliverAfterMs * (1 + Math.min(10, this.#failures))),
       );
     }
   }
 
-  async #deliver(courier: Courier, shard: Shard): Promise<void> {
-    const settled = await courier.deliver(shard);
+  async #deliver(deliverer: Courier, shard: Shard): Promise<void> {
+    const settled = await deliverer.deliver(shard);
     this.#stalls.count = 0;
     await this.#publish([{ ...shard, open: subtract(shard.open, settled) }]);
-    this.#couriers.delete(shard.lease);
+    this.#deliveries.delete(shard.lease);
   }
 
   /** Tries the home, then its standbys, which refuse until one has taken over. */
@@ -252,7 +252,7 @@ export class Session {
       if (outcome.ok) return outcome;
       first ??= outcome;
     }
-    return first ?? failure('unreachable', 'The home of the job is not known.');
+    return first ?? failure('unreachable', "The job's home group is unknown.");
   };
 
   async #status(): Promise<LocalStatus | undefined> {

@@ -1,4 +1,4 @@
-// Transfers have a deadline of minutes. A relayed call to a crashed tab, or any call to a frozen one, would wait for all of it.
+// Aborts a call to an unresponsive peer. Transfers have a deadline of minutes, and a relayed call to a crashed tab, or any call to a frozen one, would wait for all of it.
 import type { PeerId } from '../../lib/ids.ts';
 import { failure, type Outcome } from '../../lib/outcome.ts';
 import { heartbeatTimeoutMs } from '../../limits.ts';

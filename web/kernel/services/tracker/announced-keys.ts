@@ -13,7 +13,7 @@ export class AnnouncedKeys {
     this.#byOwner.set(owner, { keys: keys.slice(0, keysPerPeerMax), shared });
   }
 
-  /** The tracker has forgotten this tab. */
+  /** Call when the tracker has lost this tab's state. */
   reset(): void {
     this.#announced.clear();
     this.restoreQuota();

@@ -3,7 +3,7 @@ import { TokenBucket } from '../../lib/token-bucket.ts';
 import type { Cancel, Clock, TrackerPort } from '../../platform.ts';
 import { trackerRequestRate, type TrackerQuery, type TrackerRequest, type TrackerResult } from '../../protocol/tracker.ts';
 
-/** Shorter than the default timeout of a call, so that callers get the offline answer instead of a fault. */
+/** Shorter than the default timeout of a call, so that callers get the offline result instead of a fault. */
 const queryTimeoutMs = 4_000;
 
 export class TrackerClient {

@@ -1,0 +1,124 @@
+// Dials the neighbouring groups for which this tab is an elected bridge, and exchanges heartbeats with them.
+import { backOffMs } from '../../lib/back-off.ts';
+import { forgetOldest } from '../../lib/forget-oldest.ts';
+import type { GroupId, PeerId } from '../../lib/ids.ts';
+import { bridgeBeatMs, bridgesPerNeighbour, connectTimeoutMs } from '../../limits.ts';
+import { contactsMax, groupsContract, neighboursMax } from '../../protocol/contracts/groups.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
+import type { ServiceContext } from '../../service.ts';
+import { chooseThere } from './bridges.ts';
+import type { Entry } from './neighbour-book.ts';
+import type { LocalGroup } from './local-group.ts';
+
+export const groupsTickMs = 500;
+/** The side with the lower group id dials. The other side waits this long first, so that the two do not dial each other. */
+const otherSideAfterMs = 1_500;
+/** A bridge whose remote peer is not one of the neighbour's bridges looks for one after this time. */
+const upgradeAfterMs = 10_000;
+
+interface DialState {
+  /** Since when this tab has had no link to one of the neighbour's bridges. */
+  readonly since: number;
+  inProgress: boolean;
+}
+
+export class BridgeConnector {
+  /** The neighbours for which this tab is elected but not yet connected. */
+  readonly #dials = new Map<GroupId, DialState>();
+  readonly #failures = new Map<PeerId, { readonly times: number; readonly until: number }>();
+  readonly #inFlight = new Set<PeerId>();
+  readonly #requestedAt = new Map<PeerId, number>();
+
+  constructor(
+    private readonly context: ServiceContext<typeof groupsContract>,
+    private readonly local: LocalGroup,
+    private readonly onExchange: () => void,
+  ) {}
+
+  /** If this tab is elected and reaches none of the neighbour's bridges, contacts a linked peer there or dials one. */
+  connect(entry: Entry): void {
+    const now = this.#now;
+    const rank = now < this.local.settledAt ? undefined : this.local.neighbours.rank(entry, now);
+    if (rank === undefined) return void this.#dials.delete(entry.group);
+    const live = this.local.neighbours.heardThere(entry.group, now);
+    const order = this.local.neighbours.far(entry).filter((peer) => !this.local.isMember(peer));
+    const due = order.slice(0, bridgesPerNeighbour);
+    if (live.some((peer) => due.includes(peer))) return void this.#dials.delete(entry.group);
+    let attempt = this.#dials.get(entry.group);
+    if (attempt === undefined) this.#dials.set(entry.group, (attempt = { since: now, inProgress: false }));
+    // While any peer there is reachable, connecting to an elected bridge is not urgent.
+    const waitMs = live.length > 0 ? upgradeAfterMs : this.local.id < entry.group ? 0 : otherSideAfterMs;
+    if (attempt.inProgress || now - attempt.since < waitMs) return;
+    const taken = new Set(this.local.neighbours.bridges(entry, now).map(({ there }) => there));
+    const backedOff = new Set([...this.#failures].filter(([, { until }]) => until > now).map(([peer]) => peer));
+    const there = chooseThere(rank, { order: live.length > 0 ? due : order, taken, linked: new Set(this.local.links.keys()), backedOff });
+    if (there === undefined || this.#inFlight.has(there)) return;
+    if (this.local.links.has(there)) void this.#exchange(entry, there);
+    else void this.#dial(entry, attempt, there);
+  }
+
+  /** Keeps the needed sessions alive. A peer that has just sent a request got this group's state in the reply, and is skipped. */
+  heartbeat(): void {
+    const now = this.#now;
+    for (const [peer, session] of this.local.neighbours.talks) {
+      const entry = this.local.neighbours.entries.get(session.group);
+      const due = now - Math.max(session.heardAt, this.#requestedAt.get(peer) ?? -Infinity) >= bridgeBeatMs - groupsTickMs / 2;
+      if (entry === undefined || !due || this.#inFlight.has(peer) || !this.local.links.has(peer)) continue;
+      // A bridge that is no longer elected continues until others have taken over.
+      const replaced =
+        this.local.neighbours.rank(entry, now) === undefined && this.local.neighbours.bridges(entry, now).length > bridgesPerNeighbour;
+      const remoteBridges = this.local.neighbours.far(entry).slice(0, bridgesPerNeighbour);
+      const spare =
+        !remoteBridges.includes(peer) && this.local.neighbours.heardThere(entry.group, now).some((other) => remoteBridges.includes(other));
+      if (!replaced && !spare && this.local.neighbours.isWanted(entry, now)) void this.#exchange(entry, peer);
+    }
+    for (const peer of this.#requestedAt.keys()) if (!this.local.neighbours.talks.has(peer)) this.#requestedAt.delete(peer);
+  }
+
+  onGroupChange(): void {
+    this.#dials.clear();
+  }
+
+  stop(): void {
+    for (const state of [this.#dials, this.#failures, this.#requestedAt, this.#inFlight]) state.clear();
+  }
+
+  get #now(): number {
+    return this.context.platform.clock.now();
+  }
+
+  /** Exchanges group state with `peer`, a member of the neighbour. */
+  async #exchange(entry: Entry, peer: PeerId): Promise<void> {
+    this.#inFlight.add(peer);
+    this.#requestedAt.set(peer, this.#now);
+    const from = this.local.id;
+    const request = this.local.bridgeMessage(peer, entry, this.local.neighbours.talks.get(peer)?.has ?? null);
+    const reply = await this.context.ask(groupsContract, 'bridges', 'query', request, { peer, timeoutMs: bridgeBeatMs });
+    this.#inFlight.delete(peer);
+    if (!this.local.running || this.local.id !== from) return;
+    const accepted = reply.ok && this.local.neighbours.spoke(peer, reply.value.body, this.#now, this.context.platform.clock.wall());
+    if (!accepted || reply.value.body.group !== entry.group) this.#backOff(peer);
+    else this.#failures.delete(peer);
+    // The peer does not take part or has changed groups, so it cannot be a bridge end.
+    if (!reply.ok && reply.fault.code === 'conflict') this.local.neighbours.talks.delete(peer);
+    if (accepted) this.onExchange();
+  }
+
+  #backOff(peer: PeerId): void {
+    const times = (this.#failures.get(peer)?.times ?? 0) + 1;
+    this.#failures.set(peer, { times, until: this.#now + backOffMs(times, 2_000, 60_000) });
+    forgetOldest(this.#failures, 4 * neighboursMax * contactsMax);
+  }
+
+  async #dial(entry: Entry, attempt: DialState, peer: PeerId): Promise<void> {
+    attempt.inProgress = true;
+    const reply = await this.context.ask(networkContract, 'links', 'insert', { peer }, { timeoutMs: 2 * connectTimeoutMs });
+    attempt.inProgress = false;
+    if (!this.local.running) return;
+    if (!reply.ok) {
+      this.#backOff(peer);
+      // Try the next peer immediately.
+      this.connect(entry);
+    } else if (!this.#inFlight.has(peer)) await this.#exchange(entry, peer);
+  }
+}

@@ -1,0 +1,76 @@
+// Handles queries about a job's fold: decided and undecided items, input batches and contributions.
+import { longItemsPerAnswerMax, batchesPerAnswerMax, teamGiftsMax, type TeamGift } from '../../../protocol/contracts/ledger.ts';
+import type { VectorClock } from '../../../protocol/event.ts';
+import { endOf } from '../chain.ts';
+import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
+
+/** The contract's limits for one reply. */
+const spansMax = 10_000;
+const contributorsMax = 1_000;
+
+export function decisionHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'decisions' | 'batches' | 'teams'> {
+  const { store, router, bundles, locator, whenLoaded, logOf } = deps;
+  return {
+    decisions: {
+      query: async ({ job, from, end = Infinity, max: requestedMax, view }) => {
+        const root = await logOf(job);
+        const max = Math.min(requestedMax, spansMax);
+        if (view === 'local') return { spans: router.decidedHere(root, from, max) };
+        const isFlat = view === 'root' || root.fold.leases.version === 0;
+        const spans = isFlat ? root.fold.decidedSpans(from, max, end) : await bundles.decidedSpans(root, [from, end], max);
+        await locator.results(root, spans, view === 'root');
+        return { spans };
+      },
+      lookup: async ({ job, from, end, max, scope = 'job' }) => {
+        const root = await logOf(job);
+        const until = end ?? root.fold.items;
+        const long = router.logsOf(root).flatMap(({ fold }) => fold.longItems(from, until, longItemsPerAnswerMax));
+        return {
+          undecided: router.undecided(root, [from, until], Math.min(max, spansMax), scope),
+          long: long.toSorted((a, b) => a.item - b.item).slice(0, longItemsPerAnswerMax),
+          ...(scope === 'queueable' && { partItemsMin: router.partItemsMin(root) }),
+        };
+      },
+      get: async ({ job }) => {
+        const { fold, clock } = await logOf(job);
+        return {
+          contributors: fold.contributors(contributorsMax),
+          surplusItems: fold.surplus,
+          clock: clock.toRecord() as VectorClock,
+          unloadable: fold.unloadable,
+          unloadableWhy: fold.unloadableWhy,
+          settingVersion: fold.settings.version,
+          round: fold.round,
+          items: fold.items,
+          open: fold.open,
+          tail: fold.tail,
+        };
+      },
+    },
+    batches: {
+      query: async ({ job, from, end }) => {
+        const log = await logOf(job);
+        const { batches, items } = log.fold;
+        const touching = batches.filter((batch) => batch.first < end && endOf(batch) > from);
+        await locator.objects(
+          log,
+          touching.flatMap(({ input }) => (input.kind === 'range' ? [] : [input.object])),
+        );
+        return { batches: touching.slice(0, batchesPerAnswerMax), items };
+      },
+      lookup: async ({ job, batches }) => {
+        const counting = new Set((await logOf(job)).fold.batches.map(({ batch }) => batch));
+        return { counting: batches.filter((batch) => counting.has(batch)) };
+      },
+    },
+    teams: {
+      query: async () => {
+        await whenLoaded();
+        const gifts: TeamGift[] = [];
+        for (const { id: job, fold } of store.logs())
+          for (const gift of fold.teamGifts()) if (gifts.length < teamGiftsMax) gifts.push({ job, ...gift });
+        return { gifts };
+      },
+    },
+  };
+}

@@ -1,0 +1,53 @@
+// Handles requests that write, receive and synchronise events.
+import { atMost } from '../../../lib/at-most.ts';
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import { answerClocks, answerForkedActors, answerForks, piecesOf } from '../exchange.ts';
+import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
+
+const pushWaitMs = 2_000;
+
+export function eventHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'events' | 'clocks' | 'forks'> {
+  const { store, members, roles, shards, router, writer, tree, antiEntropy, replication, whenLoaded, logOf, isOutsider, send } = deps;
+  const { platform } = deps.context;
+  return {
+    events: {
+      query: async ({ job, from, lease }) => {
+        const root = await logOf(job);
+        const log = lease === undefined ? root : shards.of(root).find(({ shard }) => shard.lease === lease)?.log;
+        return log?.parts(from) ?? { parts: [], next: from };
+      },
+      create: async ({ job, body, acknowledged }) => {
+        const log = router.logFor(await logOf(job), body);
+        if (log === undefined) throw new FaultError('refused', 'These items are no longer leased to this group.');
+        const written = unwrap(await writer.write(log, body, acknowledged));
+        if (body.kind === 'setting') await atMost(platform.clock, pushWaitMs, replication.push(log));
+        return written;
+      },
+      insert: async ({ job, ...chunk }, call) => {
+        const log = await logOf(job, call);
+        const { held, fresh, freshIds, refused } = unwrap(await store.keepPiece(log, chunk, call.from));
+        if (fresh > 0 && (isOutsider(call) || (call.local && roles.isPartial(log)))) {
+          for (const forwarded of piecesOf(log, log.rowsOf(freshIds))) void members.spread((peer) => send(peer, log, forwarded));
+        }
+        return { held, refused: refused.map(({ at, why }) => ({ at, why: why.slice(0, 200) })) };
+      },
+    },
+    clocks: {
+      query: async (request, call) => {
+        await whenLoaded(call);
+        const reply = answerClocks(store, request);
+        void store.dropEarly(request.over);
+        if (reply.same) antiEntropy.agrees(call.from);
+        return reply;
+      },
+      lookup: async ({ prefix, children }, call) => {
+        await whenLoaded(call);
+        return { unlike: await tree.unlike(prefix, children) };
+      },
+    },
+    forks: {
+      query: async ({ job, actors }, call) => ({ actors: answerForkedActors(await logOf(job, call), actors) }),
+      lookup: async (request, call) => ({ events: answerForks(await logOf(request.job, call), request) }),
+    },
+  };
+}

@@ -1,0 +1,78 @@
+// Handles requests that create, list, find and replicate jobs.
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import { refusalOfJob } from '../checks.ts';
+import { openJob, signJob } from '../signed.ts';
+import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
+
+export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'finds' | 'replicas' | 'aliases' | 'versions'> {
+  const { store, members, roles, publisher, groups, locator, finder, replication, whenLoaded, logOf, isOutsider, roleChanged, sendJob } =
+    deps;
+  const { platform, self } = deps.context;
+  return {
+    jobs: {
+      insert: async (signed, call) => {
+        await whenLoaded(call);
+        const before = store.size;
+        const opened = unwrap(await openJob(platform, signed));
+        // The limit applies only to jobs from their submitter. A forwarded job was accepted elsewhere, so every member should have it.
+        const tooMany = call.identity === opened.manifest.submitter && store.get(opened.id) === undefined;
+        const why = tooMany ? store.refusalOfNext(call.identity) : undefined;
+        if (why !== undefined) throw new FaultError('overloaded', why);
+        const { id } = unwrap(await store.keepOpenedJob(opened));
+        if (store.size > before && isOutsider(call)) void members.spread((peer) => sendJob(peer, signed));
+        return { job: id };
+      },
+      query: async () => {
+        await whenLoaded();
+        return { jobs: publisher.jobs() };
+      },
+      get: async ({ job }, call) => {
+        const log = await logOf(job, call);
+        if (log.denial !== undefined && !call.local) throw new FaultError('refused', log.denial);
+        if (call.local) await locator.objects(log, log.inputs());
+        return log.signed;
+      },
+      lookup: async ({ submitter }, call) => {
+        await whenLoaded(call);
+        return { jobs: finder.knownOf(submitter).map(({ id }) => id) };
+      },
+      create: async ({ manifest }) => {
+        await whenLoaded();
+        if (manifest.submitter !== self.identity)
+          throw new FaultError('refused', "The job's submitter does not match this tab's identity.");
+        const refusal =
+          refusalOfJob(manifest, self.network, platform.clock.wall()) ?? store.restrictions.whyRefused('submit', self.identity, manifest);
+        if (refusal !== undefined) throw new FaultError('refused', refusal);
+        const tooMany = store.refusalOfNext(self.identity);
+        if (tooMany !== undefined) throw new FaultError('overloaded', tooMany);
+        const log = unwrap(await store.keepOpenedJob(unwrap(await signJob(platform, manifest))));
+        const acknowledged = await members.spread((peer) => sendJob(peer, log.signed));
+        return { job: log.id, acknowledged };
+      },
+    },
+    finds: {
+      lookup: async ({ job }, call) => {
+        if (isOutsider(call)) return (await logOf(job, call)).signed;
+        await whenLoaded(call);
+        const log = await finder.find(job);
+        roleChanged(log);
+        await locator.objects(log, log.inputs());
+        return log.signed;
+      },
+      query: async ({ submitter }, call) => {
+        await whenLoaded(call);
+        if (!isOutsider(call)) await finder.findAll(submitter);
+        return { jobs: finder.latestOf(submitter) };
+      },
+    },
+    replicas: {
+      update: async ({ job }) => ({ groups: await replication.syncHomes(await logOf(job)) }),
+      create: async ({ job, ...storeNode }) => {
+        if (!(await groups.syncWith(await logOf(job), storeNode))) throw new FaultError('unreachable', 'The peer did not accept the job.');
+        return {};
+      },
+    },
+    aliases: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
+    versions: { get: () => ({ manifest: 4 }) },
+  };
+}

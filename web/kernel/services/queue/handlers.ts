@@ -1,0 +1,135 @@
+// Handles the queue's requests: records, locks, hints, checkpoints and this tab's claims.
+import type { PeerId, RecordId } from '../../lib/ids.ts';
+import { hasEnded } from '../../lib/job-ends.ts';
+import { queueContract, type RecordView } from '../../protocol/contracts/queue.ts';
+import type { Handlers } from '../../service.ts';
+import { labelsOf } from './appender.ts';
+import type { KeptRecord } from './book.ts';
+import { foreignCheckpoints } from './foreign-checkpoints.ts';
+import type { QueueDeps } from './queue-deps.ts';
+import { recordsPerPageMax } from './record-sync.ts';
+
+const headStartMs = 1_500;
+
+export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
+  const { context, records, jobs, group, holder, claimant, appender, hints, checkpoints } = deps;
+  const { whenLoaded, changed, remove, schedule } = deps;
+  const { clock } = context.platform;
+
+  /** Only the heir is notified immediately that the part is free. If it does not claim it, the others are notified a little later. */
+  function giveHeadStart(record: RecordId, heir: PeerId): void {
+    hints.withhold(record);
+    context.tell(queueContract, 'hints', 'update', { owned: [], released: [record], ended: [] }, heir);
+    schedule(`heir ${record}`, headStartMs, () => claimant.ownerOf(record) === null && hints.released(record));
+  }
+
+  function viewOf(entry: KeptRecord, now: number): RecordView {
+    const { id, record } = entry;
+    const owner = claimant.ownerOf(id) ?? (holder.holds(entry) ? holder.ownerOf(id) : null);
+    const lost = () => group.holdersLost(record.holders, now) || claimant.isLost(id);
+    const state = owner !== null ? 'claimed' : lost() ? 'lost' : 'waiting';
+    return { record: id, range: [...record.range], round: record.round, lineage: record.lineage, holders: record.holders, state, owner };
+  }
+
+  return {
+    records: {
+      create: async ({ job, round, ranges }) => {
+        await whenLoaded();
+        return appender.append(job, round, ranges);
+      },
+      insert: async (labels, call) => {
+        await whenLoaded();
+        await jobs.awaitInput(labels.job, Math.max(0, ...labels.functions.map(({ range }) => range[1])));
+        const { kept, refused, why, added } = await holder.insert(labels, call.identity, call.local);
+        if (added.length > 0) changed();
+        return { kept, refused, why };
+      },
+      query: ({ job }) => {
+        const now = clock.now();
+        return { records: records.ofJob(job).map((entry) => viewOf(entry, now)) };
+      },
+      lookup: ({ after, max }) => {
+        const page = records.page(after, Math.min(max, recordsPerPageMax), (job) => {
+          const summary = jobs.get(job);
+          return summary !== undefined && !hasEnded(summary);
+        });
+        return { appends: labelsOf(page.map(({ id, record }) => ({ id, record, slice: null }))) };
+      },
+      delete: async ({ record, fence }, call) => {
+        await whenLoaded();
+        const entry = records.get(record);
+        if (entry !== undefined && holder.mayEnd(record, call.from, fence)) remove([record], true);
+        return {};
+      },
+    },
+    locks: {
+      create: async ({ record }, call) => {
+        await whenLoaded();
+        const job = records.get(record)?.record.job;
+        const summary = job === undefined ? undefined : jobs.get(job);
+        const caught = (summary?.caught ?? summary?.audit?.excluded)?.includes(call.identity) === true;
+        return caught ? { granted: false, why: 'ended', retryMs: 0, owner: null } : holder.lock(record, call.from);
+      },
+      update: async ({ locks }, call) => {
+        await whenLoaded();
+        return { renewed: holder.renew(locks, call.from) };
+      },
+      delete: async ({ locks }, call) => {
+        await whenLoaded();
+        const released = await holder.release(locks, call.from);
+        if (released.length > 0) changed();
+        return {};
+      },
+    },
+    hints: {
+      update: ({ owned, released, ended }, call) => {
+        claimant.hear(call.from, owned, released);
+        // Hints are advisory: a holder of the record ignores them, and if an owner is known, only the owner can end the record.
+        const finished = ended.filter((id) => {
+          const entry = records.get(id);
+          const owner = claimant.ownerOf(id);
+          return entry !== undefined && !holder.holds(entry) && (owner === null || owner === call.from);
+        });
+        if (finished.length > 0) remove(finished, true);
+        if (released.length > 0) changed();
+        return {};
+      },
+    },
+    checkpoints: {
+      create: async (fresh) => ({ kept: await checkpoints.announce(fresh) }),
+      insert: async (checkpoint, call) => {
+        await whenLoaded();
+        await checkpoints.take(checkpoint, call);
+        return {};
+      },
+      query: async ({ job, range }) => {
+        await whenLoaded();
+        return { checkpoints: checkpoints.of(job, range) };
+      },
+      lookup: async ({ job, range }) =>
+        checkpoints.ofAll(job, range, jobs.get(job)?.sharding && (await foreignCheckpoints(context, job, range))),
+    },
+    trails: {
+      query: (head) => ({ checkpoints: checkpoints.trail(head) }),
+      lookup: async (head) => ({ checkpoints: await checkpoints.trailOfAll(head) }),
+    },
+    claims: {
+      create: async ({ jobs: requested }) => {
+        await whenLoaded();
+        const open = requested.filter((job) => {
+          const summary = jobs.get(job);
+          return summary === undefined || !hasEnded(summary);
+        });
+        return { ...(await claimant.claim(open)), waiting: claimant.waiting(open) };
+      },
+      query: () => ({ claims: claimant.list() }),
+      delete: ({ record, how, avoidMs, heir }) => {
+        claimant.end(record, how, avoidMs ?? 0);
+        if (how === 'done') remove([record], true);
+        else changed();
+        if (how === 'release' && heir !== undefined) giveHeadStart(record, heir);
+        return {};
+      },
+    },
+  };
+}

@@ -1,0 +1,67 @@
+// Caches the ledger's job summaries for the queue, and waits for input that the ledger has not published yet.
+import type { JobId } from '../../lib/ids.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { queueContract } from '../../protocol/contracts/queue.ts';
+import { hasEnded } from '../../lib/job-ends.ts';
+import type { ServiceContext } from '../../service.ts';
+
+/** A part may arrive before the append that brings its input, and waits this long for it. */
+const appendWaitMs = 1_000;
+
+export class JobSummaryCache {
+  readonly #jobs = new Map<JobId, JobSummary>();
+  /** Calls that wait for the ledger's next publication. */
+  readonly #waiters = new Set<() => void>();
+  #isLoaded = false;
+
+  constructor(private readonly context: ServiceContext<typeof queueContract>) {}
+
+  /** Whether the ledger has published its jobs yet. */
+  get isLoaded(): boolean {
+    return this.#isLoaded;
+  }
+
+  get(job: JobId): JobSummary | undefined {
+    return this.#jobs.get(job);
+  }
+
+  values(): Iterable<JobSummary> {
+    return this.#jobs.values();
+  }
+
+  /** Applies a publication of the ledger, and calls `onEnded` for each job that has just ended. */
+  replace(jobs: readonly JobSummary[], onEnded: (job: JobId) => void): void {
+    this.#isLoaded = true;
+    const current = new Set(jobs.map(({ id }) => id));
+    for (const id of this.#jobs.keys()) if (!current.has(id)) this.#jobs.delete(id);
+    for (const job of jobs) {
+      const before = this.#jobs.get(job.id);
+      this.#jobs.set(job.id, job);
+      if (hasEnded(job) && before !== undefined && !hasEnded(before)) onEnded(job.id);
+    }
+    for (const wake of this.#waiters) wake();
+    this.#waiters.clear();
+  }
+
+  /** Waits briefly until an open job has `end` items. The ledger may have them before it publishes them, or receive them in a moment. */
+  async awaitInput(job: JobId, end: number): Promise<void> {
+    const { clock } = this.context.platform;
+    const until = clock.now() + appendWaitMs;
+    for (;;) {
+      const summary = this.#jobs.get(job);
+      if (summary === undefined || !summary.open || end <= summary.items) return;
+      const reply = await this.context.ask(ledgerContract, 'batches', 'query', { job, from: end - 1, end });
+      if (!reply.ok) return;
+      const { items } = reply.value.body;
+      if (items > summary.items) this.#jobs.set(job, { ...summary, items });
+      if (end <= items || clock.now() >= until) return;
+      await new Promise<void>((resolve) => {
+        const cancel = clock.after(until - clock.now(), resolve);
+        this.#waiters.add(() => {
+          cancel();
+          resolve();
+        });
+      });
+    }
+  }
+}
