@@ -1,4 +1,4 @@
-// Turns the address of the other side into a key for the limits per address.
+// Derives a key for per-address limits from a client's IP address.
 import type { IncomingMessage } from 'node:http';
 import { isIPv6 } from 'node:net';
 
@@ -20,7 +20,7 @@ export function addressBytes(address: string): readonly number[] {
   return groupsOf(plain).flatMap((group) => [Number.parseInt(group, 16) >>> 8, Number.parseInt(group, 16) & 0xff]);
 }
 
-/** A socket that takes both IPv4 and IPv6 writes an IPv4 address as `::ffff:1.2.3.4`. */
+/** A dual-stack socket reports an IPv4 address as `::ffff:1.2.3.4`. */
 const plainOf = (address: string): string => (address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address);
 
 /** The eight groups of an IPv6 address. */
@@ -42,7 +42,7 @@ export function requestAddress(request: IncomingMessage, trustProxy: boolean): s
   return addressKey(last ? last : request.socket.remoteAddress);
 }
 
-/** Counts per key. Keys whose count falls to zero are forgotten. */
+/** Counts per key. A key is deleted when its count reaches zero. */
 export class Tally {
   readonly #counts = new Map<string, number>();
 

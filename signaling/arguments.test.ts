@@ -7,17 +7,17 @@ test.each([
   { argv: ['start', '--port', '2'], port: '2' },
   { argv: ['--port=2'], port: '2' },
   { argv: ['start', '--lan'], port: '1', lan: true },
-])('$argv starts the server, and an option wins over the environment', ({ argv, port, lan = false }) => {
+])('$argv starts the server, and a flag overrides the environment', ({ argv, port, lan = false }) => {
   expect(serverCommandOf(argv, { PORT: '1', HOST: '::1' })).toEqual({ kind: 'start', environment: { PORT: port, HOST: '::1' }, lan });
 });
 
-test('the operator is heard by lull and by npm start', () => {
+test('recognises operator commands from both lull and npm start', () => {
   const command = { kind: 'operator', args: ['deny', 'job', 'f00', '--port'] };
   expect(serverCommandOf(['operator', 'deny', 'job', 'f00', '--port'], {})).toEqual(command);
   expect(serverCommandOf(['start', 'operator', 'deny', 'job', 'f00', '--port'], {})).toEqual(command);
 });
 
-test('what start does not know is not passed over', () => {
+test('rejects unknown arguments', () => {
   expect(() => serverCommandOf(['start', '--prot', '2'], {})).toThrow('--prot');
   expect(() => serverCommandOf(['start', '8080'], {})).toThrow('8080');
 });

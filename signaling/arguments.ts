@@ -1,16 +1,15 @@
-// Reads the command line. Settings come from the environment; the ones that people change by hand can also be given as options.
+// Parses the server's command line. Settings come from the environment; the most common ones also have a flag.
 import { parseArgs } from 'node:util';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export type ServerCommand =
-  | { readonly kind: 'start'; readonly environment: Environment; /** For the machines of the local network. */ readonly lan: boolean }
+  | { readonly kind: 'start'; readonly environment: Environment; /** Serve the local network. */ readonly lan: boolean }
   | { readonly kind: 'operator'; readonly args: readonly string[] };
 
 /**
- * @param argv `start [<options>]` or `operator <command>`. `start` may be left out. It may also stand before `operator`,
- * because `npm start -- operator` puts it there
- * @throws Error whose message is one line for a person
+ * @param argv `start [<options>]` or `operator <command>`. `start` is optional, and may precede `operator` because `npm start -- operator` puts it there
+ * @throws Error with a one-line message for the user
  */
 export function serverCommandOf(argv: readonly string[], environment: Environment): ServerCommand {
   const args = argv[0] === 'start' ? argv.slice(1) : argv;

@@ -1,20 +1,20 @@
-// Tells tabs the time by other people's clocks as well, one per address, so that a tab need not trust this server's clock alone.
+// Serves the time by the server's clock and by the median of other clients' clocks (one sample per address), so that a tab need not trust the server's clock alone.
 import { forgetOldest } from '../web/kernel/lib/forget-oldest.ts';
 
 export interface TimeTold {
   /** By this server's clock, in ms since 1970. */
   readonly server: number;
-  /** By the median clock of the others who asked; null if there were none. */
+  /** By the median clock of the other clients; null if there are none. */
   readonly others: number | null;
 }
 
 export class Clocks {
-  /** How many ms each address was ahead of this server when it last asked. */
+  /** How far each address was ahead of this server at its last request. */
   readonly #aheadMs = new Map<string, number>();
 
   constructor(private readonly now: () => number) {}
 
-  /** `here` is the time by the asking tab's clock; NaN if it did not say. */
+  /** `clientTime` is the time by the client's clock; NaN if it sent none. */
   ask(address: string, here: number): TimeTold {
     const server = this.now();
     this.#aheadMs.delete(address);

@@ -10,7 +10,7 @@ beforeEach(async () => {
 afterEach(() => server.close());
 
 describe('the group directory', () => {
-  test('puts peers of a network into one group and tells each of the others', async () => {
+  test('puts peers of a network into one group and notifies the other members', async () => {
     const [ann, ben] = [testPeer(), testPeer()];
     const first = await join(server.wsUrl, ann);
     expect(first.members).toEqual([]);
@@ -20,7 +20,7 @@ describe('the group directory', () => {
     expect(await first.client.next('joined')).toEqual({ type: 'joined', peer: ben.peer, store: ben.store });
   });
 
-  test('opens another group when one is full, and fills that', async () => {
+  test('opens and fills another group when one is full', async () => {
     const joined = [];
     for (let i = 0; i < 7; i++) joined.push(await join(server.wsUrl, testPeer()));
     expect(joined.map(({ members }) => members.length)).toEqual([0, 1, 2, 0, 1, 2, 0]);
@@ -35,7 +35,7 @@ describe('the group directory', () => {
     expect(first.client.unread()).toEqual([]);
   });
 
-  test('tells the group at once when a member vanishes', async () => {
+  test('notifies the group immediately when a member disconnects', async () => {
     const ben = testPeer();
     const first = await join(server.wsUrl, testPeer());
     const second = await join(server.wsUrl, ben);
@@ -45,7 +45,7 @@ describe('the group directory', () => {
     expect(Date.now() - before).toBeLessThan(500);
   });
 
-  test('returns a store to its group though another has become the fullest', async () => {
+  test('returns a store to its group even if another group is now the fullest', async () => {
     const ann = testPeer();
     const home = await join(server.wsUrl, ann);
     await join(server.wsUrl, testPeer());
@@ -60,7 +60,7 @@ describe('the group directory', () => {
     expect(back.group).toBe(home.group);
   });
 
-  test('makes a claimed group again that it does not know, as after a restart', async () => {
+  test('recreates an unknown group that a peer claims, as after a restart', async () => {
     const last = groupId('c0ffee'.padEnd(32, '0'));
     await join(server.wsUrl, testPeer());
     const back = await join(server.wsUrl, testPeer(), { lastGroup: last });
@@ -69,7 +69,7 @@ describe('the group directory', () => {
     expect(friend.members).toHaveLength(1);
   });
 
-  test('leads a newcomer after a restart to the group that the others return to', async () => {
+  test('after a restart, places a newcomer in the group that earlier members return to', async () => {
     const ann = testPeer();
     const before = await join(server.wsUrl, ann);
     await server.close();
@@ -80,7 +80,7 @@ describe('the group directory', () => {
     expect(back.members).toHaveLength(1);
   });
 
-  test('lets the same identity take its own place again, quietly', async () => {
+  test('lets a peer rejoin without notifying the group', async () => {
     const [ann, ben] = [testPeer(), testPeer()];
     const witness = await join(server.wsUrl, ben);
     const old = await join(server.wsUrl, ann);
@@ -92,7 +92,7 @@ describe('the group directory', () => {
     expect(witness.client.unread()).toEqual([]);
   });
 
-  test('refuses a peer id that is not of the identity that signs', async () => {
+  test('refuses a peer id that does not belong to the signing identity', async () => {
     const [ann, eve] = [testPeer(), testPeer()];
     const held = await join(server.wsUrl, ann);
     const squatter = await introduce(server.wsUrl, { ...eve, peer: ann.peer });
@@ -127,32 +127,32 @@ describe('the group directory', () => {
     ['JSON of another shape', '{"type":"join","v":1}'],
     ['null', 'null'],
     ['deep nesting', '['.repeat(4_000)],
-  ])('answers %s with a refusal and closes', async (_what, frame) => {
+  ])('refuses %s and closes the socket', async (_what, frame) => {
     const client = await Client.open(`${server.wsUrl}/directory`);
     client.send(frame);
     expect((await client.next('refused')).code).toBe('malformed');
     expect(await client.closed).toBe(4000);
   });
 
-  test('says so when the versions differ', async () => {
+  test('reports a version mismatch', async () => {
     const client = await introduce(server.wsUrl, testPeer(), { more: { v: 9 } });
     expect((await client.next('refused')).code).toBe('version');
   });
 
-  test('does not wait for ever for a join', async () => {
+  test('times out a socket that does not join', async () => {
     const client = await Client.open(`${server.wsUrl}/directory`);
     expect((await client.next('refused')).code).toBe('too-late');
     await client.closed;
   });
 
-  test('keeps a member past the time for joining', async () => {
+  test('does not apply the join timeout to a member', async () => {
     const member = await join(server.wsUrl, testPeer());
     const late = await Client.open(`${server.wsUrl}/directory`);
     await late.next('refused');
     expect(member.client.isClosed).toBe(false);
   });
 
-  test('refuses another network when it has as many as it may, and serves the others on', async () => {
+  test('refuses a new network at the limit and keeps serving the others', async () => {
     await server.close();
     server = await serverUnderTest({ networksMax: 1, groupsPerNetworkMax: 1, groupPeersMax: 1 });
     await join(server.wsUrl, testPeer(), { network: 'one' });
@@ -163,7 +163,7 @@ describe('the group directory', () => {
     expect(await server.metric('lull_peers')).toBe(1);
   });
 
-  test('tells a group whom to dial of another that comes, and when that changes', async () => {
+  test('sends a group the contacts of a new neighbour, and updates them', async () => {
     const first = await join(server.wsUrl, testPeer());
     await join(server.wsUrl, testPeer());
     await join(server.wsUrl, testPeer());
@@ -178,7 +178,7 @@ describe('the group directory', () => {
     expect(changed.neighbours[0]!.contacts.toSorted()).toEqual([other.peer.peer, another.peer.peer].toSorted());
   });
 
-  test('merges two small groups and tells all of them', async () => {
+  test('merges two small groups and notifies all members', async () => {
     await server.close();
     server = await serverUnderTest({ groupPeersMax: 3, regroupEveryMs: 20, mergeAfterMs: 300, splitAfterMs: 100 });
     const lone = await join(server.wsUrl, testPeer());
@@ -194,7 +194,7 @@ describe('the group directory', () => {
     expect(await server.metric('lull_merges_total')).toBe(1);
   });
 
-  test('splits a group that those who came back have made too large', async () => {
+  test('splits a group that returning members have made too large', async () => {
     await server.close();
     server = await serverUnderTest({ groupPeersMax: 3, regroupEveryMs: 20, mergeAfterMs: 300, splitAfterMs: 100 });
     const home = await join(server.wsUrl, testPeer());

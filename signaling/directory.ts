@@ -1,7 +1,7 @@
 // The group directory. It tells each tab which group it belongs to, who in that group is online and which groups are neighbours. Its
 // sockets also carry the tracker's frames, for clients that ask for them.
 //
-//   socket: challenged --join, proven--> member --close--> gone (the group is told at once)
+//   socket: challenged --valid join--> member --close--> removed (the group is notified immediately)
 //               \--anything else, or joinMs--> refused
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -28,23 +28,23 @@ import type { SocketDoor } from './socket-gate.ts';
 import { Tracker } from './tracker.ts';
 
 const sentences: Readonly<Record<DirectoryRefusal, string>> = {
-  version: 'This page and the server speak different versions. Reload the page.',
-  malformed: 'The server did not understand this page. Reload it.',
+  version: 'This page and the server use different protocol versions. Reload the page.',
+  malformed: 'The server received an invalid message from this page. Reload the page.',
   forged: 'This tab could not prove who it is.',
-  taken: 'Somebody else already has this address. Reload the page.',
-  overloaded: 'The server has no room for another group right now. Lull tries again by itself.',
-  'too-late': 'This tab took too long to introduce itself. Lull tries again by itself.',
+  taken: 'Another user already has this peer ID. Reload the page.',
+  overloaded: 'The server has no capacity for another group. Lull will retry automatically.',
+  'too-late': 'This tab timed out while joining. Lull will retry automatically.',
 };
 
 const trackerTextSchema = v.pipe(v.string(), v.parseJson(), trackerRequestSchema);
 
-/** Where the socket of a member ends. */
+/** Which server a member is connected to. */
 interface Seat {
-  /** undefined if it is at another server. */
+  /** undefined if the member is connected to another server. */
   readonly socket: GuardedSocket | undefined;
   /** The id of the other server. */
   readonly server: string | undefined;
-  /** See `SharedMember`. */
+  /** See `ClusterMember`. */
   readonly since: number;
 }
 
@@ -53,7 +53,7 @@ export class GroupDirectory implements SocketDoor {
   readonly tracker: Tracker;
   readonly #groups: Groups;
   readonly #seats = new Map<PeerId, Seat>();
-  /** The surroundings that each group was last told, as JSON. The key is group and network. */
+  /** The last `neighbours` frame sent to each group, as JSON, keyed by group and network. */
   readonly #told = new Map<string, string>();
   readonly #beats: NodeJS.Timeout;
   readonly #regroups: NodeJS.Timeout;
@@ -63,9 +63,9 @@ export class GroupDirectory implements SocketDoor {
     private readonly metrics: Metrics,
     private readonly siteVersion: string,
     private readonly nowMs: () => number,
-    /** Where this server is, as its operator calls it. */
+    /** The REGION setting. */
     private readonly region = '',
-    /** undefined if this server is the whole site. */
+    /** undefined if the site has only this server. */
     private readonly others?: OtherServers,
   ) {
     this.#groups = new Groups(limits);
@@ -97,7 +97,7 @@ export class GroupDirectory implements SocketDoor {
     clearInterval(this.#regroups);
   }
 
-  enter(socket: GuardedSocket, request: IncomingMessage, address: string): void {
+  accept(socket: GuardedSocket, request: IncomingMessage, address: string): void {
     const usesTracker = request.url?.endsWith(trackerQueryString) === true;
     const nonce = randomBytes(32).toString('hex');
     let member: PeerId | undefined;
@@ -150,7 +150,7 @@ export class GroupDirectory implements SocketDoor {
     this.metrics.count('lull_joins_total');
     const { network, group } = member;
     const around = this.#groups.aroundOf(network, group);
-    // The first member of a group learns everything from this welcome, so the group need not be told again.
+    // The welcome already gives a group's first member its neighbours, so no `neighbours` frame is needed.
     if (others.length === 0) this.#told.set(toldKey(network, group), JSON.stringify({ type: 'neighbours', ...around }));
     say(socket, { type: 'welcome', group, members: others.map(entryOf), siteVersion: this.siteVersion, ...around });
     this.#tellJoined(member, others, replaced);
@@ -184,7 +184,7 @@ export class GroupDirectory implements SocketDoor {
     if (member !== undefined) this.#tell(this.#groups.leave(member, this.nowMs()), { type: 'left', peer });
   }
 
-  /** For another server: who has a socket here. */
+  /** The members connected to this server, for the cluster's snapshot. */
   mine(): SharedMember[] {
     return [...this.#seats].flatMap(([peer, { socket, since }]) => {
       const member = socket === undefined ? undefined : this.#groups.memberAt(peer);
@@ -229,7 +229,7 @@ export class GroupDirectory implements SocketDoor {
     this.#tellMoved(this.#groups.carryOut(regrouping, this.nowMs()));
   }
 
-  /** Carries out merges and splits that are due. Then tells each group whose surroundings differ from what it was last told. */
+  /** Applies merges and splits that are due, then notifies each group whose neighbourhood has changed. */
   #regroup(): void {
     for (const regrouping of this.others?.decides === false ? [] : this.#groups.regroup(this.nowMs())) {
       const { moved, ...rest } = regrouping;

@@ -1,6 +1,6 @@
 // Reads the settings from the environment: PORT, HOST, TLS_CERT, TLS_KEY, GROUP_PEERS_MAX, SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX,
 // TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, REDIS_URL, REGION, RATES and those in
-// ice-settings.ts. (main.ts reads SITE_DIRECTORY.) A wrong setting stops the start with a message of one line.
+// ice-settings.ts. (serve.ts reads SITE_DIRECTORY and PREVIOUS_SITES.) An invalid setting aborts startup with a one-line message.
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ import { ratesSchema, type Rates } from '../web/kernel/protocol/rates.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** @throws Error whose message is one line for a person */
+/** @throws Error with a one-line message for the user */
 export function optionsFromEnvironment(environment: Environment): Omit<ServerOptions, 'siteDirectory' | 'report'> {
   // By default only this machine can connect. Other machines need https anyway (TLS_CERT, TLS_KEY).
   const host = environment.HOST || '127.0.0.1';
@@ -47,7 +47,7 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
       socketsMax,
       socketsPerAddressMax,
       trackerKeysPerAddressMax: (defaultLimits.trackerKeysPerAddressMax * socketsPerAddressMax) / defaultLimits.socketsPerAddressMax,
-      // Pages take connections too.
+      // HTTP requests use connections too.
       connectionsMax: 2 * socketsMax,
       connectionsPerAddressMax: 4 * socketsPerAddressMax,
     },
@@ -58,7 +58,7 @@ function integer(environment: Environment, name: string, otherwise: number, min:
   const text = environment[name];
   if (text === undefined || text === '') return otherwise;
   const value = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
-  if (!(value >= min && value <= max)) throw new Error(`${name} must be a whole number from ${min} to ${max}, not "${text}".`);
+  if (!(value >= min && value <= max)) throw new Error(`${name} must be an integer from ${min} to ${max}, not "${text}".`);
   return value;
 }
 
@@ -86,14 +86,14 @@ function rates({ RATES }: Environment): Rates | undefined {
     return v.parse(ratesSchema, JSON.parse(RATES));
   } catch {
     throw new Error(
-      `RATES must be JSON such as {"unit":"EUR","cpuHour":0.04}, with no fields but ${Object.keys(ratesSchema.entries).join(', ')}.`,
+      `RATES must be JSON such as {"unit":"EUR","cpuHour":0.04}, with only these fields: ${Object.keys(ratesSchema.entries).join(', ')}.`,
     );
   }
 }
 
 function tls({ TLS_CERT, TLS_KEY }: Environment): ServerOptions['tls'] {
   if (!TLS_CERT && !TLS_KEY) return null;
-  if (!TLS_CERT || !TLS_KEY) throw new Error('https needs both TLS_CERT and TLS_KEY: paths of two PEM files.');
+  if (!TLS_CERT || !TLS_KEY) throw new Error('HTTPS requires both TLS_CERT and TLS_KEY, each the path of a PEM file.');
   return { cert: readPem('TLS_CERT', TLS_CERT), key: readPem('TLS_KEY', TLS_KEY) };
 }
 

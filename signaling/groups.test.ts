@@ -30,20 +30,20 @@ const placed = (groups: Groups, which: JoinWish): Member => {
 };
 
 describe('groups', () => {
-  test('a peer id held by another identity is taken', () => {
+  test('refuses a peer id held by another identity', () => {
     const groups = new Groups(bounds);
     const first = wish(1);
     groups.join(first, 0);
     expect(groups.join({ ...first, identity: `${first.identity.slice(0, 63)}1` as IdentityId }, 0).kind).toBe('taken');
   });
 
-  test('networks of made-up names never take the place of the public one', () => {
+  test('private networks never crowd out the public one', () => {
     const groups = new Groups(bounds);
     const kinds = ['x', 'y', 'z', 'public', 'z'].map((network, n) => groups.join(wish(n + 1, network), 0).kind);
     expect(kinds).toEqual(['placed', 'placed', 'full', 'placed', 'full']);
   });
 
-  test('a store named by another identity is not that store', () => {
+  test('ignores a store id claimed by another identity', () => {
     const groups = new Groups(bounds);
     const [ann, eve] = [wish(1), wish(2)];
     const home = placed(groups, { ...ann, lastGroup: numberedGroupId('public', 3) });
@@ -52,7 +52,7 @@ describe('groups', () => {
     expect(placed(groups, ann).group).toBe(home.group);
   });
 
-  test('only so many stores are remembered, the longest unseen forgotten first', () => {
+  test('evicts the least recently seen stores beyond the limit', () => {
     const groups = new Groups(bounds);
     const far = numberedGroupId('public', 3);
     for (let n = 1; n <= 6; n++) groups.leave(placed(groups, { ...wish(n), lastGroup: far }), 0);
@@ -61,7 +61,7 @@ describe('groups', () => {
     expect(placed(groups, wish(1)).group).toBe(numberedGroupId('public', 0));
   });
 
-  test('leaving late, after the same peer came back, changes nothing', () => {
+  test('ignores a late leave after the same peer has rejoined', () => {
     const groups = new Groups(bounds);
     const old = placed(groups, wish(1));
     const again = placed(groups, wish(1));
@@ -69,7 +69,7 @@ describe('groups', () => {
     expect(groups.membersOf('public', again.group)).toEqual([again]);
   });
 
-  test('whatever the order of joins and leaves, no bound is passed and nobody is counted twice', () => {
+  test('respects all limits and counts no peer twice, for any order of joins and leaves', () => {
     const step = fc.record({
       peer: fc.integer({ min: 1, max: 30 }),
       network: fc.constantFrom('a', 'b', 'c'),
@@ -109,7 +109,7 @@ describe('groups', () => {
   describe('that shrink or grow', () => {
     const many = { ...bounds, groupPeersMax: 6, groupsPerNetworkMax: 10 };
     const at = (number: number) => numberedGroupId('public', number);
-    /** So many members in each of the groups, by number. */
+    /** Fills the numbered groups to the given sizes. */
     const town = (...sizes: number[]) => {
       const groups = new Groups(many);
       const members = sizes.map((size, number) =>
@@ -118,7 +118,7 @@ describe('groups', () => {
       return { groups, members };
     };
 
-    test('are merged when they could have been one for a minute, the smaller into the larger', () => {
+    test('are merged, the smaller into the larger, after fitting into one for a minute', () => {
       const { groups, members } = town(1, 3);
       expect(groups.regroup(59_000)).toEqual([]);
       const [merged] = groups.regroup(60_000);
@@ -141,7 +141,7 @@ describe('groups', () => {
       expect(town(3, 2).groups.regroup(100_000)).toEqual([]);
     });
 
-    test('lead who comes back to the group that took its own in, and do not give that id to another', () => {
+    test('send returning peers to the absorbing group, and do not reuse the absorbed id', () => {
       const { groups, members } = town(2, 1);
       groups.leave(members[0]![1]!, 0);
       const [merged] = groups.regroup(200_000);
@@ -153,7 +153,7 @@ describe('groups', () => {
       for (let n = 0; n < 20; n++) expect(placed(groups, wish(500 + n)).group).not.toBe(gone);
     });
 
-    test('answer for what those absorbed by them had absorbed', () => {
+    test('inherit the groups that an absorbed group had absorbed', () => {
       const { groups } = town(1, 1, 1);
       groups.regroup(60_000);
       groups.regroup(200_000);
@@ -211,7 +211,7 @@ describe('groups', () => {
       expect(groups.takeChanged().map(({ group }) => group)).toEqual(expect.arrayContaining([half, large]));
     });
 
-    test('have neighbours that know whom to dial, and hear of each change once', () => {
+    test('have contacts for their neighbours, and report each change once', () => {
       const { groups, members } = town(6, 6, 6, 6, 6, 6);
       groups.takeChanged();
       groups.leave(members[2]![0]!, 1_000);

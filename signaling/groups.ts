@@ -1,5 +1,4 @@
-// Decides which group a peer belongs to and which groups are neighbours. It has no sockets and no clock of its own. Networks never see each
-// other.
+// Assigns peers to groups and decides which groups are neighbours. It has no sockets or clock of its own. Networks are isolated from each other.
 import { createHash } from 'node:crypto';
 import { forgetOldest } from '../web/kernel/lib/forget-oldest.ts';
 import { bridgeOrder, GroupRings } from '../web/kernel/lib/group-rings.ts';
@@ -24,7 +23,7 @@ export interface JoinWish {
   readonly identity: IdentityId;
   readonly store: StoreId | null;
   readonly lastGroup: GroupId | null;
-  /** If absent, it is near everybody. */
+  /** If absent, the peer counts as near every other peer. */
   readonly place?: Place;
 }
 
@@ -42,10 +41,10 @@ export type Placement =
   | { readonly kind: 'placed'; readonly member: Member; readonly others: readonly Member[]; readonly replaced: Member | undefined }
   /** Another identity holds this peer id. */
   | { readonly kind: 'taken' }
-  /** There is no room for another network or group. */
+  /** The limit on networks or groups is reached. */
   | { readonly kind: 'full' };
 
-/** The members in `moved` belong to another group from now on. */
+/** A completed merge or split: the members in `moved` have changed group. */
 export interface Regrouping {
   readonly network: string;
   readonly kind: 'merged' | 'split';
@@ -54,18 +53,18 @@ export interface Regrouping {
   readonly moved: readonly Member[];
 }
 
-/** What `regroup` does next in a network. `peers` are those who move. */
+/** A pending merge or split. `peers` are the members to move. */
 export type RegroupingPlan = Omit<Regrouping, 'moved'> & { readonly peers: readonly PeerId[] };
 
 /** [network, group, group]. */
 type Pairs = [string, GroupId, GroupId][];
-/** Which groups were absorbed by which, and which are halves of one. */
+/** Past merges (which group absorbed which) and splits (which groups are halves of one). */
 export interface Past {
   readonly absorbed: Pairs;
   readonly halves: Pairs;
 }
 
-/** What a group is told about its surroundings, in the form of the directory's frames. */
+/** A group's neighbours and the groups it absorbed, as the directory's frames carry them. */
 export interface Around {
   readonly absorbed: GroupId[];
   readonly neighbours: { group: GroupId; contacts: PeerId[] }[];
@@ -83,9 +82,9 @@ interface Network {
   readonly rings: GroupRings;
 }
 
-/** How many groups are remembered for having absorbed others, over all networks; the oldest are forgotten. */
+/** How many absorbing groups are tracked, over all networks; the oldest are evicted. */
 const absorbersMax = 4_096;
-/** How many groups remember their other half, over all networks; the oldest are forgotten. */
+/** How many split halves are tracked, over all networks; the oldest are evicted. */
 const halvesMax = 4_096;
 
 /** How large a group may grow through members who return to it. It is then split, rather than scattering peers that belong together. */
@@ -110,14 +109,14 @@ export class Groups {
   readonly #remembered = new Map<string, GroupId>();
   /** For each absorbed group, the group that absorbed it. The key is group and network. */
   readonly #absorbedBy = new Map<string, GroupId>();
-  /** The reverse: for each group, the groups it absorbed and now answers for, the latest last. */
+  /** The reverse: for each group, the groups it absorbed and now stands in for, oldest first. */
   readonly #absorbed = new Map<string, GroupId[]>();
   /**
    * After a split, each half points to the other. Each has data that the other needs, so they stay neighbours wherever the rings put them.
    * The key is group and network.
    */
   readonly #halves = new Map<string, GroupId>();
-  /** Groups whose surroundings may have changed since the last `takeChanged`. */
+  /** Groups whose neighbourhood may have changed since the last `takeChanged`. */
   readonly #changed = new Map<string, Set<GroupId>>();
 
   constructor(private readonly bounds: GroupBounds) {}
@@ -155,7 +154,7 @@ export class Groups {
     };
   }
 
-  /** Groups that may have to be told about new surroundings, each once. */
+  /** Returns and clears the groups whose neighbourhood may have changed. */
   takeChanged(): { network: string; group: GroupId }[] {
     const taken = [...this.#changed].flatMap(([network, groups]) => [...groups].map((group) => ({ network, group })));
     this.#changed.clear();
@@ -175,10 +174,10 @@ export class Groups {
     return this.#place(wish, group, before, now);
   }
 
-  /** A later ping was quicker, as the first may have had to wait. */
+  /** Records a clearly lower round-trip time, since the first ping may have been delayed. Returns the updated member, if any. */
   isNearer(peer: PeerId, ms: number): Member | undefined {
     const member = this.#members.get(peer);
-    // What a busy machine adds does not matter.
+    // Ignore the jitter of a busy machine.
     if (member === undefined || member.place.ms - ms < this.bounds.farMs / 4) return undefined;
     const nearer = { ...member, place: { ...member.place, ms } };
     this.#members.set(peer, nearer);
@@ -262,7 +261,7 @@ export class Groups {
     return merge && { network: name, kind: 'merged', ...merge, peers: peersOf(this.membersOf(name, merge.from)) };
   }
 
-  /** A merge moves all who are in the group now, also those who came after it was planned. */
+  /** A merge moves all current members, including those that joined after it was planned. */
   carryOut({ network, kind, from, into, peers }: RegroupingPlan, now: number): Regrouping {
     const there = this.membersOf(network, from);
     if (kind === 'split') {
@@ -277,14 +276,14 @@ export class Groups {
     return { network, kind, from, into, moved: this.#move(there, into, now) };
   }
 
-  /** For a server that has just started. */
+  /** For a server that has just joined the cluster. */
   past(): Past {
     const pairsOf = (from: ReadonlyMap<string, GroupId>): Pairs =>
       [...from].map(([key, group]) => [key.slice(key.indexOf('/') + 1), key.slice(0, key.indexOf('/')) as GroupId, group]);
     return { absorbed: pairsOf(this.#absorbedBy), halves: pairsOf(this.#halves) };
   }
 
-  /** Takes over what another server remembers and this one does not. Members of groups that were absorbed meanwhile move. */
+  /** Adopts the merges and splits that another server recorded and this one missed, and moves the members of absorbed groups. */
   learn({ absorbed, halves }: Past, now: number): Regrouping[] {
     const merged = absorbed
       .filter(([network, from, into]) => ![from, into].some((group) => this.#absorbedBy.has(placeKey(network, group))))
@@ -331,7 +330,7 @@ export class Groups {
     });
   }
 
-  /** The groups that `from` had absorbed move along with it; the oldest are forgotten. */
+  /** The groups that `from` had absorbed move along with it; the oldest are evicted. */
   #absorb(network: string, from: GroupId, into: GroupId): void {
     const listOf = (group: GroupId) => this.#absorbed.get(placeKey(network, group)) ?? [];
     const all = [...listOf(into), ...listOf(from), from];
@@ -347,10 +346,7 @@ export class Groups {
     }
   }
 
-  /**
-   * Tries, in this order: the group the peer is in, the one remembered for its store, the one it says it was in, the group with room where most
-   * are near it (the fullest of several), and a new group.
-   */
+  /** Tries in order: the peer's current group, its store's last group, the group it claims, the non-full group with the most nearby members (the fullest on a tie), a new group. */
   #groupFor(wish: JoinWish, current: GroupId | null): GroupId | undefined {
     const groups = this.#networks.get(wish.network)?.groups;
     // Anyone can invent network names, so this limit never applies to the public network.
@@ -360,9 +356,9 @@ export class Groups {
     const roomForReturning = groupPeersWithReturning(this.bounds.groupPeersMax);
     for (const wanted of [current, remembered, wish.lastGroup]) {
       if (wanted === undefined || wanted === null) continue;
-      const now = this.#absorbedBy.get(placeKey(wish.network, wanted)) ?? wanted;
-      const size = groups?.get(now)?.members.size;
-      if (size === undefined ? mayOpen : size < roomForReturning) return now;
+      const target = this.#absorbedBy.get(placeKey(wish.network, wanted)) ?? wanted;
+      const size = groups?.get(target)?.members.size;
+      if (size === undefined ? mayOpen : size < roomForReturning) return target;
     }
     const { place = nowhere } = wish;
     let best: { group: GroupId; near: number; size: number } | undefined;
@@ -403,7 +399,7 @@ export class Groups {
     this.#touch(member.network, member.group);
   }
 
-  /** A group that changes, appears or disappears also changes the surroundings of its neighbours. */
+  /** A group that changes, appears or disappears also changes the neighbourhood of its neighbours. */
   #touch(network: string, group: GroupId): void {
     let changed = this.#changed.get(network);
     if (changed === undefined) this.#changed.set(network, (changed = new Set()));

@@ -1,5 +1,4 @@
-// A WebSocket from outside, with its limits. The code behind it sees only whole text frames within the allowed rates, and exactly one
-// close.
+// Wraps a client's WebSocket and enforces its limits. Handlers see only complete text frames within the allowed rates, and exactly one close.
 import type { WebSocket } from 'ws';
 import type { Limits } from './limits.ts';
 import type { Metrics, RefusalReason } from './metrics.ts';
@@ -58,7 +57,7 @@ export class GuardedSocket {
     socket.on('close', () => this.#ended());
   }
 
-  /** Of the quickest ping. Browsers answer the first one before their page says anything; before that, a very large number. */
+  /** The lowest round-trip time so far; very large until the first pong, which browsers send before the page's first frame. */
   get roundTripMs(): number {
     return this.#roundTripMs;
   }
@@ -67,7 +66,7 @@ export class GuardedSocket {
     return this.#open;
   }
 
-  /** Sets the only listeners. `onClose` runs once, as soon as either side closes or cuts the socket. */
+  /** Sets the only listeners. `onClose` runs once, as soon as either side closes or terminates the socket. */
   listen(onText: (text: string) => void, onClose: () => void): void {
     this.#onText = onText;
     this.#onClose = onClose;
@@ -91,7 +90,7 @@ export class GuardedSocket {
     this.socket.ping(undefined, undefined, () => undefined);
   }
 
-  /** Ends the connection at once, without a closing handshake, because the other side broke a rule or is gone. */
+  /** Ends the connection without a closing handshake, because the client broke a rule or is gone. */
   cut(reason: RefusalReason): void {
     if (!this.#open) return;
     this.context.metrics.refused(reason);
@@ -99,9 +98,7 @@ export class GuardedSocket {
     this.#ended();
   }
 
-  /**
-   * Closes with a handshake, and cuts the connection after a second in any case. Whoever reads within that second still gets what was sent.
-   */
+  /** Closes with a handshake, and terminates after a second in any case. A client that reads within that second still gets what was sent. */
   close(code: number, reason: string): void {
     if (!this.#open) return;
     this.socket.close(code, reason);

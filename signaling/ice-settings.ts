@@ -10,7 +10,7 @@ const stunUrl = new RegExp(`^stuns?:${host}$`);
 const turnUrl = new RegExp(`^turns?:${host}(?:\\?transport=(?:udp|tcp))?$`, 'i');
 const example = 'ICE_SERVERS=\'[{"urls":"stun:stun.example.org:3478"}]\'';
 
-const urlOfIce = v.pipe(v.string(), v.maxLength(500), v.regex(/^(?:stuns?|turns?):\S+$/, 'urls start with stun: or turn:'));
+const urlOfIce = v.pipe(v.string(), v.maxLength(500), v.regex(/^(?:stuns?|turns?):\S+$/, 'urls must start with stun: or turn:'));
 const shortText = v.pipe(v.string(), v.maxLength(500));
 const iceServersSchema = v.pipe(
   v.array(
@@ -25,8 +25,8 @@ const iceServersSchema = v.pipe(
 type IceServer = v.InferOutput<typeof iceServersSchema>[number];
 
 /**
- * Checks strictly, because one wrong entry in the list keeps browsers from connecting at all. @throws Error whose message is one line for a
- * person
+ * Validates strictly, because one invalid entry stops browsers from connecting at all.
+ * @throws Error with a one-line message for the user
  */
 export function iceServersOf(text: string | undefined): readonly IceServer[] {
   if (!text) return [];
@@ -34,17 +34,17 @@ export function iceServersOf(text: string | undefined): readonly IceServer[] {
   try {
     value = JSON.parse(text);
   } catch {
-    throw new Error(`ICE_SERVERS is not JSON. An example: ${example}`);
+    throw new Error(`ICE_SERVERS is not valid JSON. Example: ${example}`);
   }
   const parsed = v.safeParse(iceServersSchema, value);
-  if (!parsed.success) throw new Error(`ICE_SERVERS does not list ICE servers: ${parsed.issues[0].message}.`);
+  if (!parsed.success) throw new Error(`ICE_SERVERS is not a valid list of ICE servers: ${parsed.issues[0].message}.`);
   for (const server of parsed.output) {
     const urls = [server.urls].flat();
-    if (urls.length === 0) throw new Error(`ICE_SERVERS has an entry without urls. An example: ${example}`);
+    if (urls.length === 0) throw new Error(`ICE_SERVERS has an entry without urls. Example: ${example}`);
     for (const url of urls) check('ICE_SERVERS', url, url.startsWith('stun') ? stunUrl : turnUrl);
     const turn = urls.find((url) => url.startsWith('turn'));
     if (turn !== undefined && (!server.username || !server.credential))
-      throw new Error(`ICE_SERVERS: ${turn} needs a username and a credential, or browsers connect to nobody.`);
+      throw new Error(`ICE_SERVERS: ${turn} needs a username and a credential, or browsers cannot connect at all.`);
   }
   return parsed.output;
 }
@@ -53,7 +53,7 @@ function check(setting: string, url: string, form: RegExp): void {
   const port = Number(/:(\d+)(?:\?.*)?$/.exec(url)?.[1] ?? 1);
   if (form.test(url) && port >= 1 && port <= 65_535) return;
   const shape = form === stunUrl ? 'stun:stun.example.org:3478' : 'turn:turn.example.org:3478';
-  throw new Error(`${setting}: browsers refuse ${url}. An example of what they take: ${shape}`);
+  throw new Error(`${setting}: browsers reject ${url}. Example of a valid URL: ${shape}`);
 }
 
 export function turnOf({ TURN_SERVERS, TURN_SECRET }: Environment): TurnOptions | null {
@@ -66,9 +66,7 @@ export function turnOf({ TURN_SERVERS, TURN_SECRET }: Environment): TurnOptions 
   return { urls: urls.flatMap((url) => (/^turn:[^?]+$/i.test(url) ? [url, `${url}?transport=tcp`] : [url])), secret: TURN_SECRET };
 }
 
-/**
- * @param host of the pages. Where only this machine reaches them a proxy may bring others; it carries no UDP, so that is taken at every address then.
- */
+/** @param httpHost the site's listen address. If it is loopback, a proxy may forward HTTP but not UDP, so STUN listens on all addresses. */
 export function stunOf({ STUN_PORT, STUN_PUBLIC_PORT }: Environment, pagesAt: string, behindProxy: boolean): StunOptions | null {
   if (STUN_PORT === 'off') return null;
   const [port, publicPort] = [portOf('STUN_PORT', STUN_PORT), portOf('STUN_PUBLIC_PORT', STUN_PUBLIC_PORT)];
@@ -82,5 +80,5 @@ function portOf(name: string, text: string | undefined): number | null {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (port >= 1 && port <= 65_535) return port;
   const off = name === 'STUN_PORT' ? ', or "off"' : '';
-  throw new Error(`${name} must be a whole number from 1 to 65535${off}, not "${text}".`);
+  throw new Error(`${name} must be an integer from 1 to 65535${off}, not "${text}".`);
 }

@@ -17,7 +17,7 @@ const open = async (...args: Parameters<typeof meet>) => {
 };
 
 describe('the embedded PeerServer', () => {
-  test('carries an offer to the peer it is for, from the one it is from', async () => {
+  test('relays an offer to its destination with the real sender', async () => {
     const [ann, ben] = [testPeer(), testPeer()];
     const [a, b] = [await open(server.wsUrl, ann), await open(server.wsUrl, ben)];
     a.send({ type: 'OFFER', src: 'somebody else', dst: ben.peer, payload: { sdp: { type: 'offer', sdp: 'v=0' } } });
@@ -29,7 +29,7 @@ describe('the embedded PeerServer', () => {
     });
   });
 
-  test('lets nobody but its owner have an id, not even while the owner is away', async () => {
+  test('reserves an id for its owner, even while the owner is offline', async () => {
     const [ann, eve] = [testPeer(), testPeer()];
     const tokens = [
       '',
@@ -46,7 +46,7 @@ describe('the embedded PeerServer', () => {
     await open(server.wsUrl, ann);
   });
 
-  test('gives a returning owner its id at once, though the old socket has not closed', async () => {
+  test('lets an owner reconnect before the old socket has closed', async () => {
     const [ann, ben] = [testPeer(), testPeer()];
     const old = await open(server.wsUrl, ann);
     const again = await open(server.wsUrl, ann);
@@ -56,12 +56,12 @@ describe('the embedded PeerServer', () => {
     await again.nextWhere(type('OFFER'), 'the offer');
   });
 
-  test('tells the caller when nobody is there', async () => {
+  test('notifies the caller when the destination is absent', async () => {
     const [ann, ben] = [testPeer(), testPeer()];
     const full = await serverUnderTest({ absentByteRate: { burst: 200, perSecond: 0 } });
     try {
       const a = await open(full.wsUrl, ann);
-      // The first is kept for a while, in case the other comes back; past the room for such, the answer is immediate.
+      // The first offer is queued in case the peer returns; beyond the quota, the response is immediate.
       a.send({ type: 'OFFER', dst: ben.peer, payload: { a: 'x'.repeat(60) } });
       a.send({ type: 'OFFER', dst: ben.peer, payload: { b: 'x'.repeat(60) } });
       expect(await a.nextWhere(type('EXPIRE'), 'EXPIRE')).toEqual({ type: 'EXPIRE', src: ben.peer, dst: ann.peer });
@@ -83,7 +83,7 @@ describe('the embedded PeerServer', () => {
       `{"type":"OFFER","dst":"${testPeer().peer}","payload":{"a":${'['.repeat(20_000)}${']'.repeat(20_000)}}}`,
     ],
     ['a frame past its size', 'x'.repeat(70_000)],
-  ])('cuts who sends %s, and goes on for the others', async (_what, frame) => {
+  ])('disconnects a client that sends %s, and keeps serving the others', async (_what, frame) => {
     const [ann, ben, eve] = [testPeer(), testPeer(), testPeer()];
     const [a, b, e] = [await open(server.wsUrl, ann), await open(server.wsUrl, ben), await open(server.wsUrl, eve)];
     e.send(frame);
@@ -94,13 +94,13 @@ describe('the embedded PeerServer', () => {
     expect(a.isClosed).toBe(false);
   });
 
-  test('is not there for other paths, and hands out no ids', async () => {
+  test('rejects other paths and issues no ids', async () => {
     await expect(Client.open(`${server.wsUrl}/peerjs`)).rejects.toThrow('refused with 404');
     expect((await server.get('/peerjs/peerjs/id')).status).toBe(404);
     expect((await server.get('/peerjs/peerjs/peers')).status).toBe(404);
   });
 
-  test('forgets a peer when it goes, whatever the directory knows', async () => {
+  test('removes a disconnected peer independently of the directory', async () => {
     const ann = testPeer();
     const a = await open(server.wsUrl, ann);
     await join(server.wsUrl, ann);

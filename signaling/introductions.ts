@@ -1,7 +1,5 @@
-// PeerServer, embedded. It carries the offers, answers and candidates with which two tabs open their link. Instead of a WebSocket server it
-// gets a front that lets through only proven ids, well-formed frames and sockets within their rates.
-// Peer ids are public, so anyone could register under one while its owner is away and so keep the owner out. That is why the token must be
-// the owner's signature over the id (`introductionToken`): nobody else can ever hold the address.
+// WebRTC signaling through an embedded PeerServer, which relays the offers, answers and ICE candidates of two tabs. In place of a WebSocket server it gets a facade that admits only authenticated ids, well-formed frames and sockets within their rate limits.
+// Peer ids are public, so anyone could register one while its owner is offline and lock the owner out. The token must therefore be the owner's signature over the id (`introductionToken`).
 import { EventEmitter } from 'node:events';
 import type { IncomingMessage, Server } from 'node:http';
 import express from 'express';
@@ -36,14 +34,14 @@ class PeerSocket extends EventEmitter {
   constructor(
     readonly send: (data: string) => void,
     readonly close: () => void,
-    /** The id of the other server that the peer's real socket ends at; undefined if it is here. */
+    /** The id of the server that holds the peer's real socket; undefined for this server. */
     readonly server?: string,
   ) {
     super();
   }
 }
 
-/** The first thing that PeerServer says to everybody. */
+/** PeerServer's first frame on every socket. */
 const welcome = JSON.stringify({ type: 'OPEN' });
 
 export class Introductions implements SocketDoor {
@@ -60,7 +58,7 @@ export class Introductions implements SocketDoor {
     private readonly metrics: Metrics,
     nowMs: () => number,
     report: (message: string) => void,
-    /** undefined if this server is the whole site. */
+    /** undefined if the site has only this server. */
     private readonly others?: OtherServers,
   ) {
     this.#absentBytes = new TokenBucket(limits.absentByteRate, nowMs);
@@ -69,9 +67,9 @@ export class Introductions implements SocketDoor {
         path: '/peerjs',
         key,
         allow_discovery: false,
-        // The gate limits them, and those at other servers do not count.
+        // `SocketGate` enforces the limit, and peers on other servers must not count.
         concurrent_limit: Infinity,
-        // Heartbeats of a hidden tab come late or never. Our own pings find out who is gone.
+        // A hidden tab's heartbeats come late or never. Our own pings detect dead sockets.
         alive_timeout: Infinity,
         createWebSocketServer: () => this.#front as unknown as WebSocketServer,
       });
@@ -82,11 +80,11 @@ export class Introductions implements SocketDoor {
     });
   }
 
-  enter(guarded: GuardedSocket, request: IncomingMessage): void {
+  accept(guarded: GuardedSocket, request: IncomingMessage): void {
     const query = new URL(request.url ?? '', 'http://localhost').searchParams;
     const id = query.get('id') ?? '';
     const token = query.get('token') ?? '';
-    if (!isPeerId(id) || query.get('key') !== key) return this.#turnAway(guarded, 'malformed', 'No proper id or key');
+    if (!isPeerId(id) || query.get('key') !== key) return this.#turnAway(guarded, 'malformed', 'Invalid id or key');
     const peer = id as PeerId;
     const proof = parseIntroductionToken(token);
     if (
@@ -94,11 +92,11 @@ export class Introductions implements SocketDoor {
       !peerBelongsTo(peer, proof.identity) ||
       !provenBy(proof.identity, introductionProofBytes(peer), proof.signatureHex)
     ) {
-      return this.#turnAway(guarded, 'forged', 'The token does not prove the id');
+      return this.#turnAway(guarded, 'forged', 'The token is not valid for this id');
     }
     const socket = new PeerSocket(
       (text) => guarded.send(text),
-      () => guarded.close(4001, 'the same peer came again'),
+      () => guarded.close(4001, 'the same peer reconnected'),
     );
     guarded.listen(
       (text) => this.#frame(peer, socket, guarded, text),
@@ -111,7 +109,7 @@ export class Introductions implements SocketDoor {
   }
 
   #enter(peer: PeerId, socket: PeerSocket, url: string): void {
-    // The owner may return before its old socket was seen to close. PeerServer has to forget the old socket first.
+    // The owner may reconnect before its old socket is seen to close. PeerServer must drop the old socket first.
     const before = this.#present.get(peer);
     if (before !== undefined) {
       this.#forget(peer, before);
@@ -121,7 +119,7 @@ export class Introductions implements SocketDoor {
     this.#front.emit('connection', socket, { url });
   }
 
-  /** False if another socket has taken its place. */
+  /** False if another socket has replaced this one. */
   #forget(peer: PeerId, socket: PeerSocket): boolean {
     if (this.#present.get(peer) !== socket) return false;
     this.#present.delete(peer);
@@ -129,12 +127,12 @@ export class Introductions implements SocketDoor {
     return true;
   }
 
-  /** For another server: whose sockets end here. */
+  /** The peers connected to this server, for the cluster's snapshot. */
   mine(): PeerId[] {
     return [...this.#present].filter(([, { server }]) => server === undefined).map(([peer]) => peer);
   }
 
-  /** To PeerServer, a peer at another server is one more socket. So frames that it kept for an absent peer are delivered there as well. */
+  /** To PeerServer, a peer on another server is one more socket, so frames queued for an absent peer are delivered there too. */
   reachableElsewhere(peer: PeerId, server: string): void {
     if (this.#present.get(peer)?.server === server) return;
     const send = (text: string) => {
@@ -148,14 +146,14 @@ export class Introductions implements SocketDoor {
     if (socket?.server === server) this.#forget(peer, socket);
   }
 
-  /** From a peer at another server to one here. */
+  /** Delivers a frame from a peer on another server to a local peer. */
   frameFromElsewhere(to: PeerId, text: string): void {
     const socket = this.#present.get(to);
     if (socket !== undefined && socket.server === undefined) socket.send(text);
     else this.#undeliverable(text);
   }
 
-  /** Tells the sender of an offer at once that nobody got it. */
+  /** Notifies the sender of an offer immediately that it was not delivered. */
   #undeliverable(text: string): void {
     const { type, src, dst } = JSON.parse(text) as { type: string; src: PeerId; dst: PeerId };
     if (type === 'OFFER') this.#present.get(src)?.send(JSON.stringify({ type: 'EXPIRE', src: dst, dst: src }));
@@ -171,8 +169,7 @@ export class Introductions implements SocketDoor {
     if (frame === undefined) return guarded.cut('malformed');
     if (frame.type === 'LEAVE' && !this.#present.has(frame.dst)) return;
     if (frame.type !== 'HEARTBEAT' && !this.#present.has(frame.dst) && !this.#absentBytes.take(text.length)) {
-      // PeerServer would keep the frame for five seconds, but the room for that is used up. So tell the sender at once that it was not
-      // delivered.
+      // PeerServer would queue the frame for five seconds, but that quota is used up, so report it as undelivered immediately.
       this.metrics.refused('absent');
       return socket.send(JSON.stringify({ type: 'EXPIRE', src: frame.dst, dst: from }));
     }

@@ -1,19 +1,18 @@
-// Finds the address at which others in the same room can reach this machine. It may have several network cards, and some programs add cards
-// that lead nowhere.
+// Ranks this machine's addresses by how likely the local network can reach them. It may have several interfaces, some of them virtual.
 import type { networkInterfaces } from 'node:os';
 
 export interface LanAddress {
-  /** The name that the system gives the network card. */
+  /** The name of the network interface. */
   readonly card: string;
   /** IPv4, because people can type it and every local network has it. */
   readonly address: string;
 }
 
-/** The names that Linux, macOS and Windows give to cards of containers, virtual machines and VPNs. */
+/** Interface names of containers, virtual machines and VPNs on Linux, macOS and Windows. */
 const virtual =
   /^(?:br-|bridge|cni|docker|dummy|flannel|lxc|lxd|podman|tap|tun|utun|veth|virbr|vboxnet|vmnet|wg|zt)|bluetooth|hyper-v|tailscale|vethernet|virtual|vmware|vpn|wireguard|zerotier/i;
 const ofLocalNetworks = /^(?:10|192\.168|172\.(?:1[6-9]|2\d|3[01]))\./;
-/** The address that a machine gives itself when it gets none from the network. */
+/** Self-assigned when there is no DHCP. */
 const selfGiven = /^169\.254\./;
 
 const doubt = ({ card, address }: LanAddress): number =>

@@ -1,5 +1,4 @@
-// The certificate for a site in a local network. No authority certifies addresses there, so this machine makes its own certificate. It
-// keeps it, so that a browser in which someone has accepted it does not ask again.
+// The self-signed certificate for a site on a local network, where no authority certifies addresses. It is saved, so that a browser that has accepted it does not warn again.
 import { X509Certificate } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -39,7 +38,7 @@ export async function lanCertificate(file: string, addresses: readonly string[],
   } catch (error) {
     return {
       pem,
-      problem: `The certificate could not be kept in ${file} (${(error as Error).message}): after the next start browsers warn again.`,
+      problem: `Could not save the certificate to ${file} (${(error as Error).message}). Browsers will warn again after a restart.`,
     };
   }
 }

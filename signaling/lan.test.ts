@@ -1,4 +1,4 @@
-// A site for the machines of one room. Everything here listens on loopback.
+// Tests `start --lan`. Everything here listens on loopback.
 import { X509Certificate } from 'node:crypto';
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { get as getByHttp } from 'node:http';
@@ -33,7 +33,7 @@ test.each([
     },
   ],
   ['a university, whose addresses are public', { eno1: at('141.20.1.5'), eno2: at('192.168.1.20') }],
-])('of the network cards of %s the one is taken that others are behind', (_system, cards) => {
+])('picks the interface of the local network on %s', (_system, cards) => {
   const found = lanAddresses(cards);
   expect(found[0]?.address).toBe('192.168.1.20');
   expect(found).toHaveLength(Object.keys(cards).filter((card) => !card.startsWith('lo')).length);
@@ -51,7 +51,7 @@ const now = Date.UTC(2030, 0, 1);
 const dayMs = 24 * 3_600_000;
 const read = (pem: string) => new X509Certificate(pem);
 
-test('a certificate is made once, for this machine alone to read, and renewed when dates or addresses demand it', async () => {
+test('creates a private certificate once, and renews it when dates or addresses require', async () => {
   const { pem, problem } = await lanCertificate(file, ['192.168.1.20'], now);
   expect([problem, (await stat(file)).mode & 0o777]).toEqual(['', 0o600]);
   expect(['192.168.1.20', '192.168.1.21'].map((address) => read(pem).checkIP(address) !== undefined)).toEqual([true, false]);
@@ -59,22 +59,22 @@ test('a certificate is made once, for this machine alone to read, and renewed wh
   expect((await lanCertificate(file, ['192.168.1.20'], now + 300 * dayMs)).pem).toBe(pem);
   expect((await lanCertificate(file, ['192.168.1.20'], now + 340 * dayMs)).pem).not.toBe(pem);
 
-  // In another building, and back: both addresses are in it from then on.
+  // After a move to another network and back, the certificate has both addresses.
   const elsewhere = await lanCertificate(file, ['10.1.2.3'], now + 340 * dayMs);
   expect((await lanCertificate(file, ['192.168.1.20'], now + 341 * dayMs)).pem).toBe(elsewhere.pem);
 });
 
-test('what is in the place of the certificate and is none is replaced; where none can be kept, one serves all the same', async () => {
+test('replaces an invalid certificate file, and serves a certificate even if it cannot be saved', async () => {
   const { pem } = await lanCertificate(file, ['10.0.0.1'], now);
   await writeFile(file, pem.slice(0, pem.indexOf('-----BEGIN PRIVATE')));
   expect((await lanCertificate(file, ['10.0.0.1'], now)).problem).toBe('');
   expect(await readFile(file, 'utf8')).toContain('PRIVATE KEY');
   const unkept = await lanCertificate(join(file, 'under-a-file'), ['10.0.0.1'], now);
-  expect(unkept.problem).toContain('browsers warn again');
+  expect(unkept.problem).toContain('Browsers will warn again');
   expect(read(unkept.pem).checkIP('10.0.0.1')).toBe('10.0.0.1');
 });
 
-test('an address that the person names is the only one it listens on; without any there is nothing to start', async () => {
+test('listens only on an explicit HOST, and fails without any address', async () => {
   const cards = lanAddresses({ wlan0: at('192.168.1.20'), eth0: at('192.168.7.1') });
   const guessed = await localNetwork(cards, { host: '', tls: null }, file, now);
   expect([guessed.address, guessed.options.host]).toEqual(['192.168.1.20', '0.0.0.0']);
@@ -82,10 +82,10 @@ test('an address that the person names is the only one it listens on; without an
   expect(said).toContain('try https://192.168.7.1:8787 (eth0)');
   const named = await localNetwork(cards, { host: '192.168.7.1', tls: null }, file, now);
   expect([named.address, named.options.host, named.others]).toEqual(['192.168.7.1', '192.168.7.1', []]);
-  await expect(localNetwork([], { host: '', tls: null }, file, now)).rejects.toThrow('in no local network');
+  await expect(localNetwork([], { host: '', tls: null }, file, now)).rejects.toThrow('not on a local network');
 });
 
-test('an address that was typed without https:// leads to the site', async () => {
+test('redirects http to https', async () => {
   const { options } = await localNetwork([], { host: '127.0.0.1', tls: null }, file, Date.now());
   const server: ServerUnderTest = await serverUnderTest({}, options);
   try {

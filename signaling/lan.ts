@@ -1,5 +1,4 @@
-// `start --lan`: a site for the machines in one room. It needs https and an address that they can reach, and the people there need to be
-// told the address.
+// `start --lan`: chooses the address and certificate for serving a local network over https, and formats the instructions for visitors.
 import type { LanAddress } from './lan-address.ts';
 import { lanCertificate } from './lan-certificate.ts';
 import type { ServerOptions } from './server.ts';
@@ -7,7 +6,7 @@ import type { ServerOptions } from './server.ts';
 type Chosen = Pick<ServerOptions, 'host' | 'tls'>;
 
 export interface Lan {
-  /** Replaces what the environment chose. */
+  /** Overrides the options from the environment. */
   readonly options: Chosen;
   readonly address: string;
   readonly others: readonly LanAddress[];
@@ -15,9 +14,9 @@ export interface Lan {
 }
 
 /**
- * @param host the address that the person named; '' where the likeliest of `addresses` is to be taken
- * @param tls their own certificate; null: one is made, or taken from `certificateFile`
- * @throws Error whose message is one line for a person
+ * @param host the HOST setting; '' to use the first of `addresses`
+ * @param tls the user's own certificate; if null, one is loaded from `certificateFile` or generated
+ * @throws Error with a one-line message for the user
  */
 export async function localNetwork(
   addresses: readonly LanAddress[],
@@ -27,9 +26,9 @@ export async function localNetwork(
 ): Promise<Lan> {
   const address = host || addresses[0]?.address;
   if (address === undefined)
-    throw new Error('This machine is in no local network: connect it to the one that the others are in, and start again.');
+    throw new Error('This machine is not on a local network. Connect it to the same network as the other devices and try again.');
   const others = host ? [] : addresses.slice(1);
-  // Without an address of its own it listens on all cards: which one the others are behind may have been guessed wrongly.
+  // Without HOST, listen on all interfaces: the guess may be wrong.
   const listens = host || '0.0.0.0';
   if (tls !== null) return { options: { host: listens, tls }, address, others, problem: '' };
   const { pem, problem } = await lanCertificate(certificateFile, [address, ...others.map((other) => other.address)], now);
@@ -49,10 +48,12 @@ export async function wordsOfLan({ others }: Lan, url: string, colours: boolean)
     '',
     ...code.split('\n').map((line) => (colours ? `\u001B[30;107m${line}\u001B[0m` : line)),
     '',
-    'Everybody in this network opens that address, or holds a phone to the code. Each browser warns once, for it does not know who made the',
+    'Open this address on any device in this network, or scan the QR code. Each browser warns once, because the site uses a self-signed',
     'certificate. Press "Advanced", then "Proceed" (Chrome, Edge) or "Accept the Risk and Continue" (Firefox); in Safari "Show Details", then "visit this website".',
   ];
   if (others.length > 0)
-    lines.push(`If it does not open, try ${others.map(({ card, address }) => `https://${address}:${port} (${card})`).join(', ')}.`);
+    lines.push(
+      `If the address does not open, try ${others.map(({ card, address }) => `https://${address}:${port} (${card})`).join(', ')}.`,
+    );
   return lines.join('\n');
 }

@@ -10,7 +10,7 @@ afterEach(() => server.close());
 
 const refusals = (reason: string) => server.metric(`lull_refusals_total{reason="${reason}"}`);
 
-/** A bare TCP connection; `ended` resolves with all that the server said. */
+/** A raw TCP connection; `ended` resolves with everything the server sent. */
 function raw(port: number, text: string): { socket: Socket; ended: Promise<string> } {
   const socket = connect(port, '127.0.0.1', () => socket.write(text));
   let said = '';
@@ -20,12 +20,12 @@ function raw(port: number, text: string): { socket: Socket; ended: Promise<strin
 }
 
 describe('the limits', () => {
-  test('a flood to the directory is cut while others are served', async () => {
+  test('disconnects a client that floods the directory, while serving others', async () => {
     await start();
     const flooder = await Client.open(`${server.wsUrl}/directory`);
     const member = await join(server.wsUrl, testPeer());
     const other = await join(server.wsUrl, testPeer());
-    // A member may say needless things, but not many.
+    // A member may send a few useless frames, but not many.
     for (let i = 0; i < 1_000; i++) member.client.send('{}');
     for (let i = 0; i < 1_000; i++) flooder.send('x'.repeat(3_000));
     await within(Promise.all([flooder.closed, member.client.closed]), 4_000, 'the cut');
@@ -34,7 +34,7 @@ describe('the limits', () => {
     expect(await refusals('frames')).toBeGreaterThanOrEqual(1);
   });
 
-  test('a flood to PeerServer is cut, by frames and by bytes, while others are served', async () => {
+  test('disconnects a client that floods PeerServer with frames or bytes, while serving others', async () => {
     await start();
     const [ann, ben, eve, mallory] = [testPeer(), testPeer(), testPeer(), testPeer()];
     const [a, b, e, m] = [
@@ -60,7 +60,7 @@ describe('the limits', () => {
     expect(await refusals('frames')).toBe(1);
   });
 
-  test('a frame longer than allowed ends only its own socket', async () => {
+  test('an oversized frame closes only its own socket', async () => {
     await start();
     const member = await join(server.wsUrl, testPeer());
     const other = await Client.open(`${server.wsUrl}/directory`);
@@ -70,7 +70,7 @@ describe('the limits', () => {
     expect(member.client.isClosed).toBe(false);
   });
 
-  test('bytes that are no WebSocket frame end only their own socket', async () => {
+  test('an invalid WebSocket frame closes only its own socket', async () => {
     await start();
     const member = await join(server.wsUrl, testPeer());
     const handshake =
@@ -83,19 +83,19 @@ describe('the limits', () => {
     expect(member.client.isClosed).toBe(false);
   });
 
-  test('who answers no pings is cut, and the group hears of it', async () => {
+  test('disconnects a client that misses pings, and notifies its group', async () => {
     await start({ pingEveryMs: 60 });
     const [ann, ben] = [testPeer(), testPeer()];
     const witness = await join(server.wsUrl, ann);
     const frozen = await join(server.wsUrl, ben);
-    // The connection stays, and nobody reads from it: what a lost network looks like.
+    // The connection stays open but unread, as when the network is lost.
     (frozen.client.socket as unknown as { _socket: Socket })._socket.pause();
     expect(await witness.client.next('left')).toEqual({ type: 'left', peer: ben.peer });
     expect(await refusals('half-open')).toBe(1);
     expect(witness.client.isClosed).toBe(false);
   });
 
-  test('an address has only so many sockets, and gets room again when one closes', async () => {
+  test('limits sockets per address, and frees a slot when one closes', async () => {
     await start({ socketsPerAddressMax: 2 });
     const first = await Client.open(`${server.wsUrl}/directory`);
     await Client.open(`${server.wsUrl}/directory`);
@@ -108,13 +108,13 @@ describe('the limits', () => {
     expect(server.reports).toEqual([expect.stringContaining('SOCKETS_PER_ADDRESS_MAX')]);
   });
 
-  test('a proxy that the server was not told of is named in the log', async () => {
+  test('logs advice about a proxy when TRUST_PROXY is unset', async () => {
     await start({ socketsPerAddressMax: 0 });
     await expect(Client.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': '192.0.2.1' } })).rejects.toThrow('429');
     expect(server.reports).toEqual([expect.stringContaining('TRUST_PROXY=1')]);
   });
 
-  test('behind a trusted proxy the address is the one that the proxy wrote last', async () => {
+  test('uses the last X-Forwarded-For entry behind a trusted proxy', async () => {
     await start({ socketsPerAddressMax: 1 }, { trustProxy: true });
     const from = (forwarded: string) => Client.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': forwarded } });
     await from('10.0.0.9, 192.0.2.1');
@@ -122,25 +122,25 @@ describe('the limits', () => {
     await expect(from('10.0.0.8, 192.0.2.1')).rejects.toThrow('refused with 429');
   });
 
-  test('the server has only so many sockets in all', async () => {
+  test('limits the total number of sockets', async () => {
     await start({ socketsMax: 1 });
     await Client.open(`${server.wsUrl}/directory`);
     await expect(meet(server.wsUrl, testPeer())).rejects.toThrow('refused with 503');
   });
 
-  test('pages of other sites may not connect, unless named', async () => {
+  test('refuses other origins unless they are listed', async () => {
     await start({}, { origins: ['https://lab.example'] });
     const from = (origin: string) => Client.open(`${server.wsUrl}/directory`, { origin });
     await expect(from('https://evil.example')).rejects.toThrow('refused with 403');
     await expect(from('null')).rejects.toThrow('refused with 403');
     expect(server.reports).toEqual([
-      expect.stringContaining(`A page of https://evil.example was turned away, because this site is http://127.0.0.1:`),
+      expect.stringContaining(`Refused a page from https://evil.example, because this site is http://127.0.0.1:`),
     ]);
     await from(`http://127.0.0.1:${server.port}`);
     await from('https://lab.example');
   });
 
-  test('an address has only so many connections', async () => {
+  test('limits connections per address', async () => {
     await start({ connectionsPerAddressMax: 3 });
     const held = Array.from({ length: 3 }, () => raw(server.port, 'GET / HTTP/1.1\r\n'));
     await Promise.all(held.map(({ socket }) => new Promise((resolve) => socket.once('connect', resolve))));
@@ -149,19 +149,19 @@ describe('the limits', () => {
     await until(async () => (await refusals('connections-address').catch(() => 0)) >= 1, 'the refusal is counted');
   });
 
-  test('a connection opened ahead of need and never used is closed without a word', async () => {
+  test('closes an unused preconnection without a response', async () => {
     await start({ headersMs: 200 });
     expect(await within(raw(server.port, '').ended, 4_000, 'the end')).toBe('');
   });
 
-  test('who sends its headers slowly is answered 408 and dropped', async () => {
+  test('responds 408 to slow headers and closes the connection', async () => {
     await start({ headersMs: 200 });
     const said = await within(raw(server.port, 'GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ').ended, 4_000, 'the end');
     expect(said).toMatch(/^HTTP\/1\.1 408 /);
     expect((await server.get('/health')).status).toBe(200);
   });
 
-  test('huge headers and garbage are refused, and the server goes on', async () => {
+  test('survives huge headers and garbage', async () => {
     await start();
     for (const text of [
       `GET / HTTP/1.1\r\nHost: x\r\nX-Big: ${'x'.repeat(20_000)}\r\n\r\n`,
@@ -173,7 +173,7 @@ describe('the limits', () => {
     expect((await server.get('/health')).status).toBe(200);
   });
 
-  test('one connection may ask only so often', async () => {
+  test('rate-limits requests per connection', async () => {
     await start({ requestRate: { burst: 3, perSecond: 0 } });
     const request = 'GET /health HTTP/1.1\r\nHost: x\r\n\r\n';
     const said = await within(raw(server.port, request.repeat(5)).ended, 4_000, 'the end');
@@ -190,7 +190,7 @@ describe('the limits', () => {
     expect(said.match(/(?<=HTTP\/1\.1 )\d+/g)?.map(Number)).toEqual(statuses);
   });
 
-  test('an upgrade that is no WebSocket handshake is refused', async () => {
+  test('refuses an upgrade that is not a WebSocket handshake', async () => {
     await start();
     const said = await within(
       raw(server.port, 'GET /directory HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n').ended,

@@ -9,7 +9,7 @@ export interface Limits {
   /** WebSockets per address: an IPv4 address or an IPv6 /64. A school class behind one router shares one address. */
   readonly socketsPerAddressMax: number;
   readonly groupPeersMax: number;
-  /** Two groups are merged after they could have been one for this long. */
+  /** Two groups are merged after they have fitted into one for this long. */
   readonly mergeAfterMs: number;
   /** A group above its limit is split after this long. */
   readonly splitAfterMs: number;
@@ -34,29 +34,27 @@ export interface Limits {
   /** A tab that opens all its links sends an offer and about ten candidates to each of up to 23 others. */
   readonly introductionFrameRate: Rate;
   readonly inboundByteRate: Rate;
-  /** How much a slow reader may leave unread before it is cut off. */
+  /** How much a slow reader may leave unread before it is disconnected. */
   readonly unsentBytesMax: number;
-  /** How much PeerServer may hold for absent peers, all together. It forgets it after 5 s. */
+  /** How much PeerServer may queue for absent peers in total. It drops frames after 5 s. */
   readonly absentByteRate: Rate;
 
-  /** Another server of the site that is silent for this long has stopped. Its tabs have that much time to join again elsewhere. */
+  /** Another server of the site is presumed stopped after this much silence. Its tabs have that long to reconnect elsewhere. */
   readonly serverSilentMs: number;
 
   readonly joinMs: number;
-  /** A socket that answers neither of two pings in a row is half-open and is cut off. */
+  /** A socket that misses two pings in a row is half-open and is terminated. */
   readonly pingEveryMs: number;
   readonly networksMax: number;
   readonly groupsPerNetworkMax: number;
-  /**
-   * How many stores have their last group remembered. The oldest are forgotten; their tabs then say themselves which group they were in.
-   */
+  /** How many stores have their last group recorded. The oldest are evicted; their tabs then report their last group themselves. */
   readonly storesRememberedMax: number;
   readonly siteBytesMax: number;
-  /** Of one Python package from a mirror. */
+  /** The size of one Python package from a mirror. */
   readonly packageBytesMax: number;
   /** A download fails after this long without a byte. */
   readonly packageStallMs: number;
-  /** A request waits this long for a download, and is then told to ask again. */
+  /** A request waits this long for a download before the client is told to retry. */
   readonly packageWaitMs: number;
 
   /** Keys announced by this server's clients. A snapshot of them must fit Redis's default pub/sub buffer of 32 MB. */
@@ -65,16 +63,14 @@ export interface Limits {
   /** Every client may announce this many keys even when the two quotas above are used up. */
   readonly trackerKeysGuaranteed: number;
 
-  /**
-   * STUN answers per address, and in total. An open link asks every ten seconds, and a school class behind one router shares one address.
-   */
+  /** STUN responses per address, and in total. An open link sends a request every ten seconds, and a school class behind one router shares one address. */
   readonly stunRate: Rate;
   readonly stunRateOfAll: Rate;
-  /** For how long credentials for the TURN server can be used to begin. Tabs ask for new ones after half of that. */
+  /** How long TURN credentials are valid for new allocations. Tabs renew them after half of that. */
   readonly turnSeconds: number;
 
   readonly reportBodyBytesMax: number;
-  /** All reports together. When the file is full, the server takes no more until its operator has moved it away. */
+  /** When the reports file is this large, the server rejects reports until the operator moves the file away. */
   readonly reportsFileBytesMax: number;
   /** Reports per address, and in total. */
   readonly reportRate: Rate;

@@ -1,4 +1,4 @@
-// The signaling server as a program, and the operator's commands. It prints one line when it is up and ends cleanly on SIGINT and SIGTERM.
+// Entry point of the signaling server and the operator's commands. It prints one line once it is listening and shuts down cleanly on SIGINT and SIGTERM.
 // Built to dist/server/main.js, next to the site that it serves.
 import { fileURLToPath } from 'node:url';
 import { serverCommandOf } from './arguments.ts';
@@ -11,7 +11,7 @@ const shutdownMsMax = 1_900;
 try {
   const command = serverCommandOf(process.argv.slice(2), process.env);
   if (command.kind === 'start') await serve(command, fileURLToPath(new URL('..', import.meta.url)), endOnSignals);
-  else await operatorCommand(command.args, { directory: process.env.OPERATOR_DIRECTORY, say: console.log, now: Date.now });
+  else await operatorCommand(command.args, { directory: process.env.OPERATOR_DIRECTORY, print: console.log, now: Date.now });
 } catch (error) {
   console.error((error as Error).message);
   process.exitCode = 1;
@@ -20,7 +20,7 @@ try {
 function endOnSignals(server: RunningServer): void {
   let ending = false;
   const end = () => {
-    // A second signal means that the person is in a hurry.
+    // A second signal forces the exit.
     if (ending) process.exit(0);
     ending = true;
     setTimeout(() => process.exit(0), shutdownMsMax).unref();

@@ -31,14 +31,14 @@ export type RefusalReason =
 const counters = {
   lull_frames_total: 'WebSocket frames, by endpoint and direction.',
   lull_bytes_total: 'Bytes of WebSocket frames, by endpoint and direction.',
-  lull_joins_total: 'Joins welcomed into a group.',
+  lull_joins_total: 'Accepted joins.',
   lull_merges_total: 'Groups that were merged into another.',
   lull_splits_total: 'Groups that were split.',
   lull_tracker_requests_total: 'Requests to the tracker, by type.',
-  lull_refusals_total: 'What was refused or cut, by reason.',
-  lull_reports_total: 'Reports of donors that were written down.',
-  lull_broker_losses_total: 'How often the broker between the servers of this site was lost.',
-  lull_stun_answers_total: 'Tabs told their own address.',
+  lull_refusals_total: 'Refused requests and terminated sockets, by reason.',
+  lull_reports_total: 'Donor reports saved.',
+  lull_broker_losses_total: 'Lost connections to the broker.',
+  lull_stun_answers_total: 'STUN responses sent.',
   lull_http_requests_total: 'HTTP requests, by status.',
 } as const;
 export type CounterName = keyof typeof counters;
@@ -58,7 +58,7 @@ export class Metrics {
     this.count('lull_refusals_total', { reason });
   }
 
-  /** Zero if it never happened. */
+  /** Zero if the counter was never incremented. */
   counted(name: CounterName, labels: Labels = {}): number {
     return this.#counts.get(name)?.get(labelText(labels)) ?? 0;
   }

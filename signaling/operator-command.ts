@@ -1,4 +1,4 @@
-// What the operator of a site does by hand: `lull operator <command>`, with OPERATOR_DIRECTORY set.
+// Implements `lull operator <command>`, which works on the files in OPERATOR_DIRECTORY.
 import { randomBytes } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,60 +29,60 @@ import {
 
 export const usage = `lull operator <command>, with OPERATOR_DIRECTORY set:
 
-  key                               makes the key that signs the lists
-  reports                           what donors have reported, the most reported first
-  list                              what is denied now
-  deny job|code|identity <id> <why> denies it: everybody concerned reads the reason
-  allow <id>                        takes it off the list
-  policy                            approved code, and the minimum versions of apps
-  approve <hash> [note]             lets anybody run this JavaScript without a credential
-  unapprove <hash>                  withdraws the approval
-  min-version <app> <version>       the app takes no calls below this version; 1 lifts that
+  key                               Create the key that signs the lists
+  reports                           Show donors' reports, most reported first
+  list                              Show the deny list
+  deny job|code|identity <id> <why> Add an entry to the deny list; the reason is public
+  allow <id>                        Remove an entry from the deny list
+  policy                            Show approved code and minimum app versions
+  approve <hash> [note]             Let anyone run this JavaScript without a credential
+  unapprove <hash>                  Withdraw an approval
+  min-version <app> <version>       Reject calls to an app below this version; 1 clears the minimum
 
-The page /operator of the site does the same with operator.key, and also manages apps and credentials.`;
+The site's /operator page does the same with operator.key, and also manages apps and credentials.`;
 
 export interface Surroundings {
   readonly directory: string | undefined;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
   /** ms since 1970. */
   readonly now: () => number;
 }
 
-/** @throws Error whose message is for a person */
-export async function operatorCommand(args: readonly string[], { directory, say, now }: Surroundings): Promise<void> {
+/** @throws Error with a message for the user */
+export async function operatorCommand(args: readonly string[], { directory, print, now }: Surroundings): Promise<void> {
   const [command = '', ...rest] = args;
   if (!['key', 'reports', 'list', 'deny', 'allow', 'policy', 'approve', 'unapprove', 'min-version'].includes(command))
     throw new Error(usage);
   if (directory === undefined || directory === '')
-    throw new Error(`OPERATOR_DIRECTORY is not set: where the key, the list and the reports are.`);
+    throw new Error(`OPERATOR_DIRECTORY is not set. Set it to the directory for the key, the lists and the reports.`);
   const changeList = async (entriesOf: (entries: readonly DenyEntry[]) => DenyEntry[]) =>
-    showList(await change(denyListKind, directory, now, ({ entries }) => ({ entries: entriesOf(entries) })), say);
+    showList(await change(denyListKind, directory, now, ({ entries }) => ({ entries: entriesOf(entries) })), print);
   const changePolicy = async (changesOf: (policy: CodePolicy) => Partial<CodePolicy>) =>
-    showPolicy(await change(codePolicyKind, directory, now, changesOf), say);
+    showPolicy(await change(codePolicyKind, directory, now, changesOf), print);
   switch (command) {
     case 'key':
-      return makeKey(directory, say);
+      return makeKey(directory, print);
     case 'reports':
-      return showReports(directory, say);
+      return showReports(directory, print);
     case 'list':
-      return showList(await listIn(denyListKind, directory), say);
+      return showList(await listIn(denyListKind, directory), print);
     case 'policy':
-      return showPolicy(await listIn(codePolicyKind, directory), say);
+      return showPolicy(await listIn(codePolicyKind, directory), print);
     case 'approve': {
       const [hash, note] = [idIn(rest[0]), rest.slice(1).join(' ').trim()];
-      if (note.length > noteCharsMax) throw new Error(`A note has at most ${noteCharsMax} characters.`);
+      if (note.length > noteCharsMax) throw new Error(`The note must be at most ${noteCharsMax} characters.`);
       return changePolicy((policy) => withApproval(policy, hash, note));
     }
     case 'unapprove': {
       const hash = idIn(rest[0]);
       return changePolicy((policy) => {
-        if (!policy.approved.some((entry) => entry.hash === hash)) throw new Error('That code is not approved.');
+        if (!policy.approved.some((entry) => entry.hash === hash)) throw new Error('This hash is not approved.');
         return withoutApproval(policy, hash);
       });
     }
     case 'min-version': {
       const [app, version = ''] = [idIn(rest[0]), rest[1]];
-      if (!/^[1-9]\d{0,8}$/.test(version)) throw new Error('A version is a whole number from 1 on.');
+      if (!/^[1-9]\d{0,8}$/.test(version)) throw new Error('The version must be a positive integer.');
       return changePolicy((policy) => withMinimumVersion(policy, app, Number(version)));
     }
     case 'deny': {
@@ -93,26 +93,26 @@ export async function operatorCommand(args: readonly string[], { directory, say,
       const id = idIn(rest[0]);
       return changeList((entries) => {
         const left = entries.filter((entry) => entry.id !== id);
-        if (left.length === entries.length) throw new Error('That is not on the list.');
+        if (left.length === entries.length) throw new Error('This ID is not on the deny list.');
         return left;
       });
     }
   }
 }
 
-async function makeKey(directory: string, say: Surroundings['say']): Promise<void> {
+async function makeKey(directory: string, print: Surroundings['print']): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if ((await textOf(join(directory, secretFile))) !== undefined)
     throw new Error(
-      `There is a key in ${directory} already. Tabs keep to the key that their site names: a new one makes old lists worthless.`,
+      `A key already exists in ${directory}. Tabs trust only their site's key, so a new one would invalidate the existing lists.`,
     );
   const seed = randomBytes(32).toString('hex');
   const key = signingKey(seed);
   await writeWhole(join(directory, secretFile), `${seed}\n`, 0o600);
   await writeWhole(join(directory, publicFile), `${key.identity}\n`);
-  say(`The public key is ${key.identity}.`);
-  say(
-    `Keep ${secretFile} to yourself: whoever has it denies jobs on every tab of this site. Now start the server with OPERATOR_DIRECTORY set.`,
+  print(`The public key is ${key.identity}.`);
+  print(
+    `Keep ${secretFile} secret: anyone who has it can deny jobs on every tab of this site. Now start the server with OPERATOR_DIRECTORY set.`,
   );
 }
 
@@ -131,9 +131,9 @@ async function change<List extends Versioned>(
   changesOf: (list: List) => Partial<List>,
 ): Promise<List> {
   const seed = await textOf(join(directory, secretFile));
-  if (seed === undefined) throw new Error(`There is no ${secretFile} in ${directory}, and only that signs a list.`);
+  if (seed === undefined) throw new Error(`Cannot sign the list: there is no ${secretFile} in ${directory}.`);
   const key = signingKey(seedOf(seed));
-  if (key.identity !== (await publicKeyIn(directory))) throw new Error(`${secretFile} and ${publicFile} are of different keys.`);
+  if (key.identity !== (await publicKeyIn(directory))) throw new Error(`${secretFile} and ${publicFile} belong to different keys.`);
   const before = await listIn(kind, directory);
   const list = { ...before, ...changesOf(before), version: before.version + 1, signedAt: now() };
   await writeWhole(join(directory, kind.file), closeList(kind, list, key));
@@ -141,48 +141,48 @@ async function change<List extends Versioned>(
 }
 
 function entryOf([what, id, ...reason]: readonly string[]): DenyEntry {
-  if (!deniedKinds.includes(what as DeniedKind)) throw new Error(`Say what is to be denied: job, code or identity.\n\n${usage}`);
+  if (!deniedKinds.includes(what as DeniedKind)) throw new Error(`Specify what to deny: job, code or identity.\n\n${usage}`);
   const words = reason.join(' ').trim();
-  if (words === '') throw new Error('Say why: everybody concerned reads it.');
-  if (words.length > 200) throw new Error('A reason has at most 200 characters.');
+  if (words === '') throw new Error('A reason is required. It is shown to everyone affected.');
+  if (words.length > 200) throw new Error('The reason must be at most 200 characters.');
   return { what: what as DeniedKind, id: idIn(id), reason: words };
 }
 
 /** The id in a text, which may also be the address of a job's page. */
 function idIn(text = ''): string {
   const id = /(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/.exec(text)?.[0];
-  if (id === undefined) throw new Error('An id has 64 hex digits.');
+  if (id === undefined) throw new Error('An ID must be 64 hex digits.');
   return id;
 }
 
-function showList({ version, signedAt, entries }: DenyList, say: Surroundings['say']): void {
-  if (version === 0) return say('Nothing was ever denied.');
-  say(
+function showList({ version, signedAt, entries }: DenyList, print: Surroundings['print']): void {
+  if (version === 0) return print('The deny list is empty.');
+  print(
     `Version ${version}, signed ${new Date(signedAt).toISOString()}: ${entries.length === 0 ? 'nothing is denied.' : `${entries.length} denied.`}`,
   );
-  for (const { what, id, reason } of entries) say(`${what.padEnd(8)} ${id}  ${plain(reason)}`);
+  for (const { what, id, reason } of entries) print(`${what.padEnd(8)} ${id}  ${plain(reason)}`);
 }
 
-function showPolicy({ approved, minimumVersions }: CodePolicy, say: Surroundings['say']): void {
-  if (approved.length + minimumVersions.length === 0) say('No code is approved, and no app has a minimum version.');
-  for (const { hash, note } of approved) say(`approved    ${hash}  ${plain(note)}`.trim());
-  for (const { app, version } of minimumVersions) say(`min-version ${app}  ${version}`);
+function showPolicy({ approved, minimumVersions }: CodePolicy, print: Surroundings['print']): void {
+  if (approved.length + minimumVersions.length === 0) print('No code is approved, and no app has a minimum version.');
+  for (const { hash, note } of approved) print(`approved    ${hash}  ${plain(note)}`.trim());
+  for (const { app, version } of minimumVersions) print(`min-version ${app}  ${version}`);
 }
 
-async function showReports(directory: string, say: Surroundings['say']): Promise<void> {
+async function showReports(directory: string, print: Surroundings['print']): Promise<void> {
   const text = (await textOf(join(directory, reportsFile))) ?? '';
   const reports = text.split('\n').flatMap((line) => openReport(line) ?? []);
-  if (reports.length === 0) return say('Nobody has reported anything.');
+  if (reports.length === 0) return print('No reports.');
   const denied = new Set((await listIn(denyListKind, directory)).entries.map(({ id }) => id));
   for (const of of reportsByJob(reports)) {
     const { job, name, submitter, codeHash } = of[0]!;
     const mark = denied.has(job) || denied.has(codeHash) || denied.has(submitter) ? ' (denied)' : '';
-    say(`"${plain(name)}", reported by ${of.length}${mark}`);
-    say(`  job       ${job}`);
-    say(`  code      ${codeHash}`);
-    say(`  identity  ${submitter} (${nameOf(submitter)})`);
+    print(`"${plain(name)}", reported by ${of.length}${mark}`);
+    print(`  job       ${job}`);
+    print(`  code      ${codeHash}`);
+    print(`  identity  ${submitter} (${nameOf(submitter)})`);
     for (const { reporter, reason, words, at } of of)
-      say(`  ${new Date(at).toISOString()} ${nameOf(reporter)}: ${reportReasons[reason]}${words === '' ? '' : ` – ${plain(words)}`}`);
+      print(`  ${new Date(at).toISOString()} ${nameOf(reporter)}: ${reportReasons[reason]}${words === '' ? '' : ` – ${plain(words)}`}`);
   }
 }
 

@@ -1,12 +1,12 @@
-// Where tabs deal with the operator of the site. They fetch the signed lists and hand in reports, which are only written to a file.
+// The operator's HTTP API. Tabs fetch the signed lists and submit reports, which are only appended to a file.
 //
 //   GET /deny-list.json and the other lists  the signed list, or null
-//   POST /reports                            204 taken (or here already) · 400, 403 never · 429, 503 later
+//   POST /reports                            204 saved (or a duplicate) · 400, 403 do not retry · 429, 503 retry later
 //
 // For the operator's console, which signs each request (403 otherwise):
 //
-//   PUT /deny-list.json and the other lists  204 taken · 409 not the next version · 400, 413, 503
-//   GET /reports                             one signed report a line
+//   PUT /deny-list.json and the other lists  204 saved · 409 not the next version · 400, 413, 503
+//   GET /reports                             one signed report per line
 import { appendFile, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
@@ -42,7 +42,7 @@ export interface OperatorDeskOptions {
   readonly report: (message: string) => void;
 }
 
-/** @throws Error whose message is one line for a person, if the directory has no public key */
+/** @throws Error with a one-line message for the user, if the directory has no public key */
 export async function openOperatorDesk(options: OperatorDeskOptions): Promise<OperatorDesk> {
   const key = await publicKeyIn(options.directory);
   const desk = new OperatorDesk(key, options);
@@ -53,7 +53,7 @@ export async function openOperatorDesk(options: OperatorDeskOptions): Promise<Op
 export class OperatorDesk {
   /** By path. */
   readonly lists: ReadonlyMap<string, ServedList>;
-  /** Who has reported which job, according to the file. */
+  /** The reporter and job of each report in the file. */
   #known = new Set<string>();
   #bytes = -1;
   #appending = 0;
@@ -69,8 +69,8 @@ export class OperatorDesk {
     this.#all = new TokenBucket(options.limits.reportRateOfAll, options.nowMs);
   }
 
-  /** Undefined if the request is not for this desk. */
-  answer(path: string, request: IncomingMessage): Promise<DeskAnswer> | undefined {
+  /** Undefined if the request is not for this API. */
+  handle(path: string, request: IncomingMessage): Promise<DeskAnswer> | undefined {
     const { method } = request;
     const list = this.lists.get(path);
     if (path === '/reports' && method === 'POST') return this.#take(request).then((status) => ({ status }));
@@ -89,7 +89,7 @@ export class OperatorDesk {
     return { status: 200, text: (await textOf(join(this.options.directory, reportsFile))) ?? '' };
   }
 
-  /** Takes a report from a tab. Never throws. @returns the HTTP status of the answer */
+  /** Validates and saves a tab's report. Never throws. @returns the HTTP status */
   async #take(request: IncomingMessage): Promise<number> {
     const { limits, metrics, trustProxy } = this.options;
     if (!this.#perAddress.take(requestAddress(request, trustProxy)) || !this.#all.take()) {
@@ -103,7 +103,7 @@ export class OperatorDesk {
       metrics.refused('malformed');
       return 400;
     }
-    // Written in our own form, so that each line is one report, whatever white space it arrived with.
+    // Re-serialised, so that each line is one report, whatever white space it arrived with.
     return this.#write(`${report.reporter} ${report.job}`, `${signedText(parseSignedText(body)!)}\n`);
   }
 
@@ -129,7 +129,7 @@ export class OperatorDesk {
       return 204;
     } catch (error) {
       this.#known.delete(key);
-      report(`A report could not be written down: ${(error as Error).message}`);
+      report(`Could not save a report: ${(error as Error).message}`);
       return 503;
     } finally {
       this.#appending--;

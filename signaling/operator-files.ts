@@ -1,4 +1,4 @@
-// What the operator of a site keeps in one directory: the key, the lists signed with it, and the reports from donors.
+// Reads and writes the files in OPERATOR_DIRECTORY: the key, the lists signed with it, and donors' reports.
 import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -25,11 +25,11 @@ export async function textOf(path: string): Promise<string | undefined> {
   }
 }
 
-/** @throws Error whose message is one line for a person, if there is no key or the file holds something else */
+/** @throws Error with a one-line message for the user, if the key is missing or malformed */
 export async function publicKeyIn(directory: string): Promise<IdentityId> {
   const text = (await textOf(join(directory, publicFile)))?.trim();
-  if (text === undefined) throw new Error(`There is no ${publicFile} in ${directory}. Make a key: npm start -- operator key`);
-  if (!isHex64(text)) throw new Error(`${publicFile} in ${directory} is no public key: 64 hex digits are.`);
+  if (text === undefined) throw new Error(`There is no ${publicFile} in ${directory}. Create a key: npm start -- operator key`);
+  if (!isHex64(text)) throw new Error(`${publicFile} in ${directory} is not a public key: expected 64 hex digits.`);
   return identityId(text);
 }
 
@@ -48,7 +48,7 @@ export function signingKey(seed: string): SigningKey {
   return { identity: identityId(Buffer.from(x!, 'base64url').toString('hex')), sign: (bytes) => sign(null, bytes, key) };
 }
 
-/** The list in a file's text if `operator` signed it; otherwise a sentence that says what is wrong. */
+/** The list in a file's text if `operator` signed it; otherwise an error message. */
 export function openList<List extends Versioned>(
   kind: ListKind<List>,
   text: string,
@@ -56,17 +56,17 @@ export function openList<List extends Versioned>(
 ): { readonly list: List } | { readonly problem: string } {
   const signed = parseSignedText(text);
   const list = signed === undefined ? undefined : kind.read(signed.bytes);
-  if (signed === undefined || list === undefined) return { problem: `${kind.file} is no ${kind.name}.` };
+  if (signed === undefined || list === undefined) return { problem: `${kind.file} is not a valid ${kind.name}.` };
   if (!provenBy(operator, kind.statement(signed.bytes), hexOf(signed.signature)))
     return { problem: `${kind.file} is not signed by the key in ${publicFile}.` };
   return { list };
 }
 
-/** Signs a list. @throws Error whose message is one line for a person, if the list is too large */
+/** @throws Error with a one-line message for the user, if the list is too large */
 export function closeList<List extends Versioned>(kind: ListKind<List>, list: List, key: SigningKey): string {
   const bytes = encodeWire(list);
   if (bytes.length > denyListBytesMax || kind.read(bytes) === undefined)
-    throw new Error('The list is longer than tabs take: allow again what is long gone.');
+    throw new Error('The list exceeds the size that tabs accept. Remove entries that are no longer needed.');
   return `${signedText({ bytes, signature: key.sign(kind.statement(bytes)) })}\n`;
 }
 
@@ -78,7 +78,7 @@ export function openReport(line: string): Report | undefined {
   return provenBy(report.reporter, reportStatement(signed.bytes), hexOf(signed.signature)) ? report : undefined;
 }
 
-/** Replaces the file in one step, because a server may be reading it. */
+/** Replaces the file atomically, because a server may be reading it. */
 export async function writeWhole(path: string, text: string, mode = 0o644): Promise<void> {
   await writeFile(`${path}.new`, text, { mode });
   await rename(`${path}.new`, path);

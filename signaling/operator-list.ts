@@ -1,4 +1,4 @@
-// One of the operator's signed lists, as the server hands it out. The file counts, so the command line and the console can both change it.
+// Serves one of the operator's signed lists. The file is the source of truth, so both the command line and the console can change it.
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { IdentityId } from '../web/kernel/lib/ids.ts';
@@ -29,13 +29,13 @@ export class ServedList {
     this.#path = join(surroundings.directory, kind.file);
   }
 
-  /** As JSON, read again when its file has changed. A list that the key did not sign is not served; the last good one stays. */
+  /** The list as JSON, reloaded when its file changes. If the file's signature is invalid, the last valid list is served. */
   async text(): Promise<string> {
     if (this.surroundings.nowMs() - this.#lookedAt >= lookEveryMs) await this.#look();
     return this.#text;
   }
 
-  /** Takes only the next version, so that a change made elsewhere is not overwritten. @returns the HTTP status of the answer */
+  /** Accepts only the next version, so that a concurrent change is not overwritten. @returns the HTTP status */
   async replace(text: string): Promise<number> {
     const opened = openList(this.kind, text, this.key);
     if ('problem' in opened) return 400;
@@ -63,7 +63,7 @@ export class ServedList {
     if (stamp === this.#stamp) return;
     const text = await textOf(this.#path).catch(() => undefined);
     this.#stamp = stamp;
-    if (text === undefined) return report(`${this.kind.file} has gone; the one before is still handed out.`);
+    if (text === undefined) return report(`${this.kind.file} is missing; still serving the previous version.`);
     const opened = openList(this.kind, text, this.key);
     if ('problem' in opened) return report(opened.problem);
     this.#text = text.trim();

@@ -1,4 +1,4 @@
-// The operator of a site: the command that makes a key and signs lists, and the server that hands them out and takes reports.
+// Tests `lull operator`, which creates the key and signs lists, and the API that serves the lists and accepts reports.
 import { appendFile, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -32,11 +32,11 @@ beforeEach(() => {
 
 async function operator(...args: string[]): Promise<string> {
   const lines: string[] = [];
-  await operatorCommand(args, { directory, say: (line) => lines.push(line), now: () => day });
+  await operatorCommand(args, { directory, print: (line) => lines.push(line), now: () => day });
   return lines.join('\n');
 }
 
-/** A report as a tab would sign it, by the key of number `who`. */
+/** A report signed as a tab would sign it, with test key number `who`. */
 function reportBy(who: number, changes: Record<string, unknown> = {}, signer = who): string {
   const key = signingKey(who.toString(16).padStart(64, '0'));
   const report = {
@@ -55,25 +55,25 @@ function reportBy(who: number, changes: Record<string, unknown> = {}, signer = w
   return signedText({ bytes, signature: signingKey(signer.toString(16).padStart(64, '0')).sign(reportStatement(bytes)) });
 }
 
-describe('the operator by hand', () => {
+describe('the operator command', () => {
   test('approves code and sets minimum versions, in a list that older tabs never read', async () => {
     await operator('key');
     await operator('approve', code, 'The', 'poll');
     await operator('min-version', `https://lull.example/apps/${job}`, '3');
     expect((await operator('policy')).split('\n')).toEqual([`approved    ${code}  The poll`, `min-version ${job}  3`]);
-    expect(await operator('list')).toBe('Nothing was ever denied.');
-    for (const version of ['', '0', '1.5', 'two']) await expect(operator('min-version', job, version)).rejects.toThrow('whole number');
+    expect(await operator('list')).toBe('The deny list is empty.');
+    for (const version of ['', '0', '1.5', 'two']) await expect(operator('min-version', job, version)).rejects.toThrow('positive integer');
     await expect(operator('approve', code, 'x'.repeat(101))).rejects.toThrow('at most 100');
     await expect(operator('unapprove', job)).rejects.toThrow('not approved');
     await operator('unapprove', code);
     expect(await operator('min-version', job, '1')).toContain('No code is approved');
   });
 
-  test('makes one key, whose secret nobody else may read, and signs lists with it, each one version on', async () => {
+  test('creates one private key, and signs each list with the next version', async () => {
     expect(await operator('key')).toContain(`The public key is ${await publicKeyIn(directory)}.`);
     expect((await stat(join(directory, 'operator.key'))).mode & 0o077).toBe(0);
-    await expect(operator('key')).rejects.toThrow('There is a key');
-    expect(await operator('list')).toBe('Nothing was ever denied.');
+    await expect(operator('key')).rejects.toThrow('A key already exists');
+    expect(await operator('list')).toBe('The deny list is empty.');
     await operator('deny', 'job', `https://lull.example/jobs/${job}`, 'It', 'sends', 'spam.');
     await operator('deny', 'identity', submitter, 'They send spam.');
     const said = await operator('deny', 'job', job, 'It sends spam, again.');
@@ -83,7 +83,7 @@ describe('the operator by hand', () => {
       `job      ${job}  It sends spam, again.`,
     ]);
     expect(await operator('allow', submitter)).not.toContain(submitter);
-    await expect(operator('allow', submitter)).rejects.toThrow('not on the list');
+    await expect(operator('allow', submitter)).rejects.toThrow('not on the deny list');
     const { bytes, signature } = parseSignedText(await readFile(join(directory, 'deny-list.json'), 'utf8'))!;
     expect(readDenyList(bytes)).toMatchObject({ version: 4, entries: [{ what: 'job', id: job, reason: 'It sends spam, again.' }] });
     expect(provenBy(await publicKeyIn(directory), denyListStatement(bytes), hexOf(signature))).toBe(true);
@@ -91,15 +91,15 @@ describe('the operator by hand', () => {
 
   test.each([
     [[], usage],
-    [['deny', 'job', job], 'Say why'],
+    [['deny', 'job', job], 'A reason is required'],
     [['deny', 'person', job, 'x'], 'job, code or identity'],
     [['deny', 'job', 'abc', 'x'], '64 hex digits'],
     [['deny', 'job', job, 'x'.repeat(201)], '200 characters'],
-  ])('says what is wrong with %j', async (args, sentence) => {
+  ])('explains what is wrong with %j', async (args, sentence) => {
     await expect(operator(...args)).rejects.toThrow(sentence);
   });
 
-  test('does not sign with a key that is not the site’s, nor builds on a list that is not its own', async () => {
+  test('refuses to sign with the wrong key or to extend a list signed by another', async () => {
     await operator('key');
     await writeFile(join(directory, 'operator.pub'), `${'d'.repeat(64)}\n`);
     await expect(operator('deny', 'job', job, 'x')).rejects.toThrow('different keys');
@@ -117,7 +117,7 @@ describe('the server', () => {
   const post = (server: ServerUnderTest, body: string) => server.get('/reports', { method: 'POST', body });
   const statusOf = async (server: ServerUnderTest, body: string) => (await post(server, body)).status;
 
-  test('names the operator, hands out the newest list, and keeps to it where the file is no list of theirs', async () => {
+  test('publishes the operator key and serves the newest validly signed list', async () => {
     await operator('key');
     const server = await serve();
     expect(await (await server.get('/config.json')).json()).toMatchObject({ operator: await publicKeyIn(directory) });
@@ -156,7 +156,7 @@ describe('the server', () => {
   }
   const ownSeed = async () => (await readFile(join(directory, 'operator.key'), 'utf8')).trim();
 
-  test('takes lists from the console, and neither it nor the command line overwrites the other', async () => {
+  test('accepts lists from the console, without conflicts with the command line', async () => {
     await operator('key');
     const server = await serve();
     const client = consoleOf(server, await ownSeed());
@@ -166,12 +166,12 @@ describe('the server', () => {
       client.change(denyListKind, ({ entries }) => ({ entries: [...entries, { what: 'code' as const, id, reason: 'Mines.' }] }));
     await deny(code);
     await operator('deny', 'job', job, 'Spam.');
-    // The server may still hand out the version before.
+    // The server may still serve the previous version.
     await deny(submitter).catch(() => deny(submitter));
     expect(await operator('list')).toMatch(/^Version 3, .*: 3 denied/);
   });
 
-  test('gives reports to nobody else, and takes no list of theirs', async () => {
+  test('refuses to show reports to, or accept lists from, any other key', async () => {
     await operator('key');
     const server = await serve();
     const stranger = consoleOf(server, '1'.repeat(64));
@@ -186,11 +186,11 @@ describe('the server', () => {
     expect([await statusAt(Date.now()), await statusAt(Date.now() - 120_000)]).toEqual([200, 403]);
   });
 
-  test('does not start where it is to have an operator and there is no key', async () => {
+  test('does not start if OPERATOR_DIRECTORY has no key', async () => {
     await expect(serve()).rejects.toThrow('There is no operator.pub');
   });
 
-  test('writes down what donors report, once each, and the operator reads it without a stranger’s control characters', async () => {
+  test('saves each report once, and prints it without control characters', async () => {
     await operator('key');
     const server = await serve();
     const words = 'Look:\u001B[2J\nnothing';
@@ -212,7 +212,7 @@ describe('the server', () => {
   test.each([
     ['what is no report', () => '{}', 400],
     ['a report signed by another', () => reportBy(1, {}, 2), 400],
-    ['a reason that is not on the list', () => reportBy(1, { reason: 'boring' }), 400],
+    ['a reason that is not on the deny list', () => reportBy(1, { reason: 'boring' }), 400],
     ['what is too long', () => ' '.repeat(40_000), 413],
   ])('refuses %s', async (_, body, status) => {
     await operator('key');
@@ -221,7 +221,7 @@ describe('the server', () => {
     await expect(stat(join(directory, 'reports.jsonl'))).rejects.toThrow('ENOENT');
   });
 
-  test('takes few from one address, and no more than the file may hold until it is put away', async () => {
+  test('rate-limits reports per address, and refuses them while the file is full', async () => {
     await operator('key');
     const few = await serve({ reportRate: { burst: 2, perSecond: 0 } });
     expect([await statusOf(few, reportBy(1)), await statusOf(few, reportBy(2)), await statusOf(few, reportBy(3))]).toEqual([204, 204, 429]);
@@ -234,7 +234,7 @@ describe('the server', () => {
     expect(await operator('reports')).toContain('reported by 1');
   });
 
-  test('without an operator takes no reports, and nothing is denied', async () => {
+  test('accepts no reports and denies nothing without an operator', async () => {
     const server = await serverUnderTest();
     started.push(server);
     expect(await statusOf(server, reportBy(1))).toBe(405);

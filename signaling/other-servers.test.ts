@@ -1,4 +1,4 @@
-// Several servers that are one site. With real Redis and real tabs: e2e/servers.spec.ts.
+// Tests a cluster of servers with an in-memory broker. For real Redis and real tabs, see e2e/servers.spec.ts.
 import { afterEach, describe, expect, test } from 'vitest';
 import type { PeerId } from '../web/kernel/lib/ids.ts';
 import { join, meet, testPeer, until, type Client } from './testing/client.ts';
@@ -28,7 +28,7 @@ const offer = (to: PeerId) => ({ type: 'OFFER', dst: to, payload: { sdp: 'north'
 const nextOffer = (client: Client) => client.nextWhere(({ type }) => type === 'OFFER', 'the offer');
 
 describe('tabs of two servers', () => {
-  test('are in one group, and hear of each other', async () => {
+  test('join one group and are notified of each other', async () => {
     const { servers } = await site(2);
     const [one, two] = servers;
     const ann = await join(one.wsUrl, testPeer());
@@ -41,7 +41,7 @@ describe('tabs of two servers', () => {
     expect(await ann.client.next('left')).toEqual({ type: 'left', peer: ben.peer.peer });
   });
 
-  test('are introduced to each other, also when one of them is reachable only a moment later', async () => {
+  test('exchange offers, even if the destination connects a moment later', async () => {
     const { servers } = await site(2);
     const [one, two] = servers;
     const [ann, ben] = [testPeer(), testPeer()];
@@ -54,7 +54,7 @@ describe('tabs of two servers', () => {
     expect(await anna.nextWhere(({ type }) => type === 'ANSWER', 'the answer')).toMatchObject({ src: ben.peer });
   });
 
-  test('are merged and split by one server, and both say so', async () => {
+  test('are merged and split by the leader, and notified by both servers', async () => {
     const { servers } = await site(2, { groupPeersMax: 6, mergeAfterMs: 400, regroupEveryMs: 50 });
     const [one, two] = servers;
     const first = await join(one.wsUrl, testPeer());
@@ -71,7 +71,7 @@ describe('tabs of two servers', () => {
 });
 
 describe('a server that stops', () => {
-  test('takes only those tabs with it that do not come to another one in time', async () => {
+  test('loses only the tabs that do not reconnect elsewhere in time', async () => {
     const { servers } = await site(2, { serverSilentMs: 500 });
     const [one, two] = servers;
     const ann = await join(one.wsUrl, testPeer());
@@ -86,7 +86,7 @@ describe('a server that stops', () => {
     expect(one.reports.at(-1)).toMatch(/^Server .+ has stopped\.$/);
   });
 
-  test('knows everybody again when it is back, and what its groups had absorbed', async () => {
+  test('recovers all members and past merges after a restart', async () => {
     const { servers, start } = await site(2, { mergeAfterMs: 200, regroupEveryMs: 50 });
     const [one, two] = servers;
     const ann = await join(one.wsUrl, testPeer());
@@ -100,7 +100,7 @@ describe('a server that stops', () => {
   });
 });
 
-test('without their broker servers go on with the tabs they know, say so, and are one site again when it is back', async () => {
+test('servers log a broker outage, continue with their known tabs, and resynchronize afterwards', async () => {
   const { servers, broker } = await site(2, { serverSilentMs: 300 });
   const [one, two] = servers;
   const ann = await join(one.wsUrl, testPeer());
@@ -110,7 +110,7 @@ test('without their broker servers go on with the tabs they know, say so, and ar
   await knows(one, 2);
   broker.leave();
   expect(await one.metric('lull_broker_up')).toBe(0);
-  expect(one.reports.at(-1)).toMatch(/^The broker \(REDIS_URL\) is away: it was taken away\./);
+  expect(one.reports.at(-1)).toMatch(/^The broker \(REDIS_URL\) is unreachable: simulated outage\./);
   const cem = await join(one.wsUrl, testPeer());
   expect(peersOf(cem.members)).toEqual([ann.peer.peer, ben.peer.peer].toSorted());
   anna.send(offer(ben.peer.peer));
@@ -124,7 +124,7 @@ test('without their broker servers go on with the tabs they know, say so, and ar
   expect(await one.metric('lull_broker_up')).toBe(1);
 });
 
-test('a tab that comes to another server before its old socket is seen to close is there once', async () => {
+test('a tab that moves to another server before its old socket closes is listed once', async () => {
   const { servers } = await site(2);
   const [one, two] = servers;
   const ann = await join(one.wsUrl, testPeer());

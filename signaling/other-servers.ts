@@ -1,8 +1,7 @@
-// The other servers of the same site. Each server tells the others, through a broker, which tabs have a socket to it, and so all of them know
-// every tab. Nothing is decided together but merges and splits, which are left to the server that has run longest.
+// Replicates state between the servers of one site. Each server publishes its connected tabs through a broker, so every server knows every tab. Only merges and splits need one decider: the longest-running server is the leader.
 //
-//   silent for `serverSilentMs` while the broker is up: it has stopped. Its tabs had that time to come back elsewhere; the others are gone
-//   broker away: everybody goes on with the tabs they know, and all is told again when it is back
+//   server silent for `serverSilentMs` while the broker is up: presumed stopped; its tabs are removed unless they have reconnected elsewhere
+//   broker down: each server continues with the tabs it knows, and all exchange snapshots when the broker is back
 import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import type { PeerId } from '../web/kernel/lib/ids.ts';
@@ -10,12 +9,12 @@ import { groupIdSchema, identityIdSchema, peerIdSchema, storeIdSchema } from '..
 import { announcementSchema } from '../web/kernel/protocol/tracker.ts';
 import type { Metrics } from './metrics.ts';
 
-/** Carries short texts between servers, in the order they were said by each. What is said while it is away is lost. */
+/** Pub/sub between servers, ordered per sender. Messages published while the broker is down are lost. */
 export interface Broker {
-  /** `up` and `away` may be called several times in a row. */
-  start(self: string, on: { heard(text: string): void; up(): void; away(reason: string): void }): void;
-  /** To all servers, the speaker too, or only to the one named. */
-  say(text: string, to?: string): void;
+  /** `up` and `down` may be called several times in a row. */
+  start(self: string, on: { message(text: string): void; up(): void; down(reason: string): void }): void;
+  /** To all servers including the sender, or only to server `to`. */
+  publish(text: string, to?: string): void;
   close(): void;
 }
 
@@ -26,7 +25,7 @@ const memberSchema = v.object({
   store: v.nullable(storeIdSchema),
   group: groupIdSchema,
   place: v.object({ region: v.string(), ms: v.number() }),
-  /** In ms since 1970, and later than for any earlier socket of this peer: the latest counts. */
+  /** In ms since 1970, and later than for any earlier socket of this peer: the latest wins. */
   since: v.number(),
 });
 export type SharedMember = v.InferOutput<typeof memberSchema>;
@@ -56,7 +55,7 @@ const allSchema = v.object({
   /** Absent from servers that have no tracker. */
   announced: v.optional(v.array(announcedSchema), []),
 });
-/** What one server knows at first hand. */
+/** A snapshot of one server's own state. */
 export type AllOfServer = v.InferOutput<typeof allSchema>;
 
 const changeSchema = v.variant('kind', [
@@ -69,7 +68,7 @@ const changeSchema = v.variant('kind', [
   v.object({ kind: v.literal('announced'), ...announcedSchema.entries }),
   v.object({ kind: v.literal('all'), all: allSchema }),
   v.object({ kind: v.literal('beat') }),
-  /** A frame of an introduction, for a peer with a socket to the server that hears this. */
+  /** A signaling frame for a peer connected to the receiving server. */
   v.object({ kind: v.literal('frame'), to: peerIdSchema, text: v.string() }),
 ]);
 type Change = v.InferOutput<typeof changeSchema>;
@@ -77,16 +76,16 @@ type Change = v.InferOutput<typeof changeSchema>;
 const messageSchema = v.object({
   from: v.string(),
   name: v.string(),
-  /** The number of changes that the sender has told everybody so far. A gap means that some were lost. */
+  /** How many changes the sender has broadcast so far. A gap means that some were lost. */
   count: v.number(),
-  /** The sender does not know all of the server named here, or of anybody ('*'). */
+  /** Requests a snapshot from the named server, or from all ('*'). */
   asks: v.optional(v.string()),
   change: changeSchema,
 });
 
-/** What happens at other servers. `server` is an id, not a name. */
+/** Receives the events of other servers. `server` is an id, not a name. */
 export interface OthersListener {
-  all(): AllOfServer;
+  snapshot(): AllOfServer;
   joined(member: SharedMember, server: string): void;
   left(peer: PeerId, server: string): void;
   reachable(peer: PeerId, server: string): void;
@@ -99,17 +98,17 @@ export interface OthersListener {
 
 interface Other {
   readonly name: string;
-  heardAt: number;
+  lastSeenAt: number;
   count: number;
-  /** False until it has told all. */
-  known: boolean;
+  /** False until its first snapshot has arrived. */
+  hasSnapshot: boolean;
   readonly members: Set<PeerId>;
   readonly reachable: Set<PeerId>;
 }
 
 export interface OtherServersOptions {
   readonly broker: Broker;
-  /** For people who read the log of another server. */
+  /** Identifies this server in the logs of the others. */
   readonly name: () => string;
   readonly nowMs: () => number;
   readonly wallMs: () => number;
@@ -124,7 +123,7 @@ export class OtherServers {
   readonly #others = new Map<string, Other>();
   #listener: OthersListener | undefined;
   #count = 0;
-  #state: 'new' | 'up' | 'away' | 'closed' = 'new';
+  #state: 'new' | 'up' | 'down' | 'closed' = 'new';
   #upSince = 0;
   #beats: NodeJS.Timeout | undefined;
 
@@ -137,9 +136,9 @@ export class OtherServers {
     this.#beats = setInterval(() => this.#beat(), this.options.serverSilentMs / 5);
     this.#beats.unref();
     this.options.broker.start(this.#self, {
-      heard: (text) => this.#heard(text),
+      message: (text) => this.#heard(text),
       up: () => this.#up(),
-      away: (reason) => this.#away(reason),
+      down: (reason) => this.#away(reason),
     });
   }
 
@@ -151,7 +150,7 @@ export class OtherServers {
     return this.#others.size;
   }
 
-  /** Whether this server is the one that merges and splits groups. While the broker is away, nobody does. */
+  /** Whether this server merges and splits groups. While the broker is down, no server does. */
   get decides(): boolean {
     return this.up && [...this.#others.keys()].every((other) => this.#self < other);
   }
@@ -161,14 +160,14 @@ export class OtherServers {
     this.#tell(change);
   }
 
-  /** False if the frame cannot be carried now. */
+  /** False if the broker is down. */
   carry(to: PeerId, text: string, server: string): boolean {
     if (!this.up) return false;
     this.#tell({ kind: 'frame', to, text }, {}, server);
     return true;
   }
 
-  /** From now on this server is silent, and the others keep its tabs until they have come back elsewhere. */
+  /** Sends no goodbye, so the other servers retain this one's tabs while they reconnect elsewhere. */
   close(): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
@@ -178,51 +177,51 @@ export class OtherServers {
 
   #tell(change: Change, more: { asks?: string } = {}, to?: string): void {
     if (!this.up) return;
-    this.options.broker.say(JSON.stringify({ from: this.#self, name: this.options.name(), count: this.#count, ...more, change }), to);
+    this.options.broker.publish(JSON.stringify({ from: this.#self, name: this.options.name(), count: this.#count, ...more, change }), to);
   }
 
   #up(): void {
     if (this.#state === 'closed' || this.#state === 'up') return;
-    if (this.#state === 'away') this.options.report('The broker is back: this server knows the tabs of the other servers again.');
+    if (this.#state === 'down') this.options.report('Reconnected to the broker: resynchronizing with the other servers.');
     this.#state = 'up';
     this.#upSince = this.options.nowMs();
     this.#tellAll('*');
   }
 
   #away(reason: string): void {
-    if (this.#state === 'closed' || this.#state === 'away') return;
-    this.#state = 'away';
+    if (this.#state === 'closed' || this.#state === 'down') return;
+    this.#state = 'down';
     this.options.metrics.count('lull_broker_losses_total');
     this.options.report(
-      `The broker (REDIS_URL) is away: ${reason}. This server goes on by itself with the tabs it knows, and keeps trying to reach the broker.`,
+      `The broker (REDIS_URL) is unreachable: ${reason}. This server continues with the tabs it knows and keeps retrying.`,
     );
   }
 
   #tellAll(asks?: string): void {
-    if (this.#listener !== undefined) this.#tell({ kind: 'all', all: this.#listener.all() }, asks === undefined ? {} : { asks });
+    if (this.#listener !== undefined) this.#tell({ kind: 'all', all: this.#listener.snapshot() }, asks === undefined ? {} : { asks });
   }
 
   #heard(text: string): void {
     if (this.#state === 'closed') return;
     const message = parseMessage(text);
-    // Another release may say more than this one knows. What a beat then finds missing is asked for.
+    // A newer release may send unknown messages. The next heartbeat reveals the gap, and a snapshot is requested.
     if (message === undefined || message.from === this.#self) return;
     const { from, name, count, asks, change } = message;
     if (change.kind === 'frame') return this.#listener?.frame(change.to, change.text);
     let other = this.#others.get(from);
     if (other === undefined) {
-      other = { name, heardAt: 0, count: 0, known: false, members: new Set(), reachable: new Set() };
+      other = { name, lastSeenAt: 0, count: 0, hasSnapshot: false, members: new Set(), reachable: new Set() };
       this.#others.set(from, other);
-      this.options.report(`Server ${name} is part of this site now.`);
+      this.options.report(`Server ${name} has joined this site.`);
     }
-    other.heardAt = this.options.nowMs();
+    other.lastSeenAt = this.options.nowMs();
     if (asks === this.#self || asks === '*') this.#tellAll();
     if (change.kind === 'all') {
-      other.known = true;
+      other.hasSnapshot = true;
       this.#replace(other, from, change.all);
     } else {
       const expected = change.kind === 'beat' ? other.count : other.count + 1;
-      if (other.known && count === expected) this.#apply(other, from, change);
+      if (other.hasSnapshot && count === expected) this.#apply(other, from, change);
       else if (change.kind === 'beat') this.#tell({ kind: 'beat' }, { asks: from });
       else return;
     }
@@ -269,8 +268,8 @@ export class OtherServers {
     if (!this.up) return;
     const now = this.options.nowMs();
     for (const [server, other] of this.#others) {
-      // Nobody was heard while the broker was away.
-      if (now - Math.max(other.heardAt, this.#upSince) < this.options.serverSilentMs) continue;
+      // Silence during a broker outage does not count.
+      if (now - Math.max(other.lastSeenAt, this.#upSince) < this.options.serverSilentMs) continue;
       this.#others.delete(server);
       this.options.report(`Server ${other.name} has stopped.`);
       for (const peer of other.reachable) this.#listener?.unreachable(peer, server);

@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-/** Sends the path as it is, which fetch would tidy up first. */
+/** Sends the path verbatim; fetch would normalise it. */
 const rawGet = (path: string) =>
   new Promise<{ status: number; body: string }>((resolve, reject) => {
     const sent = request({ host: '127.0.0.1', port: server.port, path, agent: false }, (response) => {
@@ -34,7 +34,7 @@ describe('the site', () => {
     },
   );
 
-  test('its pages may load nothing but our own files, and nobody may frame them', async () => {
+  test('pages may load only our own files and cannot be framed', async () => {
     const { headers } = await server.get('/jobs');
     const policy = headers.get('content-security-policy') ?? '';
     for (const part of [
@@ -58,14 +58,14 @@ describe('the site', () => {
     expect(headers.get('permissions-policy')).toContain('camera=()');
   });
 
-  test('a Worker of ours may compile WebAssembly, and may otherwise do what a page may', async () => {
+  test('our Workers get the page policy plus WebAssembly compilation', async () => {
     const policyOf = async (path: string) => (await server.get(path)).headers.get('content-security-policy') ?? '';
     const [page, script] = [await policyOf('/jobs'), await policyOf('/assets/main-3fd2a9c1.js')];
     expect(script.split('; ')).toContain("script-src 'self' 'wasm-unsafe-eval'");
     expect(script.replace(" 'wasm-unsafe-eval'", '')).toBe(page);
   });
 
-  test('a Host header cannot write into the policy', async () => {
+  test('a Host header cannot inject into the policy', async () => {
     const policy = await new Promise<string>((resolve) => {
       request(
         { host: '127.0.0.1', port: server.port, path: '/', headers: { Host: "x; script-src 'unsafe-inline'" }, agent: false },
@@ -85,7 +85,7 @@ describe('the site', () => {
     expect(headers.get('x-frame-options')).toBeNull();
   });
 
-  test('/embed may be framed by anybody, and may do less than a page of ours', async () => {
+  test('/embed may be framed by any site, under a stricter policy than other pages', async () => {
     const { headers, status } = await server.get('/embed');
     expect(status).toBe(200);
     expect(headers.get('x-frame-options')).toBeNull();
@@ -116,7 +116,7 @@ describe('the site', () => {
     '/config.json',
     '/assets/main-3fd2a9c1.js',
     '/sdk.js',
-  ])('%s may be framed by nobody', async (path) => {
+  ])('%s cannot be framed', async (path) => {
     expect((await server.get(path)).headers.get('content-security-policy')?.split('; ')).toContain("frame-ancestors 'none'");
   });
 
@@ -131,12 +131,12 @@ describe('the site', () => {
     expect(headers.get('cache-control')).toBe('no-cache');
   });
 
-  test('nothing else is for other origins to read', async () => {
+  test('other files are not readable cross-origin', async () => {
     for (const path of ['/', '/embed', '/boot.xml', '/config.json', '/assets/main-3fd2a9c1.js', '/sandbox.html'])
       expect((await server.get(path)).headers.get('access-control-allow-origin')).toBeNull();
   });
 
-  test('reads a policy out of a page however it is written', () => {
+  test('parses a <meta> policy in any notation', () => {
     expect(metaPolicy(`<META content='a "b"' http-equiv='content-security-policy'/>`)).toBe('a "b"');
     expect(metaPolicy('<meta http-equiv="Content-Security-Policy"\n content="default-src &#39;none&#39;;\n img-src x">')).toBe(
       "default-src 'none'; img-src x",
@@ -144,7 +144,7 @@ describe('the site', () => {
     expect(metaPolicy('<meta charset="utf-8">')).toBeUndefined();
   });
 
-  test('files named by their content are kept for ever, others are asked for again', async () => {
+  test('hashed files are cached for ever, others are revalidated', async () => {
     const asset = await server.get('/assets/main-3fd2a9c1.js');
     expect(asset.headers.get('cache-control')).toBe('public, max-age=31536000, immutable');
     const boot = await server.get('/boot.xml');
@@ -153,7 +153,7 @@ describe('the site', () => {
     expect(again.status).toBe(304);
   });
 
-  test('compresses for who asks, and the bytes come out the same', async () => {
+  test('compresses on request, without changing the content', async () => {
     const plain = await server.get('/assets/main-3fd2a9c1.js', { headers: { 'Accept-Encoding': 'identity' } });
     const small = await server.get('/assets/main-3fd2a9c1.js', { headers: { 'Accept-Encoding': 'gzip, br' } });
     expect(small.headers.get('content-encoding')).toBe('br');
@@ -172,7 +172,7 @@ describe('the site', () => {
     '/nothing.js',
     '/assets/nothing',
     '/peerjs/id',
-  ])('finds nothing at %s', async (path) => {
+  ])('responds 404 to %s', async (path) => {
     const { status, body } = await rawGet(path);
     expect(status).toBe(404);
     expect(body).toBe('Not found.\n');
@@ -186,8 +186,8 @@ describe('the site', () => {
   });
 });
 
-describe('what the server tells of itself', () => {
-  test('its settings name the ICE servers and the version of the site', async () => {
+describe('the status endpoints', () => {
+  test('/config.json names the ICE servers and the site version', async () => {
     expect(await (await server.get('/config.json')).json()).toEqual({
       iceServers: [{ urls: 'stun:stun.example.org' }],
       siteVersion: server.siteVersion,
@@ -199,13 +199,13 @@ describe('what the server tells of itself', () => {
     expect(server.siteVersion).toMatch(/^[0-9a-f]{16}$/);
   });
 
-  test('its health counts who is there', async () => {
+  test('/health counts the peers online', async () => {
     const { client } = await join(server.wsUrl, testPeer());
     expect(await (await server.get('/health')).json()).toMatchObject({ status: 'ok', networks: 1, groups: 1, peers: 1 });
     client.close();
   });
 
-  test('its metrics are Prometheus text: each series once, typed, a number', async () => {
+  test('/metrics is valid Prometheus text, with each series once', async () => {
     const response = await server.get('/metrics');
     expect(response.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8');
     const lines = (await response.text()).trimEnd().split('\n');

@@ -1,4 +1,4 @@
-// Answers HTTP requests: the site, its settings, health and metrics. Apart from what the operator's desk takes, it is GET and HEAD only.
+// Handles HTTP requests: the site, its settings, health and metrics. Apart from the operator's API, only GET and HEAD are allowed.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
@@ -14,16 +14,16 @@ export interface PagesContext {
   readonly config: unknown;
   /** The content of /turn.json: new credentials for each request, or null. */
   readonly turn: () => unknown;
-  /** If absent, the site takes no reports and denies nothing. */
-  readonly operator?: Pick<OperatorDesk, 'lists' | 'answer'> | undefined;
-  /** Python packages beside those of the site. */
+  /** If absent, the site accepts no reports and denies nothing. */
+  readonly operator?: Pick<OperatorDesk, 'lists' | 'handle'> | undefined;
+  /** Python packages in addition to those built into the site. */
   readonly packages?: PythonPackages | undefined;
-  /** The content of /clock.json. `here` is the time by the asking tab's own clock. */
-  readonly clock: (request: IncomingMessage, here: number) => unknown;
+  /** The content of /clock.json. `clientTime` is the time by the client's clock. */
+  readonly clock: (request: IncomingMessage, clientTime: number) => unknown;
   readonly allowedFeatures?: readonly string[] | undefined;
   readonly health: () => unknown;
   readonly metricsText: () => string;
-  readonly answered: (status: number) => void;
+  readonly onResponse: (status: number) => void;
 }
 
 const compress = promisify(brotliCompress);
@@ -38,11 +38,11 @@ export class Pages {
 
   /** Never throws and never rejects. */
   answer(request: IncomingMessage, response: ServerResponse): void {
-    response.on('finish', () => this.context.answered(response.statusCode));
+    response.on('finish', () => this.context.onResponse(response.statusCode));
     response.on('error', () => response.destroy());
     const path = (request.url ?? '/').split(/[?#]/, 1)[0] ?? '/';
     const { operator } = this.context;
-    const ofDesk = operator?.answer(path, request);
+    const ofDesk = operator?.handle(path, request);
     if (ofDesk !== undefined) {
       ofDesk.then(
         ({ status, text = '' }) =>
@@ -58,12 +58,12 @@ export class Pages {
       );
       return;
     }
-    // No other request bodies are read. If one is sent, we answer at once and close the connection.
+    // No other request bodies are read. If one is sent, respond immediately and close the connection.
     if (request.headers['content-length'] !== undefined || request.headers['transfer-encoding'] !== undefined) {
       response.setHeader('Connection', 'close');
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') {
-      return this.#text(request, response, 405, 'Only GET and HEAD.\n', 'text/plain; charset=utf-8', { Allow: 'GET, HEAD' });
+      return this.#text(request, response, 405, 'Only GET and HEAD are allowed.\n', 'text/plain; charset=utf-8', { Allow: 'GET, HEAD' });
     }
     switch (path) {
       case '/deny-list.json':

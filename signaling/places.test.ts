@@ -1,4 +1,4 @@
-// Groups of a network whose people live on three continents.
+// Tests how peers on three continents are grouped.
 import { describe, expect, test } from 'vitest';
 import { identityId, makePeerId } from '../web/kernel/lib/ids.ts';
 import { seededRandom } from '../web/kernel/testing/seeded-random.ts';
@@ -20,7 +20,7 @@ const ways: readonly [string, Seen][] = [
   ['a server on each continent', (home, wavering) => ({ region: continents[home]!, ms: 30 + wavering })],
 ];
 
-/** People come and go for an hour, five hundred at a time. `seen` is what the directory learns of each. */
+/** Simulates an hour of churn with five hundred peers online. `seen` is what the directory learns of each. */
 function hour(seen: Seen) {
   const random = seededRandom('three continents');
   const below = (count: number) => Math.floor(random.fraction() * count);
@@ -41,7 +41,7 @@ function hour(seen: Seen) {
     groups.join({ network: 'public', peer, identity, store: null, lastGroup: null, place: seen(home, below(30)) }, second * 1_000);
     for (const { moved } of groups.regroup(second * 1_000)) moves += moved.length;
   }
-  /** Of each member: how long until half of the others have answered it. */
+  /** For each member: the time until half of the others have responded to it. */
   const halfAnswered = here.map((peer) => {
     const { network, group } = memberOf(groups, peer);
     const others = groups.membersOf(network, group).filter((other) => other.peer !== peer);
@@ -53,17 +53,17 @@ function hour(seen: Seen) {
 
 const memberOf = (groups: Groups, peer: string): Member => groups.memberAt(peer as Member['peer'])!;
 
-describe('people of three continents', () => {
+describe('peers on three continents', () => {
   const mixed = hour(() => nowhere);
 
-  test.each(ways)('find themselves among neighbours, with %s', (way, seen) => {
+  test.each(ways)('are grouped with nearby peers, given %s', (way, seen) => {
     const near = hour(seen);
     console.log(
       `${way}: half of a group answers within ${near.ms.toFixed(0)} ms, ${mixed.ms.toFixed(0)} if all are mixed; ${near.groups} groups, ${mixed.groups} if mixed; ${near.moves} moves, ${mixed.moves} if mixed`,
     );
     expect(near.ms).toBeLessThan(mixed.ms / 2);
     expect(near.groups).toBeLessThan(1.5 * mixed.groups);
-    // Of 3 600 who came.
+    // Out of 3 600 joins.
     expect(near.moves).toBeLessThan(360);
   });
 });

@@ -1,20 +1,19 @@
-// Who is near whom, as far as the directory can tell without knowing where anybody is: by the region of the server that a tab came to, and by the
-// time that a ping takes to it. Whoever is near this server is near everybody else who is, and a group decides as slowly as its members are apart.
+// Estimates which peers are near each other without geolocation, from the region of their server and their round-trip time to it. Peers near the same server are near each other, and the distance between members bounds how fast a group reaches a quorum.
 
 export interface Place {
-  /** Of the server. */
+  /** The server's region. */
   readonly region: string;
-  /** Of the quickest ping, there and back. */
+  /** The lowest round-trip time to the server. */
   readonly ms: number;
 }
 
 export const nowhere: Place = { region: '', ms: 0 };
 
-/** @param farMs by how much their pings differ if they are far apart */
+/** @param farMs the difference in round-trip time at which two peers count as far apart */
 export const isNear = (one: Place, other: Place, farMs: number): boolean =>
   one.region === other.region && Math.abs(one.ms - other.ms) < farMs;
 
-/** The members who are not near the one whom most are near. */
+/** The members that are far from the most central member. */
 export function strangersIn<T extends { readonly place: Place }>(members: readonly T[], farMs: number): T[] {
   const farFrom = (centre: T) => members.filter(({ place }) => !isNear(place, centre.place, farMs));
   let fewest = [...members];

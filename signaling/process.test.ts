@@ -1,4 +1,4 @@
-// The server as a program of its own: how it starts, refuses to start, and ends.
+// Tests the server as a process: startup, startup errors and shutdown.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -76,7 +76,7 @@ describe('the process', () => {
     expect(await launch({ ...env, STUN_PORT: 'off' }).up()).toContain('Lull is at');
   });
 
-  test('says in one line what keeps it from starting', async () => {
+  test('prints a one-line error when it cannot start', async () => {
     const blocker = createServer().listen(0, '127.0.0.1');
     await once(blocker, 'listening');
     const { port } = blocker.address() as { port: number };
@@ -85,8 +85,8 @@ describe('the process', () => {
         { PORT: String(port) },
         `Port ${port} is in use. Stop the other program, or choose another port: npx lull start --port ${port + 1}\n`,
       ],
-      [{ ICE_SERVERS: 'nonsense' }, 'ICE_SERVERS is not JSON. An example: ICE_SERVERS=\'[{"urls":"stun:stun.example.org:3478"}]\'\n'],
-      [{ HOST: '192.0.2.1' }, 'HOST=192.0.2.1 is no address of this machine.\n'],
+      [{ ICE_SERVERS: 'nonsense' }, 'ICE_SERVERS is not valid JSON. Example: ICE_SERVERS=\'[{"urls":"stun:stun.example.org:3478"}]\'\n'],
+      [{ HOST: '192.0.2.1' }, 'HOST=192.0.2.1 is not an address of this machine.\n'],
       [{ TLS_CERT: main, TLS_KEY: main }, 'TLS_CERT and TLS_KEY cannot be used'],
     ];
     for (const [env, sentence] of cases) {
@@ -122,13 +122,13 @@ describe('a stopped server', () => {
     const clients: Client[] = [(await join(url, testPeer())).client, await meet(url, testPeer()), await Client.open(`${url}/directory`)];
     await Promise.all([server.close(), server.close(), ...clients.map(({ closed }) => closed)]);
     await expect(Client.open(`${url}/directory`)).rejects.toThrow('ECONNREFUSED');
-    // Our own clients' sockets take a moment to go; PeerServer's timers, left alone, would be there for ever.
+    // Our own clients' sockets take a moment to close; PeerServer's timers would otherwise run for ever.
     await until(() => kinds().length <= before.length, 'nothing is open');
   });
 });
 
 describe('over https', () => {
-  test('serves the page and both sockets, and says so in its first line', async () => {
+  test('serves the page and both sockets, and prints an https address', async () => {
     const folder = await mkdtemp(joinPath(tmpdir(), 'lull-tls-'));
     const [key, cert] = [joinPath(folder, 'key.pem'), joinPath(folder, 'cert.pem')];
     execFileSync(

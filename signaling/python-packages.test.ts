@@ -49,7 +49,7 @@ async function siteWith(env: Readonly<Record<string, string>>, limits: Partial<L
 
 const cached = ({ CACHE_DIRECTORY }: { readonly CACHE_DIRECTORY: string }) => join(CACHE_DIRECTORY, 'python-packages');
 
-test('a package is downloaded once, and is still there after a restart without the mirror', async () => {
+test('a package is downloaded once, and served from the cache after a restart without the mirror', async () => {
   const mirror = await mirrorThat();
   const site = await siteWith(mirror.env);
   expect(await Promise.all([site.text(), site.text(), site.text()])).toEqual([content, content, content]);
@@ -58,7 +58,7 @@ test('a package is downloaded once, and is still there after a restart without t
   expect(await (await siteWith(mirror.env)).text()).toBe(content);
 });
 
-test('only files of the lock file are asked of the mirror, and none if it is off', async () => {
+test('only files in the lock file are requested from the mirror, and none if it is off', async () => {
   const mirror = await mirrorThat();
   const site = await siteWith(mirror.env);
   for (const name of ['other.whl', `..%2f${wheel}`, '%']) expect((await site.get(`/engines/packages/${name}`)).status).toBe(404);
@@ -66,7 +66,7 @@ test('only files of the lock file are asked of the mirror, and none if it is off
   expect(mirror.asked).toEqual([]);
 });
 
-test('the operator is told of a wheel that has another version than the lock file', async () => {
+test('logs a wheel whose version differs from the lock file', async () => {
   const PYTHON_PACKAGES = await folder();
   await writeFile(join(PYTHON_PACKAGES, 'six-1.0-py3-none-any.whl'), content);
   const { reports } = await siteWith({ PYTHON_PACKAGES });
@@ -90,7 +90,7 @@ test.each<[string, (response: ServerResponse) => void]>([
   ['the mirror sent a file that is too large', (response) => response.write('x'.repeat(101))],
   ['the mirror answered with status 404', (response) => response.writeHead(404).end()],
   ['the connection to the mirror failed', (response) => response.write('a w', () => response.destroy())],
-])('if %s, nothing is kept, and the next request tries again', async (problem, fail) => {
+])('if %s, nothing is cached, and the next request retries', async (problem, fail) => {
   const mirror = await mirrorThat((response) => (mirror.asked.length === 1 ? fail(response) : response.end(content)));
   const site = await siteWith(mirror.env, { packageBytesMax: 100 });
   const answer = await site.get(path);
@@ -100,14 +100,14 @@ test.each<[string, (response: ServerResponse) => void]>([
   expect(await site.text()).toBe(content);
 });
 
-test('a silent mirror and a cache that cannot be written are named', async () => {
+test('reports a stalled mirror and an unwritable cache', async () => {
   const { env } = await mirrorThat(() => undefined);
   expect(await (await siteWith(env, { packageStallMs: 20 })).text()).toContain('the mirror stopped responding');
   await writeFile(join(env.CACHE_DIRECTORY, 'file'), '');
   expect(await (await siteWith({ ...env, CACHE_DIRECTORY: join(env.CACHE_DIRECTORY, 'file') })).text()).toContain('could not be saved');
 });
 
-test('a slow download goes on while its client is told to ask again', async () => {
+test('a slow download continues while its client is told to retry', async () => {
   let finish!: (response: ServerResponse) => void;
   const waiting = new Promise<ServerResponse>((resolve) => (finish = resolve));
   const mirror = await mirrorThat(finish);
@@ -119,7 +119,7 @@ test('a slow download goes on while its client is told to ask again', async () =
   expect(mirror.asked).toHaveLength(1);
 });
 
-test("the operator's packages are served by their names, before the mirror's, and nothing else of the folder is", async () => {
+test('the operator’s packages take precedence over the mirror, and no other file in the folder is served', async () => {
   const [mirror, PYTHON_PACKAGES] = [await mirrorThat(), await folder()];
   await writeFile(join(PYTHON_PACKAGES, wheel), "the operator's");
   await writeFile(join(PYTHON_PACKAGES, 'secret.txt'), 'no');
@@ -129,7 +129,7 @@ test("the operator's packages are served by their names, before the mirror's, an
   expect(mirror.asked).toEqual([]);
 });
 
-test('a folder that is missing, or is for another Pyodide, stops the start with a sentence', async () => {
+test('a folder that is missing, or is for another Pyodide, aborts startup with a message', async () => {
   await expect(siteWith({ PYTHON_PACKAGES: '/none' })).rejects.toThrow('PYTHON_PACKAGES: there is no folder /none.');
   const PYTHON_PACKAGES = await folder();
   await writeFile(join(PYTHON_PACKAGES, wheel), content);

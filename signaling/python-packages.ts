@@ -1,6 +1,4 @@
-// Serves Python packages: those in the operator's folder, and otherwise those of the lock file, from a mirror. They may have hundreds of
-// megabytes, so files are read when they are asked for. Only names that were known at the start are answered: no requested path ever
-// reaches the disk.
+// Serves Python packages from the operator's folder, or else those in the lock file from a mirror. They can be hundreds of megabytes, so files are read on demand. Only names known at startup are served: no requested path ever reaches the disk.
 import { open, readdir, readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
@@ -31,7 +29,7 @@ export class PythonPackages {
     private readonly waitMs: number,
   ) {}
 
-  /** @throws Error whose message is one line for a person: there is no such folder, no package in it, or they are for another Pyodide */
+  /** @throws Error with a one-line message for the user, if the folder is missing, has no package, or is for another Pyodide */
   static async open({ packagesDirectory, packagesMirror, report }: PackageSources, site: Site, limits: Limits): Promise<PythonPackages> {
     const provided = packagesDirectory ? await packagesIn(packagesDirectory) : new Map<string, string>();
     const ours = lockIn(site.files.get(packagesPath + lockFileName)?.bytes.toString() ?? '');
@@ -52,7 +50,7 @@ export class PythonPackages {
     return new PythonPackages(provided, new Map(locked.map((one) => [one.file_name, one])), cache, limits.packageWaitMs);
   }
 
-  /** False if it has no such file. */
+  /** False if there is no such package. */
   answer(path: string, request: IncomingMessage, response: ServerResponse): boolean {
     const name = decoded(path.slice(packagesPath.length));
     const [provided, locked] = [this.provided.get(name), this.locked.get(name)];

@@ -8,7 +8,7 @@ const channel = 'lull v1';
 /** Three missed heartbeats: a silent Redis must be noticed before the other servers are presumed dead. */
 const silenceMs = defaultLimits.serverSilentMs * 0.6;
 
-/** Reconnects by itself. @param url such as 'redis://10.0.0.5:6379' @throws if the URL is invalid */
+/** Reconnects automatically. @param url such as 'redis://10.0.0.5:6379' @throws if the URL is invalid */
 export function redisBroker(url: string): Broker {
   let client = createClient({
     url,
@@ -18,11 +18,11 @@ export function redisBroker(url: string): Broker {
   let watchdog: NodeJS.Timeout | undefined;
   const channelOf = (server: string) => `${channel} ${server}`;
   return {
-    start(self, { heard, up, away }) {
-      const failed = (error: Error) => away(error.message);
+    start(self, { message, up, down }) {
+      const failed = (error: Error) => down(error.message);
       const received = (text: string) => {
         watchdog?.refresh();
-        heard(text);
+        message(text);
       };
       const connect = () => {
         client.on('connect', () => watchdog?.refresh());
@@ -33,14 +33,14 @@ export function redisBroker(url: string): Broker {
       };
       // A server receives its own heartbeats, so silence means a dead connection. A socket timeout misses that: our writes reset it.
       watchdog = setInterval(() => {
-        away(`no response for ${silenceMs / 1_000} s`);
+        down(`no response for ${silenceMs / 1_000} s`);
         client.destroy();
         client = client.duplicate();
         connect();
       }, silenceMs).unref();
       connect();
     },
-    say(text, to) {
+    publish(text, to) {
       client.publish(to === undefined ? channel : channelOf(to), text).catch(() => undefined);
     },
     close() {

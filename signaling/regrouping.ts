@@ -1,16 +1,16 @@
-// Decides when groups merge and when a group is split, from their past sizes and from who is near whom (places.ts).
+// Decides when groups merge or split, from their recent sizes and their members' proximity (places.ts).
 //
-//   merge: two groups whose largest sizes within the last `mergeAfterMs` add up to at most two thirds of a full group, if few would be far from
-//          the rest
-//   split: a group that has been above its limit for `splitAfterMs`, into halves; one that is over two thirds full and in which a third of a full
-//          group is far from the rest, into these and the rest
-// The shares are far enough apart that a merge and a split never undo each other.
+// Merge: two groups whose peak sizes within the last `mergeAfterMs` add up to at most two thirds of a full group, if few members would be distant.
+//
+// Split: a group that has exceeded its limit for `splitAfterMs` is halved. In a group over two thirds full, distant members are split off once they make up a third of a full group.
+//
+// The thresholds are far enough apart that a merge and a split never undo each other.
 import type { GroupId, PeerId, StoreId } from '../web/kernel/lib/ids.ts';
 import { hash53 } from '../web/kernel/lib/rendezvous.ts';
 
 const windowParts = 4;
 
-/** Remembers the largest size within a sliding window, and since when a group has been too large. */
+/** Tracks a group's peak size within a sliding window, and how long it has been too large. */
 export class SizeHistory {
   /** The largest size in each part of the window, oldest first. */
   readonly #peaks: number[] = [];

@@ -1,4 +1,4 @@
-// The headers that say what our pages may do.
+// Security headers for each kind of response: content security, framing and permissions policies.
 
 /** A Host header that is safe to put into a policy: a name or address, with an optional port. */
 const hostForm = /^(?:[a-z0-9.-]+|\[[0-9a-f:.]+\])(?::\d{1,5})?$/i;
@@ -25,7 +25,7 @@ const socketsOf = (host: string | undefined) => (host !== undefined && hostForm.
 
 /**
  * For the pages of the site. Foreign code never runs in them, and neither does anything but our own files.
- * @param host the request's Host: older browsers do not take 'self' for the WebSockets of the same host
+ * @param host the request's Host: older browsers do not apply 'self' to WebSockets of the same host
  */
 export function pageHeaders(host: string | undefined, allowedFeatures: readonly string[] = []): Record<string, string> {
   const policy = [

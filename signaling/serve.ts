@@ -1,4 +1,4 @@
-// Starts the server with the settings of its environment, and says where it is.
+// Starts the server with the settings from the environment and prints its address.
 import { X509Certificate } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -10,8 +10,8 @@ import { localNetwork, wordsOfLan } from './lan.ts';
 import { startServer, type RunningServer } from './server.ts';
 
 /**
- * `built` is the folder with site/ and previous/. `onListening` is called before the address is printed.
- * @throws Error whose message is one line for a person
+ * `distDirectory` contains site/ and previous/. `onListening` is called before the address is printed.
+ * @throws Error with a one-line message for the user
  */
 export async function serve(
   { environment, lan: isForLan }: Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'>,

@@ -1,4 +1,4 @@
-// The whole server, in one process and on one port: the site, the group directory, PeerServer, health and metrics.
+// Assembles the server, in one process and on one port: the site, the group directory, PeerServer, health and metrics.
 import { createServer as createHttpServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import { hostname } from 'node:os';
@@ -37,16 +37,16 @@ export interface ServerOptions extends PackageSources {
   readonly previousSitesDirectory?: string;
   /** Passed on to the tabs unchanged. */
   readonly iceServers: readonly unknown[];
-  /** If absent or null, this server does not tell tabs their own address. */
+  /** If absent or null, this server does not answer STUN requests. */
   readonly stun?: StunOptions | null;
   readonly turn?: TurnOptions | null;
   readonly trustProxy: boolean;
   readonly origins: readonly string[];
   /** Holds the operator's public key, deny list and reports (operator-files.ts); null if the site has no operator. */
   readonly operatorDirectory?: string | null;
-  /** Connects the servers of one site; null if this one is the whole site. */
+  /** Connects the servers of one site; null if this is the only one. */
   readonly broker?: Broker | null;
-  /** Tabs that come by way of servers in other regions are taken for far away. */
+  /** Tabs connected to servers in other regions count as distant. */
   readonly region?: string;
   /** The prices on usage statements. */
   readonly rates?: Rates | undefined;
@@ -58,15 +58,15 @@ export interface ServerOptions extends PackageSources {
 }
 
 export interface RunningServer {
-  /** The address for a person on this machine, such as 'http://localhost:8787'. */
+  /** The address to open on this machine, such as 'http://localhost:8787'. */
   readonly url: string;
   readonly port: number;
   readonly siteVersion: string;
-  /** Says goodbye to every socket and stops listening. Resolves when everything is closed, within 1.5 s. May be called twice. */
+  /** Closes every socket and stops listening. Resolves when everything is closed, within 1.5 s. Idempotent. */
   close(): Promise<void>;
 }
 
-/** @throws Error whose message is one line for a person: the port is in use, there is no site, or the certificate cannot be used */
+/** @throws Error with a one-line message for the user, if the port is in use, the site is missing, or the certificate is unusable */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
   const limits: Limits = { ...defaultLimits, ...options.limits };
   const startedAt = performance.now();
@@ -142,13 +142,13 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
               ['lull_other_servers', 'Other servers of this site.', {}, others.count] as const,
               ['lull_broker_up', 'Whether the broker between the servers can be reached.', {}, Number(others.up)] as const,
             ]),
-        ['lull_uptime_seconds', 'Since the server started.', {}, Math.round(uptimeSeconds() * 10) / 10],
+        ['lull_uptime_seconds', 'Time since the server started.', {}, Math.round(uptimeSeconds() * 10) / 10],
         ['process_resident_memory_bytes', 'Resident memory.', {}, memory.rss],
         ['process_cpu_seconds_total', 'Processor time since the start.', {}, (user + system) / 1e6],
         ['nodejs_heap_used_bytes', 'Heap in use.', {}, memory.heapUsed],
       ]);
     },
-    answered: (status) => metrics.count('lull_http_requests_total', { status: String(status) }),
+    onResponse: (status) => metrics.count('lull_http_requests_total', { status: String(status) }),
   });
 
   limitConnections(server, options, limits, metrics);
@@ -170,7 +170,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const close = () =>
     (closing ??= new Promise<void>((resolve) => {
       server.close(() => resolve());
-      // Before the sockets close, so that the other servers keep these tabs until they have come to one of them.
+      // Before the sockets close, so that the other servers retain these tabs while they reconnect.
       others?.close();
       gate.close();
       directory.close();
@@ -185,7 +185,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     await listen(server, options);
     if (options.stun) stun = await listenForStun(options.stun, server, { limits, metrics, nowMs, report: options.report });
     others?.start({
-      all: () => ({
+      snapshot: () => ({
         members: directory.mine(),
         reachable: introductions.mine(),
         past: directory.past(),
@@ -215,7 +215,7 @@ function createServer(options: ServerOptions, limits: Limits): Server {
     headersTimeout: limits.headersMs,
     requestTimeout: limits.requestMs,
     keepAliveTimeout: limits.keepAliveMs,
-    // How often Node looks for requests that are past these limits.
+    // How often Node checks these timeouts.
     connectionsCheckingInterval: 500,
   };
   if (options.tls === null) return createHttpServer(settings);
@@ -245,8 +245,7 @@ function limitConnections(server: Server, options: ServerOptions, limits: Limits
     socket.on('close', () => perAddress.remove(address));
   });
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-    // Browsers open connections before they need them. If we answered on a connection that has not asked anything, the browser would take
-    // that for the answer to its first request.
+    // Browsers preconnect. A response on a connection that has sent no request would be taken as the response to its first request.
     const asked = socket instanceof Socket && socket.bytesRead > 0;
     if (!socket.writable || !asked) return void socket.destroy();
     const status = error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? '408 Request Timeout' : '400 Bad Request';
@@ -264,15 +263,15 @@ function listen(server: Server, { port, host }: ServerOptions): Promise<void> {
   });
 }
 
-/** undefined if no port was chosen and the pages' port number is taken for UDP. */
-async function listenForStun(options: StunOptions, pages: Server, context: StunContext): Promise<StunServer | undefined> {
-  const { address, port: pagesPort } = pages.address() as AddressInfo;
-  const port = options.port ?? pagesPort;
+/** undefined if no STUN port was configured and the HTTP port's number is in use for UDP. */
+async function listenForStun(options: StunOptions, httpServer: Server, context: StunContext): Promise<StunServer | undefined> {
+  const { address, port: httpPort } = httpServer.address() as AddressInfo;
+  const port = options.port ?? httpPort;
   try {
     return await startStun(options.host ?? address, port, context);
   } catch (error) {
     const taken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE' ? 'is in use' : `cannot be opened (${(error as Error).message})`;
-    const sentence = `UDP port ${port} ${taken}, and tabs of different networks need it to find each other: set STUN_PORT to another one.`;
+    const sentence = `UDP port ${port} ${taken}. Tabs on different networks need STUN to connect: set STUN_PORT to another port.`;
     if (options.port !== null) throw new Error(sentence);
     context.report(sentence);
     return undefined;
@@ -284,10 +283,10 @@ function listenSentence(error: NodeJS.ErrnoException, port: number, host: string
     case 'EADDRINUSE':
       return `Port ${port} is in use. Stop the other program, or choose another port: npx lull start --port ${port + 1}`;
     case 'EACCES':
-      return `This user may not open port ${port}. Choose one above 1023: npx lull start --port 8787`;
+      return `Permission denied for port ${port}. Choose a port above 1023: npx lull start --port 8787`;
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
-      return `HOST=${host} is no address of this machine.`;
+      return `HOST=${host} is not an address of this machine.`;
     default:
       return `The server cannot listen on ${host}:${port}: ${error.message}`;
   }

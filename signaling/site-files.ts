@@ -5,7 +5,7 @@ import { extname, join } from 'node:path';
 
 export interface SiteFile {
   readonly bytes: Buffer;
-  /** The same, if the build has compressed it. */
+  /** The Brotli version, if the build produced one. */
   readonly brotli?: Buffer;
   readonly type: string;
   readonly etag: string;
@@ -42,7 +42,7 @@ const types: Readonly<Record<string, string>> = {
 };
 const hashedName = /^\/(?:assets|engines)\/.+-[\w-]{8,}\.[a-z0-9]+$/;
 
-/** @throws Error whose message is one line for a person, if there is no built site or it is too large */
+/** @throws Error with a one-line message for the user, if there is no built site or it is too large */
 export async function loadSite(directory: string, bytesMax: number): Promise<Site> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(() => []);
   const paths = entries

@@ -1,4 +1,4 @@
-// Decides which WebSockets may connect, how many, and from where. It pings the open ones and cuts those that do not answer.
+// Admission control for WebSockets: checks the origin and the socket limits, pings open sockets and terminates those that do not respond.
 import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer } from 'ws';
@@ -17,12 +17,12 @@ export interface SocketGateOptions {
   readonly report: (message: string) => void;
 }
 
-/** The log says the same thing at most this often. */
+/** The same advice is logged at most this often. */
 const saidAgainMs = 600_000;
 
 export interface SocketDoor {
   readonly endpoint: Endpoint;
-  enter(socket: GuardedSocket, request: IncomingMessage, address: string): void;
+  accept(socket: GuardedSocket, request: IncomingMessage, address: string): void;
 }
 
 export class SocketGate {
@@ -48,7 +48,7 @@ export class SocketGate {
     return count;
   }
 
-  /** Handles an upgrade request: the socket is passed to `door`, or refused with an HTTP status. */
+  /** Handles an upgrade request: the socket is passed to `handler`, or refused with an HTTP status. */
   upgrade(door: SocketDoor | undefined, request: IncomingMessage, raw: Duplex, head: Buffer): void {
     raw.on('error', () => raw.destroy());
     const { limits, metrics } = this.options;
@@ -71,11 +71,11 @@ export class SocketGate {
       socket.on('close', () => {
         if (this.#sockets.delete(guarded)) this.#perAddress.remove(address);
       });
-      door.enter(guarded, request, address);
+      door.accept(guarded, request, address);
     });
   }
 
-  /** Says goodbye to all sockets, and cuts those that do not answer within a second. */
+  /** Closes all sockets, and terminates those that do not respond within a second. */
   close(): void {
     this.#closed = true;
     clearInterval(this.#pings);
@@ -94,14 +94,14 @@ export class SocketGate {
   #adviceOn(reason: RefusalReason, { headers }: IncomingMessage): string | undefined {
     const { limits, trustProxy } = this.options;
     if (reason === 'sockets-total')
-      return `Tabs are turned away: all ${limits.socketsMax} sockets are taken, two for each tab. SOCKETS_MAX allows more.`;
+      return `Refusing tabs: all ${limits.socketsMax} sockets are in use (two per tab). Raise SOCKETS_MAX to allow more.`;
     if (reason === 'sockets-address') {
       if (headers['x-forwarded-for'] !== undefined && !trustProxy)
-        return 'Tabs are turned away: all visitors seem to have one address, that of the proxy. Start the server with TRUST_PROXY=1.';
-      return `Tabs are turned away: one address has ${limits.socketsPerAddressMax} sockets. If it is a school’s or a company’s, SOCKETS_PER_ADDRESS_MAX allows more.`;
+        return 'Refusing tabs: all visitors appear to have the address of the proxy. Start the server with TRUST_PROXY=1.';
+      return `Refusing tabs: one address has ${limits.socketsPerAddressMax} sockets. If a school or company shares it, raise SOCKETS_PER_ADDRESS_MAX.`;
     }
     if (reason === 'origin')
-      return `A page of ${originOf(headers.origin)} was turned away, because this site is ${originOf(`http://${headers.host}`)}. If both are yours, let the proxy keep the Host header, or set ORIGINS.`;
+      return `Refused a page from ${originOf(headers.origin)}, because this site is ${originOf(`http://${headers.host}`)}. If both are yours, make the proxy preserve the Host header, or set ORIGINS.`;
     return undefined;
   }
 

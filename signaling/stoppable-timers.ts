@@ -1,6 +1,4 @@
-// PeerServer starts two timers that restart themselves for ever, and it offers no way to stop them. While its code runs in here,
-// `setTimeout` is replaced by ours. Ours remembers these timers, and those that their callbacks start, and starts none after `stop`. All
-// this is synchronous, so no other code ever sees the replacement.
+// Makes PeerServer's timers stoppable: it starts two that re-arm for ever and offers no way to stop them. While its code runs, `setTimeout` is replaced by a wrapper that tracks these timers and those that their callbacks start, and starts none after `stop`. All this is synchronous, so no other code sees the replacement.
 
 export class StoppableTimers {
   readonly #armed = new Set<NodeJS.Timeout>();

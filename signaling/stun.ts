@@ -3,7 +3,7 @@
 //   request    type 0x0001, length, cookie, transaction; anything else is ignored
 //   response   type 0x0101, length, cookie, transaction, XOR-MAPPED-ADDRESS: where the request came from
 //
-// Headers included, an answer is only a quarter longer than the request, so nobody gains by having answers sent to someone else.
+// Headers included, a response is only a quarter longer than the request, so it is useless for amplification attacks.
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { addressBytes, addressKey } from './addresses.ts';
@@ -12,11 +12,11 @@ import type { Metrics } from './metrics.ts';
 import { TokenBucket, TokenBuckets } from '../web/kernel/lib/token-bucket.ts';
 
 export interface StunOptions {
-  /** null: the address on which the pages are served. */
+  /** null: the HTTP server's address. */
   readonly host: string | null;
-  /** null: the port number of the pages. If that is taken, the site does without STUN. */
+  /** null: the HTTP server's port number. If that is in use, the site runs without STUN. */
   readonly port: number | null;
-  /** The port that tabs are told, for when a router or container maps another port to this one; null: the same port. */
+  /** The port advertised to tabs, for when a router or container maps another port to this one; null: the same port. */
   readonly publicPort: number | null;
 }
 

@@ -33,7 +33,7 @@ describe('the core', () => {
     return { clock, tracker, connect };
   }
 
-  test('quotas reject new keys, never displace old ones, and leave everybody a minimum', () => {
+  test('quotas reject new keys, never displace old ones, and guarantee every client a minimum', () => {
     const { tracker, connect } = core({ trackerKeysMax: 4_000, trackerKeysPerAddressMax: 3_000, trackerKeysGuaranteed: 5 });
     const clients = ['school', 'school', 'school', 'home', 'office'].map(connect);
     for (const { send } of clients) send({ type: 'announce', change: { add: keys(keysPerPeerMax + 1) } });

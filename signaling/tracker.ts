@@ -1,4 +1,4 @@
-// The tracker: soft state that tells a tab which groups to ask. It has no sockets or clock of its own, so the simulators run it too.
+// The tracker: soft state that tells a tab which groups to contact. It has no sockets or clock of its own, so the simulators run it too.
 // Entries belong to peers, not groups: they follow a peer through merges and splits, and end with its socket.
 import type { GroupId, PeerId } from '../web/kernel/lib/ids.ts';
 import { sample } from '../web/kernel/lib/sample.ts';

@@ -7,7 +7,7 @@ export interface TurnOptions {
   readonly secret: string;
 }
 
-/** An ICE server in the form that browsers take, with how many seconds its credentials can be used to begin. */
+/** An ICE server in the browser's format, plus how many seconds its credentials are valid for new allocations. */
 export interface TurnCredentials {
   readonly urls: readonly string[];
   readonly username: string;

@@ -1,4 +1,4 @@
-// How tabs of different networks are helped to find a way to each other: the settings, STUN answers, credentials for TURN.
+// Tests NAT traversal: the ICE settings, STUN responses and TURN credentials.
 import { createSocket, Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
@@ -23,12 +23,12 @@ const configOf = async (server: ServerUnderTest) => (await (await server.get('/c
 const transaction = 'b7e7a701bc34d686fa87dfae';
 const request = Buffer.from(`000100002112a442${transaction}`, 'hex');
 
-describe('a STUN answer', () => {
+describe('a STUN response', () => {
   test.each([
     ['192.0.2.1', '0101000c2112a442', '002000080001a147e112a643'],
     ['::ffff:192.0.2.1', '0101000c2112a442', '002000080001a147e112a643'],
     ['2001:db8:1234:5678:11:2233:4455:6677', '010100182112a442', '002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9'],
-  ])('tells %s where it asked from', (address, head, attribute) => {
+  ])('maps the source address %s', (address, head, attribute) => {
     expect(stunAnswer(request, { address, port: 32_853 })?.toString('hex')).toBe(`${head}${transaction}${attribute}`);
   });
 
@@ -39,7 +39,7 @@ describe('a STUN answer', () => {
     ['another cookie', Buffer.from(`0001000021120000${transaction}`, 'hex')],
     ['a length that is not its own', Buffer.from(`000100082112a442${transaction}`, 'hex')],
     ['a query for a name', Buffer.from('12340100000100000000000003777777076578616d706c6503636f6d0000010001', 'hex')],
-  ])('is not given to %s', (_, message) => {
+  ])('is not sent for %s', (_, message) => {
     expect(stunAnswer(message, { address: '192.0.2.1', port: 1 })).toBeUndefined();
   });
 });
@@ -60,7 +60,7 @@ describe('the server', () => {
     expect(server.reports).toEqual(['STUN: Error: bad destination']);
   });
 
-  test('answers STUN on the number of its pages, tells tabs so, and answers nobody more often than it may', async () => {
+  test('serves STUN on its HTTP port number, advertises that port, and rate-limits requests', async () => {
     const server = await serve({ stunRate: { burst: 3, perSecond: 0 } }, { stun: here });
     expect(await configOf(server)).toMatchObject({ stunPort: server.port, turn: false });
     const client = createSocket('udp4');
@@ -76,7 +76,7 @@ describe('the server', () => {
     expect(await server.metric('lull_stun_answers_total')).toBe(3);
   });
 
-  test('goes on without it where the port is taken, unless it was asked for; tabs hear of the public port', async () => {
+  test('runs without STUN if the default port is in use, fails for an explicit one, and advertises the public port', async () => {
     const other = createSocket('udp4');
     started.push(other);
     // The server needs the same number for TCP, whose ports are far more often taken.
@@ -93,7 +93,7 @@ describe('the server', () => {
     expect(await configOf(await serve({}, { stun: { ...here, publicPort: 3_478 } }))).toMatchObject({ stunPort: 3_478 });
   });
 
-  test('gives each tab credentials of its own for the TURN server, or null', async () => {
+  test('gives each tab its own TURN credentials, or null', async () => {
     expect(await (await (await serve()).get('/turn.json')).json()).toBeNull();
     const server = await serve({ turnSeconds: 600 }, { turn: { urls: ['turn:turn.example.org'], secret: 'north' } });
     expect(await configOf(server)).toMatchObject({ turn: true });
@@ -119,13 +119,13 @@ describe('the settings', () => {
     [{ ...turn, credential: undefined }, 'turn:t.example needs a username and a credential'],
     [{ ...turn, username: '' }, 'turn:t.example needs a username and a credential'],
     [{ urls: ['stun:s.example', 'turns:t.example'] }, 'turns:t.example needs a username and a credential'],
-    [{ urls: 'stun://s.example' }, 'browsers refuse stun://s.example. An example of what they take: stun:stun.example.org:3478'],
-    [{ urls: 'stun:s.example?transport=udp' }, 'browsers refuse'],
-    [{ urls: 'stun:s.example:99999' }, 'browsers refuse'],
-    [{ urls: 'stun:s.example:0' }, 'browsers refuse'],
-    [{ ...turn, urls: 'turn:t.example?transport=tls' }, 'browsers refuse'],
+    [{ urls: 'stun://s.example' }, 'browsers reject stun://s.example. Example of a valid URL: stun:stun.example.org:3478'],
+    [{ urls: 'stun:s.example?transport=udp' }, 'browsers reject'],
+    [{ urls: 'stun:s.example:99999' }, 'browsers reject'],
+    [{ urls: 'stun:s.example:0' }, 'browsers reject'],
+    [{ ...turn, urls: 'turn:t.example?transport=tls' }, 'browsers reject'],
     [{ urls: [] }, 'an entry without urls'],
-  ])('ICE_SERVERS with %o would stop every connection: the server says so and ends', (server, sentence) => {
+  ])('rejects ICE_SERVERS with %o, which would break every connection', (server, sentence) => {
     expect(() => optionsFromEnvironment({ ICE_SERVERS: JSON.stringify([server]) })).toThrow(sentence);
   });
 
@@ -155,11 +155,11 @@ describe('the settings', () => {
     // The proxy passes on no UDP.
     [{ TRUST_PROXY: '1' }, { ...here, host: '::' }],
     [{ STUN_PORT: '3478' }, { host: '::', port: 3_478, publicPort: null }],
-  ])('with %o STUN is answered at %o', (environment, stun) => {
+  ])('with %o STUN listens at %o', (environment, stun) => {
     expect(optionsFromEnvironment(environment).stun).toEqual(stun);
   });
 
-  test('a TURN server is asked over TCP too where nothing else is said', () => {
+  test('adds a TCP URL for a TURN server that names no transport', () => {
     const environment = { TURN_SERVERS: 'turn:a.example, turns:b.example:443?transport=tcp', TURN_SECRET: 'north' };
     expect(optionsFromEnvironment(environment).turn).toEqual({
       urls: ['turn:a.example', 'turn:a.example?transport=tcp', 'turns:b.example:443?transport=tcp'],
@@ -169,12 +169,12 @@ describe('the settings', () => {
   });
 
   test.each([
-    [{ STUN_PORT: 'on' }, 'STUN_PORT must be a whole number from 1 to 65535, or "off", not "on".'],
-    [{ STUN_PUBLIC_PORT: '70000' }, 'STUN_PUBLIC_PORT must be a whole number from 1 to 65535, not "70000".'],
+    [{ STUN_PORT: 'on' }, 'STUN_PORT must be an integer from 1 to 65535, or "off", not "on".'],
+    [{ STUN_PUBLIC_PORT: '70000' }, 'STUN_PUBLIC_PORT must be an integer from 1 to 65535, not "70000".'],
     [{ TURN_SERVERS: 'turn:a.example' }, 'needs both TURN_SERVERS'],
     [{ TURN_SECRET: 'north' }, 'needs both TURN_SERVERS'],
-    [{ TURN_SERVERS: 'a.example', TURN_SECRET: 'north' }, 'TURN_SERVERS: browsers refuse a.example'],
-  ])('%o stops the start in one line', (environment, sentence) => {
+    [{ TURN_SERVERS: 'a.example', TURN_SECRET: 'north' }, 'TURN_SERVERS: browsers reject a.example'],
+  ])('%o aborts startup with a one-line message', (environment, sentence) => {
     expect(() => optionsFromEnvironment(environment)).toThrow(sentence);
   });
 });

@@ -1,4 +1,4 @@
-// Peers with real keys, and sockets whose frames a test waits for in order.
+// Test clients: peers with real keys, and WebSockets whose frames a test can await in order.
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { WebSocket, type ClientOptions } from 'ws';
 import { hexOf } from '../../web/kernel/lib/bytes.ts';
@@ -37,7 +37,7 @@ export const tokenOf = (peer: TestPeer) => introductionToken(peer.identity, peer
 export class Client {
   readonly #frames: unknown[] = [];
   readonly #waiting: (() => void)[] = [];
-  /** Resolves with the close code: 1006 where the connection was cut. */
+  /** Resolves with the close code: 1006 if the connection was terminated. */
   readonly closed: Promise<number>;
   readonly socket: WebSocket;
   isClosed = false;
@@ -71,7 +71,7 @@ export class Client {
     });
   }
 
-  /** The next frame of that type; earlier ones of other types are dropped. Fails when the socket closes first, or in 4 s. */
+  /** The next frame of that type; earlier frames of other types are dropped. Fails if the socket closes first, or after 4 s. */
   async next<T extends DirectoryFrame['type']>(type: T): Promise<Extract<DirectoryFrame, { type: T }>> {
     return (await this.nextWhere((frame) => frame.type === type, type)) as Extract<DirectoryFrame, { type: T }>;
   }
@@ -88,7 +88,7 @@ export class Client {
     }
   }
 
-  /** What arrived and was not asked for. */
+  /** Frames received but not yet consumed. */
   unread(): readonly unknown[] {
     return this.#frames;
   }
@@ -101,7 +101,7 @@ export class Client {
     this.socket.close();
   }
 
-  /** As when the process dies. */
+  /** Drops the connection, as when the process dies. */
   vanish(): void {
     this.socket.terminate();
   }
@@ -111,13 +111,13 @@ export interface JoinChanges {
   readonly network?: string;
   readonly lastGroup?: GroupId | null;
   readonly store?: StoreId | null;
-  /** Says who really signs. */
+  /** The actual signer, for forging a join. */
   readonly signedBy?: TestPeer;
   readonly tracker?: boolean;
   readonly more?: object;
 }
 
-/** Connects, answers the challenge and leaves the answer to the test. */
+/** Connects and responds to the challenge, leaving the server's reply to the test. */
 export async function introduce(wsUrl: string, peer: TestPeer, changes: JoinChanges = {}): Promise<Client> {
   const client = await Client.open(`${wsUrl}/directory${changes.tracker ? trackerQueryString : ''}`);
   const { nonce } = await client.next('challenge');
@@ -137,7 +137,7 @@ export async function meet(wsUrl: string, peer: TestPeer, token = tokenOf(peer))
   return Client.open(`${wsUrl}/peerjs/peerjs?key=peerjs&id=${peer.peer}&token=${token}&version=1.5.5`);
 }
 
-/** @throws Error after `ms`, naming what did not happen */
+/** @throws Error naming `what` after `ms` */
 export async function within<T>(work: Promise<T>, ms: number, what: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_resolve, reject) => {
@@ -146,7 +146,7 @@ export async function within<T>(work: Promise<T>, ms: number, what: string): Pro
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }
 
-/** Looks again and again until it is so. */
+/** Polls until `condition` holds. */
 export async function until(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
   const deadline = Date.now() + waitMsMax;
   while (!(await condition())) {

@@ -1,4 +1,4 @@
-// A broker within this process, which a test may take away.
+// An in-process broker whose outages a test controls.
 import type { Broker } from '../other-servers.ts';
 
 type On = Parameters<Broker['start']>[1];
@@ -7,20 +7,20 @@ export class MemoryBroker {
   readonly #servers = new Map<string, On>();
   #away = false;
 
-  /** One end of it, for one server. */
+  /** A connection for one server. */
   end(): Broker {
     let self = '';
     return {
       start: (server, on) => {
         self = server;
         this.#servers.set(server, on);
-        if (this.#away) on.away('it was taken away');
+        if (this.#away) on.down('simulated outage');
         else on.up();
       },
-      say: (text, to) => {
+      publish: (text, to) => {
         if (this.#away) return;
         const those = to === undefined ? [...this.#servers.values()] : [this.#servers.get(to)];
-        for (const on of those) setImmediate(() => on?.heard(text));
+        for (const on of those) setImmediate(() => on?.message(text));
       },
       close: () => void this.#servers.delete(self),
     };
@@ -28,7 +28,7 @@ export class MemoryBroker {
 
   leave(): void {
     this.#away = true;
-    for (const on of this.#servers.values()) on.away('it was taken away');
+    for (const on of this.#servers.values()) on.down('simulated outage');
   }
 
   comeBack(): void {

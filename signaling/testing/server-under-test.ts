@@ -1,4 +1,4 @@
-// The real server, on a free port of loopback, serving a small site made for the test.
+// Starts the real server on a free loopback port, serving a small fixture site.
 import { mkdtemp, mkdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -21,7 +21,7 @@ export async function makeSite(
   files: Readonly<Record<string, string>> = siteFiles,
 ): Promise<{ directory: string; remove(): Promise<void> }> {
   const parent = await mkdtemp(join(tmpdir(), 'lull-site-'));
-  // A file beside the site, to be asked for by those who try to climb out.
+  // A file outside the site, for path traversal tests.
   await writeFile(join(parent, 'secret.txt'), 'secret');
   const directory = join(parent, 'site');
   for (const [path, text] of Object.entries(files)) {
@@ -34,7 +34,7 @@ export async function makeSite(
 export interface ServerUnderTest extends RunningServer {
   readonly wsUrl: string;
   readonly reports: readonly string[];
-  /** One sample of /metrics, by its name and labels as written there; 0 where it is not there. */
+  /** One sample of /metrics, by its name and labels as written there; 0 if absent. */
   metric(series: string): Promise<number>;
   get(path: string, init?: RequestInit): Promise<Response>;
 }
@@ -52,7 +52,7 @@ export async function serverUnderTest(limits: Partial<Limits> = {}, options: Par
     origins: [],
     report: (message) => reports.push(message),
     ...options,
-    // Client and server share a busy process, so their pings say nothing.
+    // Client and server share a busy process, so round-trip times are meaningless.
     limits: { farMs: Infinity, ...limits },
   });
   const base = `http://127.0.0.1:${server.port}`;

@@ -1,3 +1,4 @@
+// Mounts the dashboard and maps each route to its page.
 import { StrictMode, useDeferredValue } from 'react';
 import { createRoot } from 'react-dom/client';
 import { askBeforeClosingDuringHandOver } from './donate/hand-over.tsx';
@@ -16,7 +17,7 @@ import { TeamQuestion } from './usage/team-question.tsx';
 
 export { renderProblem } from './problem.tsx';
 
-// Whoever comes for the first time waits for one page only; the others are fetched as soon as there is time.
+// A first-time visitor waits for one page only; the others are prefetched when the browser is idle.
 const DataPage = later(() => import('./data/data-page.tsx').then((module) => module.DataPage));
 const ObjectPage = later(() => import('./data/object-page.tsx').then((module) => module.ObjectPage));
 const ExamplesPage = later(() => import('./examples/examples-page.tsx').then((module) => module.ExamplesPage));
@@ -32,7 +33,7 @@ const AppPage = later(() => import('./apps/app-page.tsx').then((module) => modul
 const NewAppPage = later(() => import('./apps/new-app-page.tsx').then((module) => module.NewAppPage));
 const OperatorPage = later(() => import('./operator/operator-page.tsx').then((module) => module.OperatorPage));
 
-/** Draws the pages into `root`. They read `snapshots` and send commands through the rest; none of it has to be ready yet. */
+/** Renders the pages into `root`. They read `snapshots` and send commands through the other deps, none of which has to be ready yet. */
 export function mountDashboard(root: HTMLElement, deps: Deps): void {
   tellWhenDone(deps.snapshots, navigate);
   askBeforeClosingDuringHandOver(deps.snapshots);
@@ -48,10 +49,10 @@ export function mountDashboard(root: HTMLElement, deps: Deps): void {
 }
 
 function Dashboard() {
-  // Deferred, so that React draws the next page in short steps.
+  // Deferred, so that React renders the next page in short steps.
   const path = useDeferredValue(usePath());
   const route = routeOf(path);
-  // Where nothing ever ran all pages would wait for ever; after that they have something to show.
+  // If the kernel never started, every page would wait for ever. After a later failure they still have something to show.
   const why = useSnapshot(({ phase, self }) => (phase.kind === 'failed' && self === null ? phase.sentence : undefined));
   if (why !== undefined) return <ProblemPage what="Lull could not start" toDo={why} />;
   return (
@@ -101,9 +102,9 @@ function Page({ route }: { route: Route }) {
     case 'not-found':
       return (
         <>
-          <Heading>There is no such page</Heading>
+          <Heading>Page not found</Heading>
           <p>
-            <Link to="/">Go to the first page</Link>, or to <Link to="/jobs">your jobs</Link>.
+            <Link to="/">Go to the home page</Link>, or to <Link to="/jobs">your jobs</Link>.
           </p>
         </>
       );

@@ -1,12 +1,12 @@
 import { createRoot } from 'react-dom/client';
 
-/** Why Lull cannot work in this browser or at this address, and what the person can do about it. */
+/** Why Lull cannot work in this browser or at this address, and what the user can do about it. */
 export interface Problem {
   readonly what: string;
   readonly toDo: string;
 }
 
-/** Takes the whole page: nothing behind it would work. */
+/** Replaces the whole page, since nothing else would work. */
 export function renderProblem(root: HTMLElement, problem: Problem): void {
   document.title = `${problem.what} · Lull`;
   createRoot(root).render(<ProblemPage {...problem} />);

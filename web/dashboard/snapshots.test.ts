@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { lookingForOthers } from '../kernel/protocol/contracts/membership.ts';
 import { drawEveryMs, membersMet, paced, phaseOf, type Snapshot } from './snapshots.ts';
 
-it('knows nobody of the group while this tab is still on its way there', () => {
+it('reports no members while the tab is still joining', () => {
   const view = (signaling: string, signalingReason: string, tabs = 1) =>
     ({ signaling, signalingReason, members: Array.from({ length: tabs }, () => ({})) }) as never;
   const met = (group: never) => membersMet({ phase: phaseOf(group), group })?.length;
@@ -15,7 +15,7 @@ it('knows nobody of the group while this tab is still on its way there', () => {
   ]);
 });
 
-describe('what is published', () => {
+describe('throttled updates', () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => void vi.useRealTimers());
 
@@ -24,7 +24,7 @@ describe('what is published', () => {
     return { handed, ...paced((part) => void handed.push(part)) };
   };
 
-  it('is drawn at once after a silence, and what follows soon after it together, the latest of each', () => {
+  it('apply immediately after a quiet period, then in batches with the latest of each', () => {
     const { handed, soon } = begin();
     soon({ siteVersion: 'a' });
     expect(handed).toEqual([{ siteVersion: 'a' }]);
@@ -41,17 +41,17 @@ describe('what is published', () => {
     expect(handed).toHaveLength(3);
   });
 
-  it('waits for nothing where the person did it, and takes along what waited', () => {
-    const { handed, soon, atOnce } = begin();
+  it('apply user actions immediately, along with pending updates', () => {
+    const { handed, soon, immediately } = begin();
     soon({ siteVersion: 'a' });
     soon({ siteVersion: 'b' });
-    atOnce({ siteOffered: 'x' });
+    immediately({ siteOffered: 'x' });
     expect(handed.slice(1)).toEqual([{ siteVersion: 'b', siteOffered: 'x' }]);
     vi.advanceTimersByTime(10 * drawEveryMs);
     expect(handed).toHaveLength(2);
   });
 
-  it('does not come from a kernel that is gone', () => {
+  it('are dropped after the kernel stops', () => {
     const { handed, soon, stop } = begin();
     soon({ siteVersion: 'a' });
     soon({ siteVersion: 'b' });

@@ -1,4 +1,4 @@
-// What pages read: one vanilla store, fed by the kernel's publications. No kernel object gets past here.
+// The store that pages read, fed by the kernel's publications. It exposes no kernel objects.
 import { createStore, type StoreApi } from 'zustand/vanilla';
 import { abuseContract, type DeniedState } from '../kernel/protocol/contracts/abuse.ts';
 import { nameOf } from '../kernel/lib/names.ts';
@@ -20,15 +20,15 @@ import { append, BusyCores, emptySeries, type Series } from './view/samples-over
 
 export type Phase =
   | { readonly kind: 'starting' }
-  /** No signaling and nobody else: everything works, here only. */
+  /** No server and no other peer: everything works, but only locally. */
   | { readonly kind: 'alone'; readonly sentence: string }
   | { readonly kind: 'joined' }
-  /** The directory said no. */
+  /** The directory refused this tab. */
   | { readonly kind: 'refused'; readonly sentence: string }
   /** The kernel could not start. */
   | { readonly kind: 'failed'; readonly sentence: string };
 
-/** A publication and when it came, by performance.now(): ages in it grow from there. */
+/** A publication and its arrival time by performance.now(), to which ages in it are relative. */
 export interface Timed<T> {
   readonly value: T;
   readonly atMs: number;
@@ -36,21 +36,21 @@ export interface Timed<T> {
 
 export interface Snapshot {
   readonly phase: Phase;
-  /** Of the site that this page is; '' until it is known. */
+  /** The site version of this page; '' until it is known. */
   readonly siteVersion: string;
-  /** Of the site that the server hands out, as it said last; '' until it has. */
+  /** The site version that the server last reported; '' until it has. */
   readonly siteOffered: string;
-  /** By how much this machine's clock is ahead of the right time, negative where it is behind; 0 while it is right. */
+  /** How far this machine's clock is ahead (negative: behind); 0 unless it is being corrected. */
   readonly clockAheadMs: number;
   readonly self: { readonly peer: string; readonly identity: string; readonly name: string } | null;
   readonly group: GroupView | null;
-  /** The neighbouring groups; null until they are known of. */
+  /** The neighbouring groups; null until they are known. */
   readonly groups: Timed<GroupsView> | null;
   readonly resources: Timed<ResourceState> | null;
   readonly running: Timed<readonly Running[]>;
-  /** Whether this tab keeps an app that is awake. */
+  /** Whether this tab runs an app that is awake. */
   readonly runsApp: boolean;
-  /** null until the ledger has answered. */
+  /** null until the ledger has responded. */
   readonly jobs: readonly JobSummary[] | null;
   readonly given: PublicationOf<typeof schedulerContract, 'given'>;
   readonly handOver: Timed<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
@@ -58,18 +58,18 @@ export interface Snapshot {
   readonly links: readonly LinkInfo[];
   /** Whether the site has a TURN server, and whether this browser connects through it alone; null until it is known. */
   readonly relay: { readonly offered: boolean; readonly only: boolean } | null;
-  /** What people call themselves, by identity. */
+  /** Display names by identity. */
   readonly ownNames: Readonly<Record<string, string>>;
   /** What the operator of the site has denied; null until it is known. */
   readonly denied: DeniedState | null;
-  /** False where the browser keeps no data: whoever opens the page is somebody new each time. */
+  /** False if the browser stores no data, so that each page load gets a new identity. */
   readonly identityKept: boolean;
   readonly firstVisit: boolean;
-  /** Why nothing outlives this page (no database could be opened); '' while all is well. */
+  /** Why no database could be opened; '' if one was. */
   readonly storageProblem: string;
-  /** Why the store that was open is no longer: the browser or the person cleared it, or a newer site took it. '' while it is. */
+  /** Why the open store was closed: the browser or the user cleared it, or a newer site took it over. '' while it is open. */
   readonly storageClosed: string;
-  /** How much computed here over the last hour, and why nothing did; the newest last. */
+  /** Activity samples of the last hour, the newest last. */
   readonly lastHour: readonly Moment[];
   /** Items per second of each unfinished job, over the last minutes. */
   readonly jobRates: Readonly<Record<string, Series>>;
@@ -78,10 +78,10 @@ export interface Snapshot {
 export type SnapshotStore = StoreApi<Snapshot>;
 
 const tickMs = 1_000;
-/** What is published while a job runs comes dozens of times a second, and each page that is drawn anew takes of what the person gave to jobs. */
+/** A running job publishes dozens of times a second, and every render uses CPU time that was donated to jobs. */
 export const drawEveryMs = 250;
 const rateSamplesMax = 180;
-/** Jobs whose rate is followed; the newest come first. */
+/** How many jobs have their rate tracked, the newest first. */
 const rateJobsMax = 64;
 
 export function createSnapshotStore(): SnapshotStore {
@@ -113,35 +113,32 @@ export function createSnapshotStore(): SnapshotStore {
   }));
 }
 
-/**
- * Feeds `store` from a kernel until `disconnect`. After a restart of the kernel connect again with the same store: pages keep
- * their place, charts go on.
- */
+/** Feeds `store` from a kernel until `disconnect`. After a kernel restart, connect again with the same store, so that pages and charts retain their state. */
 export function connectSnapshots(
   bus: Bus,
   store: SnapshotStore = createSnapshotStore(),
 ): { readonly store: SnapshotStore; readonly disconnect: () => void } {
   const set = store.setState;
-  const { soon, atOnce, stop } = paced(set);
+  const { soon, immediately, stop } = paced(set);
   const timed = <T>(value: T): Timed<T> => ({ value, atMs: performance.now() });
   set({ self: { peer: bus.self.peer, identity: bus.self.identity, name: nameOf(bus.self.identity) } });
   const busy = new BusyCores(performance.now());
   const cancels = [
     bus.watch(membershipContract, 'view', (group) => soon({ group, phase: phaseOf(group) })),
     bus.watch(groupsContract, 'view', (groups) => soon({ groups: timed(groups) })),
-    // What the person does here must answer at once.
-    bus.watch(resourcesContract, 'state', (state) => atOnce({ resources: timed(state) })),
+    // The user's own actions must show immediately.
+    bus.watch(resourcesContract, 'state', (state) => immediately({ resources: timed(state) })),
     bus.watch(executorContract, 'running', ({ running }) => {
       busy.are(coresBusy(running), performance.now());
       soon({ running: timed(running) });
     }),
     bus.watch(appsContract, 'apps', ({ apps }) => {
       const runsApp = apps.some(({ here, standing }) => here && standing?.asleep === false);
-      if (runsApp !== store.getState().runsApp) atOnce({ runsApp });
+      if (runsApp !== store.getState().runsApp) immediately({ runsApp });
     }),
     bus.watch(ledgerContract, 'jobs', ({ jobs }) => soon({ jobs })),
     bus.watch(schedulerContract, 'given', (given) => soon({ given })),
-    bus.watch(schedulerContract, 'handOver', (handOver) => atOnce({ handOver: timed(handOver) })),
+    bus.watch(schedulerContract, 'handOver', (handOver) => immediately({ handOver: timed(handOver) })),
     bus.watch(blocksContract, 'usage', (kept) => soon({ kept })),
     bus.watch(namesContract, 'names', ({ names }) =>
       soon({ ownNames: Object.fromEntries(names.map(({ identity, name }) => [identity, name])) }),
@@ -168,7 +165,7 @@ export function connectSnapshots(
   };
 }
 
-/** Hands on what came, all together: at once after a silence, otherwise every `drawEveryMs`. */
+/** Batches updates: applies one immediately after a quiet period, otherwise at most every `drawEveryMs`. */
 export function paced(set: (part: Partial<Snapshot>) => void) {
   let waiting: Partial<Snapshot> = {};
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -192,7 +189,7 @@ export function paced(set: (part: Partial<Snapshot>) => void) {
       if (waitMs <= 0) hand();
       else timer = setTimeout(hand, waitMs);
     },
-    atOnce: (part: Partial<Snapshot>) => {
+    immediately: (part: Partial<Snapshot>) => {
       waiting = { ...waiting, ...part };
       hand();
     },
@@ -200,11 +197,11 @@ export function paced(set: (part: Partial<Snapshot>) => void) {
   };
 }
 
-/** Of the group, this tab first; undefined while it is not known who is there. */
+/** The group's members, this tab first; undefined while it is still joining. */
 export const membersMet = ({ phase, group }: Pick<Snapshot, 'phase' | 'group'>): GroupView['members'] | undefined =>
   phase.kind === 'starting' ? undefined : group?.members;
 
-/** Another tab of this browser speaks for it. One that keeps nothing because the browser does not let it is nobody's second. */
+/** Whether another tab of this browser leads the store. A tab that has no store because the browser refuses storage does not count. */
 export const isSecondTab = ({ group, storageProblem }: Pick<Snapshot, 'group' | 'storageProblem'>): boolean =>
   group !== null && group.members[0]?.store === null && storageProblem === '';
 
@@ -215,7 +212,7 @@ export function phaseOf({ members, signaling, signalingReason }: GroupView): Pha
   return { kind: 'alone', sentence: signalingReason };
 }
 
-/** One more sample of each job that may still move; ended jobs keep the line they have, gone jobs lose it. */
+/** Adds a sample for each unfinished job. Ended jobs retain their series; deleted jobs lose it. */
 export function sampleRates(rates: Readonly<Record<string, Series>>, jobs: readonly JobSummary[]): Record<string, Series> {
   const next: Record<string, Series> = {};
   for (const { id, state, ratePerSecond } of jobs.slice(0, rateJobsMax)) {

@@ -1,4 +1,4 @@
-// The code that an app runs: to read, and for its owner to replace.
+// Shows an app's code, and lets its owner upgrade it.
 import { useEffect, useState, type FormEvent } from 'react';
 import { splitLibrary } from '../../samples/apps/app-sample.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
@@ -11,7 +11,7 @@ import { ProgramFields, type Program } from './program-fields.tsx';
 
 const shownCharsMax = 100_000;
 
-/** With `owned`, a form that upgrades it. */
+/** If `owned` is given, renders the upgrade form. */
 export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
   const { lull } = useDeps();
   const [text, setText] = useState<string>();
@@ -22,7 +22,7 @@ export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
       .then((blob) => blob.text())
       .then(setText, (error: unknown) => setProblem(sentenceOf(error)));
   }, [lull, info.code]);
-  if (text === undefined) return problem === '' ? <Skeleton label="Its code is being fetched" /> : <Problem>{problem}</Problem>;
+  if (text === undefined) return problem === '' ? <Skeleton label="Loading the code" /> : <Problem>{problem}</Problem>;
   if (owned !== undefined) return <UpgradeForm app={owned} compiled={info.runtime !== 'js'} text={text} />;
   const shown = splitLibrary(text).code.slice(0, shownCharsMax);
   return (
@@ -30,7 +30,7 @@ export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
       <pre className="app-code">{shown}</pre>
       {shown === text ? null : (
         <p className="hint">
-          {bytes(text.length - shown.length)} more follow: <Link to={`/data/${info.code}`}>get the whole file</Link>.
+          {bytes(text.length - shown.length)} more not shown: <Link to={`/data/${info.code}`}>download the full file</Link>.
         </p>
       )}
     </>
@@ -40,7 +40,7 @@ export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
 function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; text: string }) {
   const { code, library } = splitLibrary(text);
   const [program, setProgram] = useState<Program>({ code });
-  const [status, setStatus] = useState('No call is lost. If the new version does not start, the old one goes on.');
+  const [status, setStatus] = useState('No calls are lost. If the new version fails to start, the old one keeps running.');
   const { run, busy, problem } = useCommand();
   const upgrade = (event: FormEvent) => {
     event.preventDefault();
@@ -52,7 +52,7 @@ function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; tex
         ...(shared && { shared }),
         onStatus: setStatus,
       });
-      setStatus(`Version ${version} is running, with the ${from} of the one before.`);
+      setStatus(`Version ${version} is running, with the ${from} of the previous version.`);
     });
   };
   return (

@@ -1,3 +1,4 @@
+// The page of one app: its prompt or sample UI, its keepers, and the owner's controls.
 import { useMemo, useState, useSyncExternalStore } from 'react';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { credentialIn } from '../../text/app-link.ts';
@@ -43,10 +44,9 @@ export function AppPage({ id }: { id: string }) {
     }
   }, [lull, id, credential]);
   const info = useApps(lull).find((each) => each.id === id) ?? app?.info;
-  if (app === undefined)
-    return <Absent heading="This is not the address of an app" why="Part of it may have been lost when it was copied." />;
+  if (app === undefined) return <Absent heading="This is not a valid app link" why="The link may have been cut off when it was copied." />;
   if (info === undefined) return <Unknown app={app} />;
-  if (info.ended) return <Absent heading={`“${info.name}” has ended`} why="Its owner has ended it, and its data is gone." />;
+  if (info.ended) return <Absent heading={`“${info.name}” has ended`} why="The owner ended this app, and its data was deleted." />;
   return <Found app={app} info={info} />;
 }
 
@@ -56,8 +56,8 @@ function Unknown({ app }: { app: App }) {
   if (problem === '') return <Absent heading="Looking for this app" />;
   return (
     <Absent
-      heading="This app cannot be found now"
-      why={`It may have ended, or none of its keepers is online. This page keeps looking. ${elsewhereWords(network)}`}
+      heading="App not found"
+      why={`The app may have ended, or none of its keepers is online. This page keeps looking. ${elsewhereWords(network)}`}
     />
   );
 }
@@ -70,9 +70,7 @@ const Absent = ({ heading, why }: { heading: string; why?: string }) => (
         <Heading>{heading}</Heading>
       </div>
     </div>
-    <div className="card">
-      {why === undefined ? <Skeleton lines={4} label="The group is being asked" /> : <p className="mute">{why}</p>}
-    </div>
+    <div className="card">{why === undefined ? <Skeleton lines={4} label="Searching the group" /> : <p className="mute">{why}</p>}</div>
   </>
 );
 
@@ -124,7 +122,7 @@ function Found({ app, info }: { app: App; info: AppInfo }) {
       {mine ? (
         <OwnerFolds app={app} info={info} />
       ) : (
-        <Fold title="Its code" note={`version ${info.version}`}>
+        <Fold title="Code" note={`version ${info.version}`}>
           <AppCode info={info} />
         </Fold>
       )}

@@ -1,3 +1,4 @@
+// A table of apps, with the status pill and owner name that other app pages share.
 import type { ReactNode } from 'react';
 import type { AppInfo } from '../../sdk/app-types.ts';
 import { useWall } from '../data/use-wall.ts';
@@ -9,7 +10,8 @@ import { when } from '../view/when.ts';
 
 export function AppState({ info: { ended, problem, asleep } }: { info: AppInfo }) {
   if (ended) return <Pill tone="mute">ended</Pill>;
-  if (problem !== '') return <Pill tone="dusk">not answering</Pill>;
+  // Not every problem stops calls: an app whose state cannot be saved still responds.
+  if (problem !== '') return <Pill tone="dusk">unhealthy</Pill>;
   return asleep ? <Pill tone="mute">asleep</Pill> : <Pill tone="tide">running</Pill>;
 }
 
@@ -19,7 +21,7 @@ export function Owner({ info: { owner } }: { info: AppInfo }) {
   return owner === own ? 'you' : owner === operator ? 'the operator' : <PeerName identity={owner} />;
 }
 
-/** The newest first. `action` ends each row. */
+/** Lists the newest app first. `action` renders the last cell of each row. */
 export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: (info: AppInfo) => ReactNode }) {
   const now = useWall();
   return (

@@ -1,3 +1,4 @@
+// The Apps page: the list of apps, and templates for a new one.
 import { Skeleton } from '../pieces/pieces.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, navigate } from '../shell/router.tsx';
@@ -10,14 +11,14 @@ export function AppsPage() {
   const apps = useApps(useDeps().lull);
   const joining = useSnapshot((snapshot) => snapshot.phase.kind === 'starting');
   const heading =
-    apps.length > 0 ? `${plural(apps.length, 'app')} hosted by donors` : joining ? 'Looking for apps' : 'Nobody here hosts an app yet';
+    apps.length > 0 ? `${plural(apps.length, 'app')} hosted by donors` : joining ? 'Looking for apps' : 'No apps are hosted here yet';
   return (
     <>
       <div className="page-head">
         <div>
           <Heading title="Apps">{heading}</Heading>
           <p className="mute">
-            An app is a program that lives in several donors’ tabs at once. It needs no server, and goes on when you leave.
+            An app is a program that runs in several donors’ tabs at the same time. It needs no server, and keeps running when you leave.
           </p>
         </div>
       </div>

@@ -3,7 +3,7 @@ import { emptyBoard, withAnswer } from './board.ts';
 
 const stroke = (number: number) => ({ number, pen: 'Ink', points: [1, 2] });
 
-test('a stroke is drawn once, a malformed one is passed over, and wiped ones go', () => {
+test('draws each stroke once, skips malformed ones and removes wiped ones', () => {
   const first = withAnswer(emptyBoard, { strokes: [stroke(1)], wiped: 0 });
   const second = withAnswer(first, { strokes: [stroke(1), stroke(2), { number: 3, points: 'none' }], wiped: 0 });
   expect(second).toEqual({ seen: 3, strokes: [stroke(1), stroke(2)] });

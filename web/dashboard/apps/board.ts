@@ -1,4 +1,4 @@
-// What the whiteboard's page knows of the board. Strokes come from strangers, so each is checked.
+// The whiteboard page's copy of the board. Strokes are untrusted, so each is validated.
 import * as v from 'valibot';
 
 export const pens = ['Ink', 'Green', 'Orange', 'Red', 'Blue'] as const;
@@ -7,7 +7,7 @@ const strokesMax = 2_000;
 
 const strokeSchema = v.object({
   pen: v.picklist(pens),
-  /** x and y in turn. */
+  /** Alternating x and y. */
   points: v.pipe(v.array(v.pipe(v.number(), v.integer())), v.maxLength(coordinatesMax)),
 });
 export type Stroke = v.InferOutput<typeof strokeSchema>;
@@ -15,15 +15,15 @@ export type Stroke = v.InferOutput<typeof strokeSchema>;
 const answerSchema = v.object({ strokes: v.array(v.looseObject({ number: v.number() })), wiped: v.number() });
 
 export interface Board {
-  /** The number of the last stroke that has come. */
+  /** The number of the last stroke received. */
   readonly seen: number;
   readonly strokes: readonly (Stroke & { readonly number: number })[];
 }
 export const emptyBoard: Board = { seen: 0, strokes: [] };
 
-/** @throws Error if the app is no whiteboard */
+/** @throws Error if the response is not a whiteboard's */
 export function withAnswer(board: Board, answer: unknown): Board {
-  if (!v.is(answerSchema, answer)) throw new Error('This app does not answer like a whiteboard.');
+  if (!v.is(answerSchema, answer)) throw new Error('This app did not send a valid whiteboard response.');
   const fresh = answer.strokes.filter(({ number }) => number > board.seen);
   const kept = board.strokes.filter(({ number }) => number > answer.wiped);
   if (fresh.length === 0 && kept.length === board.strokes.length) return board;

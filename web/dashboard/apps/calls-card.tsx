@@ -1,4 +1,4 @@
-// A prompt for an app, with what was asked from this page and what came back.
+// A prompt for calling an app, with a log of this page's calls and their responses.
 import { useLayoutEffect, useRef, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { sentenceOf } from '../shell/deps.ts';
 import { count } from '../view/format.ts';
@@ -8,7 +8,7 @@ const shownMax = 50;
 interface Exchange {
   readonly number: number;
   readonly line: string;
-  /** Undefined while the answer is on its way. */
+  /** Undefined while the call is pending. */
   readonly outcome?: { readonly shown: ReactNode; readonly tookMs: number };
 }
 
@@ -19,10 +19,10 @@ export interface Suggestion {
 
 interface Props {
   readonly label: string;
-  /** Stands there before the first call. */
+  /** Shown before the first call. */
   readonly help: ReactNode;
   readonly suggestions?: readonly Suggestion[];
-  /** Resolves with the answer as it is shown. */
+  /** Resolves with the rendered response. */
   readonly send: (line: string) => Promise<ReactNode>;
 }
 
@@ -63,7 +63,7 @@ export function CallsCard({ label, help, suggestions = [], send }: Props) {
   return (
     <section className="card stack" aria-label="Calls">
       {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls, so the keyboard must reach it */}
-      <div ref={log} className="calls" role="log" aria-label="Answers" tabIndex={0}>
+      <div ref={log} className="calls" role="log" aria-label="Responses" tabIndex={0}>
         {exchanges.length === 0 ? <p className="calls-help mute">{help}</p> : null}
         {exchanges.map(({ number, line: asked, outcome }) => (
           <div key={number} className="exchange">

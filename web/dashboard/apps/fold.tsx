@@ -1,6 +1,6 @@
 import { useState, type ReactNode } from 'react';
 
-/** Its content is made when it is first opened, and then keeps what was typed. */
+/** A collapsible card. Its content is mounted on first opening and stays mounted, so that typed text survives. */
 export function Fold({ title, note, children }: { title: string; note: string; children: ReactNode }) {
   const [opened, setOpened] = useState(false);
   return (

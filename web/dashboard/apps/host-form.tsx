@@ -1,3 +1,4 @@
+// The form for hosting a new app.
 import { useState, type FormEvent } from 'react';
 import type { Apps } from '../../sdk/app-types.ts';
 import { enteredIn, Problem } from '../pieces/form-pieces.tsx';
@@ -27,7 +28,7 @@ export function HostForm({ apps, start, onHosted }: { apps: Apps; start: Start; 
     run(async () => {
       const { code, programs } = program;
       if (compiled && programs === undefined) throw new Error('Choose the program first: a .wasm file.');
-      setStatus('Looking for donors who keep it.');
+      setStatus('Looking for donors to run the app.');
       const { library, shared } = await filesOf(start);
       const app = await apps.host(code + library, {
         ...settingsOf(entered, defaults),
@@ -48,11 +49,11 @@ export function HostForm({ apps, start, onHosted }: { apps: Apps; start: Start; 
         <div className="card stack">
           <SettingsFields settings={defaults} hasArgs={!compiled} />
           <button type="submit" className="btn" disabled={busy}>
-            Host it
+            Host app
           </button>
           <Problem>{problem}</Problem>
           <p className="hint" role="status">
-            {busy ? status : 'Donors who keep it can read its code and data. It lives for 14 days, unless you end it.'}
+            {busy ? status : 'Donors who run the app can read its code and data. It expires after 14 days, unless you end it sooner.'}
           </p>
         </div>
       </form>

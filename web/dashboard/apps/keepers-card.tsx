@@ -1,3 +1,4 @@
+// Lists an app's keepers and their roles, and lets the owner switch the primary.
 import { nameOf } from '../../kernel/lib/names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { isStoreNode } from '../../kernel/protocol/offer.ts';
@@ -14,8 +15,8 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
   const { members, replicas } = info;
   const isRemote = info.problem === '' && !people?.some(({ peer }) => members.includes(peer));
   return (
-    <section className="card stack" aria-label="Who keeps it">
-      <h2>Who keeps it</h2>
+    <section className="card stack" aria-label="Keepers">
+      <h2>Keepers</h2>
       <ul className="keepers">
         {members.map((peer, place) => {
           const person = people?.find((one) => one.peer === peer);
@@ -36,15 +37,15 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
       </ul>
       <p className="hint">
         {members.length > 2
-          ? 'If one leaves, the others go on and find a replacement.'
-          : 'With fewer than three copies, it waits whenever a keeper is away.'}
+          ? 'If a keeper leaves, the others continue and find a replacement.'
+          : 'With fewer than three copies, the app pauses whenever a keeper is offline.'}
         {members.length < replicas && info.problem === '' ? ` It grows to ${replicas} as more people donate.` : ''}
-        {info.asleep ? ' It sleeps now; the next call wakes it.' : ''}
+        {info.asleep ? ' It is asleep; the next call wakes it.' : ''}
       </p>
       {info.owner === own && members.length > 1 ? (
         <div>
           <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => app.move())}>
-            Let another one answer
+            Switch primary
           </button>
         </div>
       ) : null}
@@ -54,8 +55,8 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
 }
 
 function roleOf(keeper: Member | undefined, answers: boolean): [Tone, string] {
-  if (keeper?.status !== 'alive') return ['coral', 'not reachable'];
+  if (keeper?.status !== 'alive') return ['coral', 'unreachable'];
   if (isStoreNode(keeper.offer)) return ['tide', 'stores the log'];
-  if ((keeper.offer?.sandbox.workersAllowed ?? 0) === 0) return ['dusk', 'not free now'];
-  return ['tide', answers ? 'answers' : 'has a copy'];
+  if ((keeper.offer?.sandbox.workersAllowed ?? 0) === 0) return ['dusk', 'busy'];
+  return ['tide', answers ? 'primary' : 'replica'];
 }

@@ -6,7 +6,7 @@ import { plural } from '../view/format.ts';
 import { AppTable } from './app-table.tsx';
 import { useApps } from './use-apps.ts';
 
-/** On the Donate page: the apps of which this tab has a copy. */
+/** A card on the Donate page that lists the apps of which this tab has a copy. */
 export function KeptApps() {
   const { lull, donor } = useDeps();
   const kept = useApps(lull).filter(({ here }) => here);
@@ -14,9 +14,9 @@ export function KeptApps() {
   const { run, problem } = useCommand();
   if (kept.length === 0) return null;
   return (
-    <section className="card stack" aria-label="Apps kept here">
+    <section className="card stack" aria-label="Apps running here">
       <div className="between">
-        <h2>This tab keeps {plural(kept.length, 'app')} alive</h2>
+        <h2>This tab helps run {plural(kept.length, 'app')}</h2>
         <p className="hint">Apps pause whenever jobs do.</p>
       </div>
       <AppTable
@@ -25,10 +25,10 @@ export function KeptApps() {
           <button
             type="button"
             className="link sm"
-            aria-label={`Never keep ${name}`}
+            aria-label={`Never run ${name}`}
             onClick={() => run(() => donor.limit({ never: withOne(never, id, neverMax) }))}
           >
-            Never keep
+            Never run
           </button>
         )}
       />

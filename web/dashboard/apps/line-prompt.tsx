@@ -6,7 +6,7 @@ import { CallsCard } from './calls-card.tsx';
 export const PlainAnswer = ({ answer }: { answer: unknown }) =>
   answer === undefined || answer === '' ? <p className="mute">Done.</p> : <pre>{typeof answer === 'string' ? answer : pretty(answer)}</pre>;
 
-/** For any app that has no page of its own. */
+/** The default prompt, for apps that have no page of their own. */
 export const LinePrompt = ({ app, runtime }: { app: App; runtime: AppInfo['runtime'] }) => (
   <CallsCard
     label="Your call"

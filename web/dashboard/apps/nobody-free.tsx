@@ -5,7 +5,7 @@ import { Notice } from '../shell/shell.tsx';
 import { isSecondTab, membersMet } from '../snapshots.ts';
 import { bytes, plural } from '../view/format.ts';
 
-/** Whoever tries an app alone is at the keyboard, so not even their own tab would run it unless they allow that. */
+/** Offers to donate while in use if no donor is free: a user who tries an app alone is at the keyboard, so even their own tab would not run it. */
 export function NobodyFree() {
   const { lull } = useDeps();
   const { run, busy, problem } = useCommand();
@@ -22,12 +22,13 @@ export function NobodyFree() {
       </Notice>
     );
   return (
-    <section className="card consent short" aria-label="Run it here">
+    <section className="card consent short" aria-label="Run the app here">
       <div>
         <b>{sentence}</b>
         <p className="hint">
-          This tab can. It then runs other people’s apps and jobs too, also on battery: on one core while you use the machine, and with at
-          most {plural(limits.cores, 'core')} and {bytes(limits.storageMiB * 2 ** 20)} of storage. Stop it on the Donate page.
+          This tab can run it. The tab then also runs other people’s apps and jobs, even on battery: on one core while you use the machine,
+          and with at most {plural(limits.cores, 'core')} and {bytes(limits.storageMiB * 2 ** 20)} of storage. You can stop on the Donate
+          page.
         </p>
         <Problem>{problem}</Problem>
       </div>

@@ -1,4 +1,4 @@
-// What the owner can do to an app, on its page and in the operator's console.
+// The owner's controls for an app, used on its page and in the operator's console.
 import { useState, type FormEvent } from 'react';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { Confirm } from '../pieces/confirm.tsx';
@@ -24,7 +24,7 @@ export const OwnerFolds = ({ app, info }: Owned) => (
       <Settings app={app} info={info} />
     </Fold>
     {info.access === 'invited' ? (
-      <Fold title="Who may call it" note={`you and ${plural(info.callers.length, 'other')}`}>
+      <Fold title="Allowed callers" note={`you and ${plural(info.callers.length, 'other')}`}>
         <Callers app={app} info={info} />
       </Fold>
     ) : null}
@@ -91,8 +91,8 @@ function Callers({ app, info }: Owned) {
       )}
       <Problem>{problem}</Problem>
       <AddForm action="Invite" add={invite}>
-        <Field label="Whom to invite" name="name" required placeholder="a name to remember them by" />
-        <Field label="Their public key" name="key" placeholder="leave it empty to get a link" />
+        <Field label="Invitee" name="name" required placeholder="a name to remember them by" />
+        <Field label="Public key" name="key" placeholder="leave empty to get a link" />
       </AddForm>
       {granted === undefined ? null : (
         <ShareDialog
@@ -101,7 +101,7 @@ function Callers({ app, info }: Owned) {
           copy="Copy link"
           onClose={() => setGranted(undefined)}
         >
-          <p className="hint">It is shown only now. Whoever has it may call the app, until you revoke it.</p>
+          <p className="hint">This link is shown only once. Anyone who has it can call the app until you revoke it.</p>
         </ShareDialog>
       )}
     </>
@@ -112,12 +112,12 @@ const lastResorts = {
   restart: {
     verb: 'Restart',
     warning:
-      'It wakes by itself once most of its keepers are back. A restart goes on from the best copy that is online now, and loses any calls that only the absent keepers have. Do this only if they are gone for good.',
+      'The app recovers automatically once most of its keepers are back. A restart continues from the latest copy that is online now, and loses any calls that only the offline keepers have. Do this only if they are gone for good.',
   },
-  end: { verb: 'End', warning: 'It stops for everybody, and its data is deleted. This cannot be undone.' },
+  end: { verb: 'End', warning: 'The app stops for everyone, and its data is deleted. This cannot be undone.' },
 } as const;
 
-/** A restart is offered only while the app does not answer. */
+/** Restart is offered only while the app has a problem. */
 export function OwnerButtons({ app, info }: Owned) {
   const [asked, setAsked] = useState<keyof typeof lastResorts>();
   const [fromSnapshot, setFromSnapshot] = useState(false);
@@ -138,7 +138,7 @@ export function OwnerButtons({ app, info }: Owned) {
       {asked === undefined ? null : (
         <Confirm
           title={`${lastResorts[asked].verb} “${info.name}”?`}
-          action={`${lastResorts[asked].verb} it`}
+          action={`${lastResorts[asked].verb} app`}
           yes={() => (asked === 'end' ? app.end() : app.restart({ fromSnapshot })).then(close)}
           onNo={close}
         >

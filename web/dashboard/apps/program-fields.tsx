@@ -1,4 +1,4 @@
-// What an app runs: JavaScript, or a command line with its programs.
+// Form fields for an app's code: JavaScript, or a command line with its programs.
 import { CodeField } from '../new-job/code-field.tsx';
 import { ChooseFiles } from '../new-job/file-list.tsx';
 import { Field } from '../pieces/form-pieces.tsx';
@@ -30,7 +30,7 @@ export function ProgramFields({
         <>
           <FilesField
             label="Programs"
-            words={upgrading ? 'Replace its programs' : 'Choose a .wasm file'}
+            words={upgrading ? 'Replace programs' : 'Choose a .wasm file'}
             ending=".wasm"
             files={program.programs}
             onChange={(programs) => onChange({ ...program, programs, code: code || (Object.keys(programs ?? {})[0] ?? '') })}
@@ -44,7 +44,7 @@ export function ProgramFields({
             placeholder="sqlite3 shared.db"
             value={code}
             onChange={({ target }) => onChange({ ...program, code: target.value })}
-            hint="Each call is a line of its standard input. What it prints until it reads again is the answer."
+            hint="Each call is a line of its standard input. The response is what the program prints before it reads again."
           />
         </>
       ) : (
@@ -60,7 +60,7 @@ export function ProgramFields({
       )}
       <FilesField
         label="Files"
-        words={upgrading ? 'Replace the files that it reads' : 'Add files that it reads'}
+        words={upgrading ? 'Replace shared files' : 'Add shared files'}
         files={program.shared}
         onChange={(shared) => onChange({ ...program, shared })}
       />
@@ -68,7 +68,7 @@ export function ProgramFields({
   );
 }
 
-/** `ending`: that of the files to choose from; it is no part of their names. */
+/** `ending` is the extension of the files to offer; it is stripped from their names. */
 function FilesField({
   label,
   words,

@@ -1,4 +1,4 @@
-// What an owner sets when hosting an app, and may change later.
+// Form fields for the settings that an owner chooses when hosting an app, and may change later.
 import { appMembersMax, callMsMax } from '../../kernel/protocol/app.ts';
 import type { AppInfo } from '../../sdk/app-types.ts';
 import { plain } from '../../text/plain.ts';
@@ -23,7 +23,7 @@ export const SettingsFields = ({ settings, hasArgs }: { settings: Settings; hasA
       hint="More than half must be online."
     />
     <Field
-      label="Seconds a call may take"
+      label="Call timeout (seconds)"
       name="seconds"
       type="number"
       required
@@ -42,15 +42,15 @@ export const SettingsFields = ({ settings, hasArgs }: { settings: Settings; hasA
       />
     ) : null}
     <label className="tick">
-      <input type="checkbox" name="invited" defaultChecked={settings.access === 'invited'} /> Only people I invite may call it
+      <input type="checkbox" name="invited" defaultChecked={settings.access === 'invited'} /> Only people I invite may call this app
     </label>
   </div>
 );
 
-/** Arguments that were not edited stay as they were: JSON cannot show every value. @throws Error with a sentence */
+/** Unedited arguments retain their value, because JSON cannot represent every value. @throws Error with a message for the user */
 export function settingsOf(entered: Entered, before: Settings): Settings {
   const args = entered('args') === argsText(before.args) ? { value: before.args } : jsonOf(entered('args'));
-  if ('sentence' in args) throw new Error(`The arguments are not JSON: ${args.sentence}`);
+  if ('sentence' in args) throw new Error(`The arguments are not valid JSON: ${args.sentence}`);
   return {
     name: entered('name'),
     replicas: Number(entered('replicas')),

@@ -1,4 +1,4 @@
-// The page of the SQL sample. Anybody's app may ask for it, so answers are checked.
+// The UI of the SQL sample. Any app may select this UI, so responses are validated.
 import * as v from 'valibot';
 import type { App } from '../../sdk/app-types.ts';
 import { plural, short } from '../view/format.ts';
@@ -12,7 +12,7 @@ const answerSchema = v.object({ columns: v.array(v.string()), rows: v.array(v.ar
 const suggestions: readonly Suggestion[] = [
   { label: 'Create a table', line: 'create table notes (id integer primary key, text, at default current_timestamp)' },
   { label: 'Add a row', line: "insert into notes (text) values ('Hello, everybody')" },
-  { label: 'Read it', line: 'select * from notes' },
+  { label: 'Read the table', line: 'select * from notes' },
   { label: 'List tables', line: "select name, sql from sqlite_schema where type = 'table'" },
 ];
 

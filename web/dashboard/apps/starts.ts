@@ -1,16 +1,16 @@
-// What a new app can start from.
+// Templates for a new app.
 import type { AppSample } from '../../samples/apps/app-sample.ts';
 import { sql } from '../../samples/apps/sql.ts';
 import { whiteboard } from '../../samples/apps/whiteboard.ts';
 
 export interface Start extends AppSample {
   readonly kind: 'sample' | 'code' | 'program';
-  /** An SVG path in a square of 24. */
+  /** An SVG path in a 24 × 24 box. */
   readonly icon: string;
 }
 
 const poll = `// Counts votes: call it with "tea" or "coffee".
-// The state begins as {} and is there again at the next call.
+// The state starts as {} and persists between calls.
 export function onCall(call, state, task) {
   state[call] = (state[call] ?? 0) + 1;
   return state;
@@ -38,7 +38,7 @@ export const starts: readonly Start[] = [
   },
 ];
 
-/** @throws Error with a sentence */
+/** @throws Error with a message for the user */
 export async function filesOf({ library, shared = {} }: AppSample): Promise<{ library: string; shared: Record<string, Blob> }> {
   const files = await Promise.all(Object.entries(shared).map(async ([name, url]) => [name, await fetched(url)] as const));
   return { library: library === undefined ? '' : await (await fetched(library)).text(), shared: Object.fromEntries(files) };
@@ -46,6 +46,6 @@ export async function filesOf({ library, shared = {} }: AppSample): Promise<{ li
 
 async function fetched(url: string): Promise<Blob> {
   const answer = await fetch(url).catch(() => undefined);
-  if (answer?.ok !== true) throw new Error(`The sample needs ${url}, and the server does not deliver it. Try again in a moment.`);
+  if (answer?.ok !== true) throw new Error(`Could not download ${url}, which this sample needs. Try again in a moment.`);
   return answer.blob();
 }

@@ -1,4 +1,4 @@
-// The page of the whiteboard sample.
+// The UI of the whiteboard sample.
 import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
 import type { App } from '../../sdk/app-types.ts';
 import { usePolled } from '../data/use-polled.ts';
@@ -15,7 +15,7 @@ export function Whiteboard({ app }: { app: App }) {
   const [board, setBoard] = useState(emptyBoard);
   const [pen, setPen] = useState<Stroke['pen']>('Green');
   const [points, setPoints] = useState<number[]>([]);
-  /** Shown until the app has them. */
+  /** Strokes shown optimistically until the app confirms them. */
   const [sent, setSent] = useState<readonly Stroke[]>([]);
   const [wiping, setWiping] = useState(false);
   const { run, problem } = useCommand();
@@ -86,11 +86,11 @@ export function Whiteboard({ app }: { app: App }) {
       {wiping ? (
         <Confirm
           title="Wipe the board?"
-          action="Wipe it"
+          action="Wipe board"
           yes={() => call({ wipe: true }).then(() => setWiping(false))}
           onNo={() => setWiping(false)}
         >
-          <p>The drawing is gone for everybody.</p>
+          <p>The drawing is erased for everyone.</p>
         </Confirm>
       ) : null}
     </section>

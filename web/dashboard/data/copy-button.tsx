@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react';
 
-/** Copies `text`; says so in its own place, and to screen readers. */
+/** Copies `text`, and confirms that in the button and to screen readers. */
 export function CopyButton({
   label,
   text,
@@ -32,7 +32,7 @@ export function CopyButton({
       aria-describedby={describedBy}
       onClick={copy}
     >
-      {/* Both words keep their place, so that nothing beside the button moves. */}
+      {/* Both labels take up space at all times, so that the layout does not shift. */}
       <span className={said === '' ? '' : 'away'}>{label}</span>
       <span className={said === '' ? 'said away' : 'said'} role="status">
         {said}

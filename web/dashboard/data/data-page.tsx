@@ -1,3 +1,4 @@
+// The Data page: storage use, uploads, the user's objects, and the objects stored for others.
 import { useCallback, useMemo } from 'react';
 import { nameOf } from '../../kernel/lib/names.ts';
 import { Ring } from '../donate/ring.tsx';
@@ -20,7 +21,7 @@ import { durabilityWords, forgedWords, keptWords, remedyOf, repairWords, sumByOw
 
 const mineMax = 1_000;
 const keptMax = 5_000;
-/** Thousands of results: their sums need not follow every one. */
+/** There may be thousands of results, and their totals need not be exact at every moment. */
 const keptEveryMs = 8_000;
 const ownersShown = 8;
 
@@ -36,7 +37,8 @@ export function DataPage() {
         <div>
           <Heading title="Data">{headingOf(levels)}</Heading>
           <p className="mute">
-            A file is cut into slices that other people’s browsers keep. Whoever has its link can read it, so put nothing secret.
+            Files are split into slices and stored in other people’s browsers. Anyone with the link can read a file, so upload nothing
+            secret.
           </p>
         </div>
         <PutButton />
@@ -53,7 +55,7 @@ export function DataPage() {
   );
 }
 
-/** What one put oneself, those in danger first, then the newest; results of jobs, which have no name, are summed elsewhere. They are asked for again as soon as a put has ended. */
+/** The user's named objects, unreadable ones first, then the newest. Job results have no name and are totalled separately. */
 function useMine(): Polled<Listed> {
   const { objects, lull } = useDeps();
   const put = useUploads().filter(({ step }) => step.kind === 'put').length;
@@ -61,9 +63,9 @@ function useMine(): Polled<Listed> {
     await lull.ready;
     const listed = await objects.list('mine', mineMax, true);
     const rank = (object: ObjectInfo) => (standingOfKept(object).level === 'unreadable' ? 0 : 1);
-    // Nearly all live equally long, so what expires last was put last.
+    // Nearly all objects have the same lifetime, so the latest expiry is the latest upload.
     return { ...listed, objects: listed.objects.toSorted((a, b) => rank(a) - rank(b) || b.expires - a.expires || (a.id < b.id ? -1 : 1)) };
-    // oxlint-disable-next-line react/exhaustive-deps -- a put that ended is a reason to ask again
+    // oxlint-disable-next-line react/exhaustive-deps -- a finished upload triggers a refresh
   }, [objects, lull, put]);
   return usePolled(ask, 1_500);
 }
@@ -74,17 +76,17 @@ function useStoreKind(): StoreKind {
   return durable ? 'own' : broken ? 'none' : 'second';
 }
 
-/** A full disk, or storage that the browser refuses: in a sentence, with what to do. */
+/** Reports a full disk or storage that the browser refuses, with the remedy. */
 function StoreNotice() {
   const kept = useSnapshot((snapshot) => snapshot.kept);
   const limitMiB = useSnapshot((snapshot) => snapshot.resources?.value.limits.storageMiB ?? 0);
-  // The shell has said already that the store was closed.
+  // The shell already reports a closed store.
   const closed = useSnapshot((snapshot) => snapshot.storageClosed !== '');
   if (kept === null || kept.problem === '' || closed) return null;
   const remedy = remedyOf(kept, limitMiB * 2 ** 20);
   return (
     <Notice tone="dusk">
-      {kept.problem} {remedy === 'disk' ? 'Free some space on this machine: its browser gives Lull no more.' : null}
+      {kept.problem} {remedy === 'disk' ? 'Free some disk space: the browser allows Lull no more storage.' : null}
       {remedy === 'limit' ? (
         <>
           <Link to="/">Allow more on the Donate page</Link>, or wait until something expires.
@@ -106,8 +108,8 @@ function ForgerNotice() {
       <b>
         <PeerName identity={last.identity} self={own} />
       </b>{' '}
-      sent forged bytes ({forgedWords(last.what, now - last.at)}). They were thrown away, taken from others instead, and it is never asked
-      first again.
+      sent forged data ({forgedWords(last.what, now - last.at)}). The data was discarded and fetched from others, and that peer is no longer
+      tried first.
       {others > 0 ? ` ${plural(others, 'other holder did', 'other holders did')} the same.` : ''}
     </Notice>
   );
@@ -121,7 +123,7 @@ function SpaceCard() {
   if (kept === null) {
     return (
       <section className="card space-card" aria-label="Space">
-        <Skeleton lines={6} label="The store is being read" />
+        <Skeleton lines={6} label="Loading storage" />
       </section>
     );
   }
@@ -143,7 +145,7 @@ function SpaceCard() {
             {durabilityWords(durability, store)}{' '}
             {store === 'own' && (durability === 'not-asked' || durability === 'refused') ? (
               <button type="button" className="link" onClick={() => void durable.ask(true)}>
-                {durability === 'refused' ? 'Ask again' : 'Ask it not to'}
+                {durability === 'refused' ? 'Ask again' : 'Ask to keep it'}
               </button>
             ) : null}
           </dd>
@@ -164,7 +166,7 @@ function SpaceCard() {
   );
 }
 
-/** Submitting a job puts its code and its input: nobody looks for them here. */
+/** Submitting a job uploads its code and input, which are listed apart from the user's files. */
 const isOfJob = ({ name, type }: ObjectInfo) =>
   name === 'input' || type === 'application/x-lull-items' || (type === 'text/javascript' && name.endsWith('.mjs'));
 
@@ -177,14 +179,14 @@ function MyObjects({ mine: { value, problem } }: { mine: Polled<Listed> }) {
         <h2>My objects</h2>
         {value === null || value.objects.length === 0 ? null : <CellLegend />}
       </div>
-      {problem === '' ? null : <p className="sm wrong">They could not be listed just now: {problem}</p>}
+      {problem === '' ? null : <p className="sm wrong">Could not list the objects: {problem}</p>}
       {value === null ? (
         problem === '' ? (
-          <Skeleton lines={3} label="Your objects are being read" />
+          <Skeleton lines={3} label="Loading your objects" />
         ) : null
       ) : value.objects.length === 0 ? (
-        <Empty title="Drop a file on this page, or press “Put a file”.">
-          <p className="mute sm">It appears here with who keeps it, and a link that you can send to others.</p>
+        <Empty title="Drop a file on this page, or press “Upload a file”.">
+          <p className="mute sm">It appears here with its health and a link that you can share.</p>
         </Empty>
       ) : (
         <>
@@ -205,7 +207,7 @@ function MyObjects({ mine: { value, problem } }: { mine: Polled<Listed> }) {
   );
 }
 
-/** Of one's own jobs, as far as this browser ran them itself: they are put by who ran them. */
+/** Totals for the results that this browser computed; a result belongs to the donor that computed it. */
 function MyResults() {
   const { objects, lull } = useDeps();
   const ask = useCallback(async () => {
@@ -227,23 +229,23 @@ function KeptForOthers() {
   const { value, problem } = usePolled(ask, keptEveryMs);
   const parts = useMemo(() => (value === null ? null : partsOf(value.objects)), [value]);
   return (
-    <section className="card stack" aria-label="Kept for others">
+    <section className="card stack" aria-label="Stored for others">
       <div className="between">
-        <h2>Kept for others</h2>
+        <h2>Stored for others</h2>
         {parts === null || parts.all === 0 ? null : (
           <span className="sm mute">{keptWords(parts.all, value?.more === true, parts.owners, parts.heldHereBytes)}</span>
         )}
       </div>
-      {problem === '' ? null : <p className="sm wrong">They could not be listed just now: {problem}</p>}
+      {problem === '' ? null : <p className="sm wrong">Could not list the objects: {problem}</p>}
       {parts === null ? (
         problem === '' ? (
-          <Skeleton lines={2} label="What is kept is being read" />
+          <Skeleton lines={2} label="Loading stored objects" />
         ) : null
       ) : parts.all === 0 ? (
         <NothingKept store={store} />
       ) : (
         <>
-          {parts.named.length === 0 ? null : <ObjectTable objects={parts.named} label="Files kept for others" from />}
+          {parts.named.length === 0 ? null : <ObjectTable objects={parts.named} label="Files stored for others" from />}
           {parts.results.length === 0 ? null : <Results sums={parts.results} />}
         </>
       )}
@@ -269,22 +271,22 @@ function partsOf(kept: readonly ObjectInfo[]) {
 function NothingKept({ store }: { store: StoreKind }) {
   const donating = useSnapshot((snapshot) => snapshot.resources?.value.donating ?? false);
   if (store !== 'own') {
-    return <Empty title={store === 'second' ? 'Another tab of this browser keeps it.' : 'This window keeps nothing for others.'} />;
+    return <Empty title={store === 'second' ? 'Another tab of this browser stores the data.' : 'This window stores nothing for others.'} />;
   }
   return donating ? (
     <Empty title="Nothing yet.">
-      <p className="mute sm">Slices of other people’s files and results come here as they need keeping.</p>
+      <p className="mute sm">Slices of other people’s files and results are stored here as needed.</p>
     </Empty>
   ) : (
-    <Empty title="This tab keeps nothing for others while it does not donate.">
+    <Empty title="This tab stores nothing for others while it is not donating.">
       <p className="mute sm">
-        <Link to="/">Start donating</Link> and it keeps slices of other people’s files and results.
+        <Link to="/">Start donating</Link> to store slices of other people’s files and results.
       </p>
     </Empty>
   );
 }
 
-/** Results of jobs have no name and there are thousands: a line a person. */
+/** Job results have no name and number in the thousands, so they get one row per user. */
 function Results({ sums }: { sums: ReturnType<typeof sumByOwner> }) {
   const self = useSnapshot((snapshot) => snapshot.self?.identity);
   const shown = sums.slice(0, ownersShown);
@@ -299,8 +301,8 @@ function Results({ sums }: { sums: ReturnType<typeof sumByOwner> }) {
     ...(rest.length === 0 ? [] : [{ ...total(rest), by: 'rest', label: plural(rest.length, 'other person', 'other people') }]),
   ];
   return (
-    <table className="sums" aria-label="Results of jobs, by who put them">
-      <TableHead columns={['Results of jobs, put by', ['Objects', 'num'], ['Kept here', 'num wide'], 'Health']} />
+    <table className="sums" aria-label="Job results by uploader">
+      <TableHead columns={['Job results from', ['Objects', 'num'], ['Stored here', 'num wide'], 'Health']} />
       <tbody>
         {lines.map(({ by, label, objects, heldHereBytes, short }) => (
           <tr key={by}>

@@ -1,4 +1,4 @@
-// Objects on their way out of the network into a file. Like uploads they go on while one looks elsewhere.
+// Downloads of objects into files. Like uploads, they continue when the user navigates to another page.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
@@ -39,9 +39,9 @@ export const downloads = {
     set(id, { kind: 'getting', doneBytes: 0 });
     try {
       const blob = await lull.get(id, { signal: stop.signal, onProgress: (doneBytes) => set(id, { kind: 'getting', doneBytes }) });
-      // Saved as bytes of no kind: a browser that opens what it should save must not find a page of our own origin in it.
+      // Saved as an opaque type: a browser that opens the file instead of saving it must not render it as a page of our origin.
       save(new Blob([blob], { type: 'application/octet-stream' }), savedName(name, id));
-      // One preview is kept at a time: the last asked for.
+      // Only the latest preview is retained.
       for (const [other, download] of Object.entries(store.getState())) if (download.kind === 'got') set(other, null);
       set(id, { kind: 'got', preview: await previewOf(blob, type, size) });
     } catch (error) {

@@ -2,7 +2,7 @@ import { useSyncExternalStore } from 'react';
 import { useDeps } from '../shell/deps.ts';
 import type { Durability } from './wording.ts';
 
-/** The browser's promise to keep this site's data, and how to ask for it: within a gesture of the person. */
+/** The browser's persistent storage permission. Request it during a user gesture. */
 export interface Durable {
   state(): Durability;
   subscribe(listener: () => void): () => void;

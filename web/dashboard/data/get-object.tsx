@@ -3,7 +3,7 @@ import { useDeps } from '../shell/deps.ts';
 import { percent } from '../view/format.ts';
 import { downloads, useDownload, type Wanted } from './downloads.ts';
 
-/** Get, and while it comes how far it is. */
+/** A download button that turns into a progress bar. */
 export function GetButton({ object, describedBy, small = true }: { object: Wanted; describedBy?: string; small?: boolean }) {
   const { lull } = useDeps();
   const download = useDownload(object.id);
@@ -11,7 +11,7 @@ export function GetButton({ object, describedBy, small = true }: { object: Wante
     const share = object.size === 0 ? 0 : download.doneBytes / object.size;
     return (
       <span className={small ? 'getting' : 'getting large'}>
-        <Bar label={`${object.name}, fetched`} value={share} shares={[{ tone: 'tide', share }]} />
+        <Bar label={`${object.name}, download progress`} value={share} shares={[{ tone: 'tide', share }]} />
         <span className="sm nowrap mute" aria-hidden="true">
           {percent(share)}
         </span>
@@ -28,7 +28,7 @@ export function GetButton({ object, describedBy, small = true }: { object: Wante
       aria-describedby={describedBy}
       onClick={() => void downloads.start(lull, object)}
     >
-      Get
+      Save
     </button>
   );
 }
@@ -37,7 +37,7 @@ export function hasOutcome(download: ReturnType<typeof useDownload>): boolean {
   return download?.kind === 'failed' || (download?.kind === 'got' && download.preview !== null);
 }
 
-/** What came of it: a look at a small picture or text, or why it did not come. Pictures and text are shown as such; nothing in them runs. */
+/** A preview of a small image or text, or the download's error. Nothing in a preview can run. */
 export function GetOutcome({ object }: { object: Wanted }) {
   const download = useDownload(object.id);
   if (download === undefined || download.kind === 'getting') return null;
@@ -50,7 +50,7 @@ export function GetOutcome({ object }: { object: Wanted }) {
     return (
       <p className="between sm wrong" role="alert">
         <span>
-          {object.name} could not be fetched: {download.sentence}
+          Could not download {object.name}: {download.sentence}
         </span>
         {hide}
       </p>
@@ -69,7 +69,7 @@ export function GetOutcome({ object }: { object: Wanted }) {
       )}
       <figcaption className="between mute sm">
         <span>
-          {download.preview.kind === 'text' && download.preview.cut ? 'Its beginning; the whole was saved.' : 'It was saved too.'}
+          {download.preview.kind === 'text' && download.preview.cut ? 'Partial preview. The full file was saved.' : 'The file was saved.'}
         </span>
         {hide}
       </figcaption>

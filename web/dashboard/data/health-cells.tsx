@@ -1,3 +1,4 @@
+// Draws an object's health as a row of cells, one per slice.
 import { cellsOf, cellWords, riskWords, standingOf, type Health, type Standing } from './health.ts';
 
 export interface Kept extends Health {
@@ -12,7 +13,7 @@ const wholeHere = ({ size, heldHereBytes = 0 }: Kept): boolean => heldHereBytes 
 export const standingOfKept = (kept: Kept): Standing =>
   standingOf(kept, { whole: wholeHere(kept), some: (kept.heldHereBytes ?? 0) > 0 }, kept.repairing ?? false);
 
-/** A cell a slice, told apart by shape as well as colour. */
+/** Cells differ in shape as well as colour. */
 export function Cells({ health }: { health: Health }) {
   const cells = cellsOf(health);
   return (
@@ -24,11 +25,11 @@ export function Cells({ health }: { health: Health }) {
   );
 }
 
-/** Cells and a short word; the whole sentence on hover, focus or touch, and for screen readers. */
+/** Cells and a short label. The full description appears on hover, focus or touch, and for screen readers. */
 export function HealthCells({ kept }: { kept: Kept }) {
   const standing = standingOfKept(kept);
   const { short, tone, level } = standing;
-  // What is well kept has a risk, too, and nobody need worry about it.
+  // A healthy object's risk is too small to be worth showing.
   const risk = level === 'thin' || level === 'bare' ? ` Risk: ${riskWords(standing, kept.lossEstimate)}.` : '';
   const sentence = `${standing.sentence}${risk}`;
   return (

@@ -1,28 +1,28 @@
-// How well an object is kept, as cells, a level and a sentence. Pure, so that every sentence has a test.
+// Derives an object's health level and its description from the counts of its slices.
 import { count, plural } from '../view/format.ts';
 
 export interface Health {
-  /** Any k slices restore a segment; k = 1 is whole copies. */
+  /** Any k slices restore a segment; k = 1 means full copies. */
   readonly k: number;
-  /** Slices there should be. */
+  /** The target number of slices. */
   readonly n: number;
-  /** Identities known to keep a slice of their own. */
+  /** Identities known to store a distinct slice. */
   readonly held: number;
-  /** Of those, answering now. */
+  /** How many of those are online. */
   readonly online: number;
 }
 
 export type Cell = 'online' | 'away' | 'missing';
 
-export const cellWords: Record<Cell, string> = { online: 'online now', away: 'held by somebody who is away', missing: 'not placed yet' };
+export const cellWords: Record<Cell, string> = { online: 'online now', away: 'holder offline', missing: 'not stored yet' };
 
-/** unreadable: fewer than k answer. bare: one more that leaves is one too many. thin: some are missing. whole: all are there. */
+/** unreadable: fewer than k are online. bare: exactly k. thin: some are missing. whole: all are online. */
 export type Level = 'unreadable' | 'bare' | 'thin' | 'whole';
 
-/** A row of cells is read at a glance: more than this are no row. No code has more slices. */
+/** More cells could not be read at a glance, and no erasure code has more slices. */
 const cellsMax = 16;
 
-/** One cell a slice: who is online first, then who is away, then what is missing. */
+/** One cell per slice: online first, then offline, then missing. */
 export function cellsOf({ n, held, online }: Health): readonly Cell[] {
   const here = Math.max(0, online);
   const known = Math.max(here, held);
@@ -32,15 +32,15 @@ export function cellsOf({ n, held, online }: Health): readonly Cell[] {
 
 export function levelOf({ k, n, online }: Health): Level {
   if (online < k) return 'unreadable';
-  // More may keep a copy than there were people when it was put.
+  // There may be more holders than there were users at upload time.
   if (online >= n && online > k) return 'whole';
   return online === k ? 'bare' : 'thin';
 }
 
 export interface Standing {
-  /** What is all in this browser is not unreadable, but bare. */
+  /** An object stored completely in this browser is at worst `bare`. */
   readonly level: Level;
-  /** From the network, from this browser only, or not at all just now. */
+  /** From the network, from this browser only, or not at present. */
   readonly readable: 'yes' | 'here' | 'no';
   readonly tone: 'tide' | 'dusk' | 'coral';
   /** Beside the cells: '5 of 6'. */
@@ -51,7 +51,7 @@ export interface Standing {
 const tones = { unreadable: 'coral', bare: 'dusk', thin: 'dusk', whole: 'tide' } as const;
 
 export interface KeptHere {
-  /** All of it is in this browser, so this browser can read it whoever else is away. */
+  /** The whole object is in this browser, so it is readable here even if all other holders are offline. */
   readonly whole: boolean;
   readonly some: boolean;
 }
@@ -77,26 +77,26 @@ function sentenceOf(level: Level, { k, n, held, online }: Health, here: KeptHere
   if (level === 'unreadable') {
     const said = online === 0 ? `No ${piece} is online` : `Only ${online} of ${all} ${pieces} ${are} online, and ${k} are needed`;
     if (here.whole) return `${said}, but all of it is in this browser.`;
-    return `${said}: it cannot be read until more of those who keep it come back.`;
+    return `${said}: it cannot be read until more holders are back online.`;
   }
-  if (held === 1 && here.some) return 'Only this browser keeps it. Others take their part as soon as they come.';
-  if (all === 1) return `The only ${piece} is online: nobody else keeps it yet.`;
+  if (held === 1 && here.some) return 'Stored only in this browser. Other donors will store it as soon as they join.';
+  if (all === 1) return `The only ${piece} is online: no other donor stores one yet.`;
   const enough = k === 1 ? 'one is enough' : `any ${k} restore it`;
   if (online >= all) return `${all === 2 ? 'Both' : `All ${all}`} ${pieces} are online; ${enough}.`;
   const away = held - online;
   const missing = all - held;
   const rest = [
-    away > 0 ? `${away} ${away === 1 ? 'is' : 'are'} with somebody who is away` : '',
+    away > 0 ? `${away} ${away === 1 ? 'is' : 'are'} offline` : '',
     missing > 0 ? `${missing} ${missing === 1 ? 'is' : 'are'} missing` : '',
   ].filter((each) => each !== '');
-  const warning = level === 'bare' ? ' One more that leaves is one too many.' : '';
+  const warning = level === 'bare' ? ' If one more holder leaves, it becomes unreadable.' : '';
   return `${online} of ${all} ${pieces} ${are} online, ${rest.join(', ')}; ${enough}.${warning}`;
 }
 
-/** What a loss estimate stands for: said once beside the numbers. */
-export const riskExplained = 'Risk: how likely it cannot be read at a moment when 3 in 10 of those who keep it are away.';
+/** Explains the loss estimate; shown once beside the numbers. */
+export const riskExplained = 'Risk: the probability that it cannot be read when 3 in 10 holders are offline.';
 
-/** A probability as people say it: '1 in 30 000'. One digit that counts: the rest would claim to know more than the estimate does. */
+/** Formats a probability as '1 in 30 000', to one significant digit, since the estimate is no more precise. */
 export function oneIn(probability: number): string {
   if (!Number.isFinite(probability)) return '–';
   if (probability >= 0.995) return 'certain';
@@ -107,7 +107,7 @@ export function oneIn(probability: number): string {
   return `1 in ${count(Math.round(in_ / step) * step)}`;
 }
 
-/** The risk as a word or two; where it is no longer a matter of chance, what is the case. */
+/** The risk as a short label, or the current state if the object is already unreadable from the network. */
 export function riskWords({ readable }: Pick<Standing, 'readable'>, lossEstimate: number): string {
   switch (readable) {
     case 'yes':
@@ -119,10 +119,10 @@ export function riskWords({ readable }: Pick<Standing, 'readable'>, lossEstimate
   }
 }
 
-/** What the page is headed with: the worst that is the case with one's own objects. */
+/** The page heading, which reports the worst state among the user's objects. */
 export function headingOf(levels: readonly Level[] | null): string {
   if (levels === null) return 'Your data';
-  if (levels.length === 0) return 'You have put nothing here yet';
+  if (levels.length === 0) return 'You have not uploaded anything yet';
   const of = (n: number) =>
     levels.length === 1
       ? 'Your object'
@@ -130,13 +130,13 @@ export function headingOf(levels: readonly Level[] | null): string {
         ? `Your ${count(n)} objects`
         : `${count(n)} of your ${count(levels.length)} objects`;
   const unreadable = levels.filter((level) => level === 'unreadable').length;
-  if (unreadable > 0) return `${of(unreadable)} cannot be read just now`;
+  if (unreadable > 0) return `${of(unreadable)} cannot be read right now`;
   const short = levels.filter((level) => level !== 'whole').length;
-  if (short > 0) return `${of(short)} ${short === 1 ? 'waits' : 'wait'} for more people to keep ${short === 1 ? 'it' : 'them'}`;
-  return `${of(levels.length)} ${levels.length === 1 ? 'is' : 'are'} well kept`;
+  if (short > 0) return `${of(short)} ${short === 1 ? 'needs' : 'need'} more donors to store ${short === 1 ? 'it' : 'them'}`;
+  return `${of(levels.length)} ${levels.length === 1 ? 'is' : 'are'} safely stored`;
 }
 
-/** 'in 20 min', 'in 31 h', 'in 13 days'; whole units, because nobody plans by the second. */
+/** 'in 20 min', 'in 31 h', 'in 13 days'. */
 export function expiresIn(leftMs: number): string {
   if (leftMs <= 0) return 'now';
   const minutes = Math.ceil(leftMs / 60_000);

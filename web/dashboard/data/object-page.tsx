@@ -17,7 +17,7 @@ import { usePolled } from './use-polled.ts';
 import { useWall } from './use-wall.ts';
 import { kindWord } from './wording.ts';
 
-/** One object, by its reference: also for somebody who never had it. */
+/** The page of one object, which need not be stored in this browser. */
 export function ObjectPage({ id }: { id: string }) {
   const { objects, lull, profile } = useDeps();
   const ask = useCallback(async () => {
@@ -31,7 +31,7 @@ export function ObjectPage({ id }: { id: string }) {
     <>
       <div className="page-head">
         <Heading title="Data">
-          {problem === '' ? 'Looking for this object' : isId ? 'This object cannot be found now' : 'This is not the address of an object'}
+          {problem === '' ? 'Looking for this object' : isId ? 'Object not found' : 'This is not a valid object link'}
         </Heading>
         <Link to="/data" className="btn ghost">
           All data
@@ -39,14 +39,14 @@ export function ObjectPage({ id }: { id: string }) {
       </div>
       <section className="card stack" aria-label="Object">
         {problem === '' ? (
-          <Skeleton lines={4} label="The network is being asked" />
+          <Skeleton lines={4} label="Searching the network" />
         ) : (
           <>
             <Empty title={problem}>
               <p className="mute sm">
                 {isId
-                  ? `It may have expired, or nobody who keeps it is online: this page goes on asking. ${elsewhereWords(profile.network)}`
-                  : 'Part of the address may have been lost when it was copied.'}
+                  ? `The object may have expired, or none of its holders is online. This page keeps looking. ${elsewhereWords(profile.network)}`
+                  : 'The link may have been cut off when it was copied.'}
               </p>
             </Empty>
             <OpenReference />
@@ -72,7 +72,7 @@ function Found({ object }: { object: Seen }) {
         <div>
           <Heading title={name}>{name}</Heading>
           <p className="mute">
-            {kindWord(object.type)}, {bytes(object.size)}, put by <PeerName identity={object.by} self={own} />, expires{' '}
+            {kindWord(object.type)}, {bytes(object.size)}, uploaded by <PeerName identity={object.by} self={own} />, expires{' '}
             {expiresIn(object.expires - now)}
           </p>
         </div>
@@ -84,7 +84,7 @@ function Found({ object }: { object: Seen }) {
         </div>
       </div>
       {hasOutcome(download) ? (
-        <section className="card" aria-label="What came">
+        <section className="card" aria-label="Download result">
           <GetOutcome object={wanted} />
         </section>
       ) : null}

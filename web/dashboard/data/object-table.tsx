@@ -16,12 +16,12 @@ import { TableHead } from '../pieces/table-head.tsx';
 
 const pageRows = 10;
 
-/** Objects, a page at a time. `from` shows who put them, and what of them is here. */
+/** A paged table of objects. `from` adds the uploader and the bytes stored here. */
 export function ObjectTable({ objects, from = false, label }: { objects: readonly ObjectInfo[]; from?: boolean; label: string }) {
   const now = useWall();
-  const [wanted, setPage] = useState(0);
-  // Objects expire while one looks: the last page may be gone.
-  const page = pageThere(objects.length, pageRows, wanted);
+  const [requestedPage, setPage] = useState(0);
+  // Objects expire while the page is open, so the last page may be gone.
+  const page = pageThere(objects.length, pageRows, requestedPage);
   return (
     <>
       <table className="objects" aria-label={label}>
@@ -29,7 +29,7 @@ export function ObjectTable({ objects, from = false, label }: { objects: readonl
           columns={[
             ['Name', 'object-name'],
             ...(from ? [['From', 'wide from-col'] as const] : []),
-            [from ? 'Kept here' : 'Size', 'num wide'],
+            [from ? 'Stored here' : 'Size', 'num wide'],
             ['Online now', 'health-col'],
             ['Expires', 'wide expires-col'],
             { unseen: 'Actions', className: 'object-actions' },
@@ -75,7 +75,7 @@ function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: nu
         <td className="mute nowrap wide">{expiresIn(object.expires - now)}</td>
         <td className="object-actions">
           <GetButton object={wanted} describedBy={id} />
-          {/* What is on its way takes the place of both, so that the columns stay where they are. */}
+          {/* The progress bar replaces both buttons, so that the columns do not shift. */}
           {download?.kind === 'getting' ? null : (
             <CopyButton label="Copy link" text={location.origin + pathOfObject(object.id)} describedBy={id} />
           )}

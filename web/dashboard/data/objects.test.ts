@@ -10,7 +10,7 @@ interface Query {
 
 const idOf = (n: number) => n.toString(16).padStart(64, '0');
 
-/** A kernel that knows `count` objects and gives at most `pageMax` at a time. */
+/** A fake kernel with `count` objects that returns at most `pageMax` at a time. */
 const kernelWith = (count: number, pageMax: number, asked: Query[] = []) =>
   testBus({
     'blocks objects query': (query: Query) => {
@@ -22,7 +22,7 @@ const kernelWith = (count: number, pageMax: number, asked: Query[] = []) =>
     },
   });
 
-it('lists all there are, page by page', async () => {
+it('lists all objects, page by page', async () => {
   const asked: Query[] = [];
   const { objects, more } = await objectSource(() => kernelWith(25, 10, asked)).list('mine', 1_000);
   expect(objects.map(({ id }) => id)).toEqual(Array.from({ length: 25 }, (_, i) => idOf(i)));
@@ -30,13 +30,13 @@ it('lists all there are, page by page', async () => {
   expect(asked.map(({ of }) => of)).toEqual(['mine', 'mine', 'mine']);
 });
 
-it('stops at what was wanted and says that there are more', async () => {
+it('stops at the maximum and reports that there are more', async () => {
   const { objects, more } = await objectSource(() => kernelWith(5_000, 1_000)).list('kept', 600);
   expect(objects).toHaveLength(600);
   expect(more).toBe(true);
 });
 
-it('says of what this group cannot read how a neighbouring one keeps it', async () => {
+it('uses a neighbouring group’s health for objects that this group cannot read', async () => {
   const asked: unknown[] = [];
   const here = { k: 1, n: 2, held: 2, online: 2 };
   const bus = testBus({
@@ -60,7 +60,7 @@ it('says of what this group cannot read how a neighbouring one keeps it', async 
   expect(asked).toEqual([{ id: idOf(1), abroad: true }]);
 });
 
-it('looks at an object by its manifest and by who holds it', async () => {
+it('looks up an object’s manifest and health', async () => {
   const bus = testBus({
     'blocks objects get': ({ id }: { id: string }) => ({
       manifest: { name: `name of ${id.at(-1)}`, type: 'text/plain', size: 9, expires: 5, by: testIdentity },
@@ -93,9 +93,9 @@ it('looks at an object by its manifest and by who holds it', async () => {
   });
 });
 
-it('rejects with a sentence where nobody knows the object, or it is none', async () => {
+it('rejects with a message for an unknown object or an invalid id', async () => {
   const source = objectSource(() => testBus({}));
   await expect(source.look(idOf(1))).rejects.toThrow('Nothing answers that here.');
-  await expect(source.look('photo')).rejects.toThrow('That is no reference to an object');
+  await expect(source.look('photo')).rejects.toThrow('Invalid object reference');
   await expect(source.list('mine', 10)).rejects.toThrow('Nothing answers that here.');
 });

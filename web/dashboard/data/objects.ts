@@ -1,4 +1,4 @@
-// What the page asks the kernel about objects. Components see these plain values, no kernel.
+// Queries the kernel about objects, and returns plain values to the components.
 import { isHex64, objectId, type ObjectId } from '../../kernel/lib/ids.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ReplyOf, RequestOf } from '../../kernel/protocol/contract.ts';
@@ -23,29 +23,30 @@ export interface Seen extends Health {
 
 export interface Listed {
   readonly objects: readonly ObjectInfo[];
-  /** There are more than were asked for. */
+  /** More objects exist than were requested. */
   readonly more: boolean;
 }
 
+/** Every method rejects with a message for the user. */
 export interface ObjectSource {
-  /** At most `max` of one's own, or of those kept for others. Rejects with a sentence. */
+  /** At most `max` of the user's objects, or of those stored for others. */
   list(of: 'mine' | 'kept', max: number, named?: boolean): Promise<Listed>;
-  /** An object by its id, whoever put it: asked of the network. Rejects with a sentence. */
+  /** Looks up any object in the network by its id. */
   look(id: string): Promise<Seen>;
-  /** What the API takes for it. Rejects with a sentence. */
+  /** The reference that the SDK accepts for the object. */
   reference(id: string): Promise<ObjectRef>;
-  /** Its first bytes, at least as many as fit one segment. Rejects with a sentence. */
+  /** The object's first bytes, at least one segment's worth. */
   head(id: string): Promise<{ readonly bytes: Uint8Array; readonly size: number; readonly name: string }>;
 }
 
-/** Between two of these the page may draw: health of thousands of objects is not had in one go. */
+/** Objects per request. The page can render between requests. */
 const perAsk = 500;
 const lookTimeoutMs = 20_000;
-/** Of those with a name that this group cannot read, so many are asked for in the neighbouring groups at each look. */
+/** How many named objects that this group cannot read are looked up in neighbouring groups per poll. */
 const abroadMax = 8;
 const breath = () => new Promise<void>((resolve) => setTimeout(resolve));
 
-/** `bus` is the kernel's of the moment: it is another one when this tab takes the profile's store over. */
+/** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
 export function objectSource(bus: () => Bus): ObjectSource {
   const pageOf = async (request: RequestOf<typeof blocksContract, 'objects', 'query'>): Promise<Page> => {
     const answer = await bus().ask(blocksContract, 'objects', 'query', request);
@@ -53,7 +54,7 @@ export function objectSource(bus: () => Bus): ObjectSource {
     return answer.value.body;
   };
   const healthOf = (id: ObjectId) => bus().ask(blocksContract, 'objects', 'lookup', { id, abroad: true }, { timeoutMs: lookTimeoutMs });
-  /** Those of the list that a neighbouring group keeps, as it says. */
+  /** Replaces the health of unreadable objects with what a neighbouring group reports. */
   const withAbroad = async (objects: readonly ObjectInfo[]): Promise<readonly ObjectInfo[]> => {
     const asked = objects.filter(({ k, online }) => online < k).slice(0, abroadMax);
     const found = new Map<string, Partial<ObjectInfo>>();
@@ -67,7 +68,7 @@ export function objectSource(bus: () => Bus): ObjectSource {
     return objects.map((object) => ({ ...object, ...found.get(object.id) }));
   };
   const manifestOf = async (text: string) => {
-    if (!isHex64(text)) throw new Error('That is no reference to an object: it has 64 digits from 0 to f.');
+    if (!isHex64(text)) throw new Error('Invalid object reference: expected 64 hex digits.');
     const id = objectId(text);
     const found = await bus().ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: lookTimeoutMs });
     if (!found.ok) throw new Error(found.fault.message);

@@ -1,3 +1,4 @@
+// Upload controls: the button, the drop target, the progress list, and the field for opening an object link.
 import { useEffect, useId, useRef, useState, type FormEvent } from 'react';
 import { Bar } from '../pieces/pieces.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
@@ -7,7 +8,7 @@ import { CopyButton } from './copy-button.tsx';
 import { pathOfObject, referenceIn, shownName } from './reference.ts';
 import { uploads, useUploads, type Upload } from './uploads.ts';
 
-/** Takes files, from a dialog or dropped: within the person's gesture, so that the browser may be asked to keep them. */
+/** Uploads chosen or dropped files. Call it during the user's gesture, so that persistent storage can be requested. */
 export function usePut(): (files: readonly File[]) => void {
   const { lull, durable } = useDeps();
   const allowed = useSnapshot((snapshot) => snapshot.kept?.allowedBytes ?? null);
@@ -24,14 +25,14 @@ export function PutButton() {
   return (
     <>
       <button type="button" className="btn" onClick={() => input.current?.click()}>
-        Put a file
+        Upload a file
       </button>
       <input
         ref={input}
         type="file"
         multiple
         hidden
-        aria-label="Put a file"
+        aria-label="Upload a file"
         onChange={({ currentTarget }) => {
           put([...(currentTarget.files ?? [])]);
           // The same file may be chosen again.
@@ -44,7 +45,7 @@ export function PutButton() {
 
 const hasFiles = (event: DragEvent) => event.dataTransfer?.types.includes('Files') ?? false;
 
-/** The whole page takes what is dropped; a frame shows it while something hovers. */
+/** Makes the whole page a drop target, with a frame while files hover over it. */
 export function DropTarget() {
   const put = usePut();
   const latest = useRef(put);
@@ -53,7 +54,7 @@ export function DropTarget() {
   });
   const [over, setOver] = useState(false);
   useEffect(() => {
-    // Every element entered and left tells of it: what counts is whether the last one left was the outermost.
+    // Every nested element fires enter and leave, so count the depth.
     let depth = 0;
     const enter = (event: DragEvent) => {
       if (!hasFiles(event)) return;
@@ -86,17 +87,16 @@ export function DropTarget() {
   }, []);
   return over ? (
     <div className="drop-over" aria-hidden="true">
-      <p>Drop to put it here</p>
+      <p>Drop to upload</p>
     </div>
   ) : null;
 }
 
-/** Where files are dropped, how far they are, and where a reference that somebody sent is opened. */
 export function PutCard() {
   const all = useUploads();
   const ended = all.some(({ step }) => step.kind === 'put' || step.kind === 'failed');
   return (
-    <section className="card stack put-card" aria-label="Put and open">
+    <section className="card stack put-card" aria-label="Upload and open">
       {all.length === 0 ? (
         <div className="drop-zone">
           <svg className="wide-only" viewBox="0 0 48 30" width={64} height={40} aria-hidden="true">
@@ -104,15 +104,15 @@ export function PutCard() {
             <path className="wave" d="M3 23c3.500-3 7-3 10.500 0s7 3 10.500 0 7-3 10.500 0 7 3 10.500 0" />
           </svg>
           <p className="wide-only">Drop files anywhere on this page</p>
-          <p className="mute sm">Each file gets a link for anybody in this network, and is kept for 14 days.</p>
+          <p className="mute sm">Each file gets a link that anyone in this network can open, and is stored for 14 days.</p>
         </div>
       ) : (
         <div className="uploads">
           <div className="between">
-            <h2>{all.some(({ step }) => step.kind === 'waiting' || step.kind === 'putting') ? 'On their way' : 'Just now'}</h2>
+            <h2>{all.some(({ step }) => step.kind === 'waiting' || step.kind === 'putting') ? 'Uploading' : 'Recent uploads'}</h2>
             {ended ? (
               <button type="button" className="link sm" onClick={() => uploads.clear()}>
-                Clear what has ended
+                Clear finished
               </button>
             ) : null}
           </div>
@@ -137,7 +137,7 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
           <span id={id} className="upload-name">
             {name}
           </span>
-          <span className="mute sm">waits</span>
+          <span className="mute sm">queued</span>
           <CancelButton upload={key} describedBy={id} />
         </li>
       );
@@ -149,7 +149,7 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
             {name}
           </span>
           <span className="upload-bar">
-            <Bar label={`${name}, put`} value={share} shares={[{ tone: 'tide', share }]} />
+            <Bar label={`${name}, upload progress`} value={share} shares={[{ tone: 'tide', share }]} />
             <span className="mute sm nowrap">
               {percent(share)} of {bytes(size)}
             </span>
@@ -165,7 +165,7 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
             {shownName(name, step.id)}
           </Link>
           <span className="sm good" role="status">
-            is put
+            uploaded
           </span>
           <CopyButton label="Copy link" text={location.origin + pathOfObject(step.id)} describedBy={id} />
         </li>
@@ -194,7 +194,7 @@ export function OpenReference() {
   const open = (event: FormEvent) => {
     event.preventDefault();
     const reference = referenceIn(text);
-    if (reference === null) setProblem('That holds no reference: paste a link of this site, or the 64 digits of an object.');
+    if (reference === null) setProblem('No reference found. Paste a link to this site, or an object’s 64-digit ID.');
     else navigate(pathOfObject(reference));
   };
   return (
@@ -205,7 +205,7 @@ export function OpenReference() {
           id={id}
           type="text"
           value={text}
-          placeholder="a link or an id that somebody sent you"
+          placeholder="a link or ID that someone sent you"
           autoComplete="off"
           spellCheck={false}
           aria-invalid={problem !== ''}

@@ -3,7 +3,7 @@ import { previewKind, referenceIn, savedName, shownName } from './reference.ts';
 
 const id = 'ab12'.repeat(16);
 
-describe('a reference in what somebody pasted', () => {
+describe('a reference in pasted text', () => {
   it.each([
     id,
     ` ${id}\n`,
@@ -13,29 +13,29 @@ describe('a reference in what somebody pasted', () => {
     `${id} ${id}`,
   ])('is found in "%s"', (text) => expect(referenceIn(text)).toBe(id));
 
-  it.each(['', 'hello', id.slice(1), `${id}0`, `${id} or ${'cd34'.repeat(16)}`])('is not made up from "%s"', (text) =>
+  it.each(['', 'hello', id.slice(1), `${id}0`, `${id} or ${'cd34'.repeat(16)}`])('is not found in "%s"', (text) =>
     expect(referenceIn(text)).toBeNull(),
   );
 });
 
-describe('a name that a stranger chose', () => {
-  it('cannot hide its ending, nor break the line', () => {
+describe('an untrusted name', () => {
+  it('cannot hide its extension or break the line', () => {
     expect(shownName('photo\u202egpj.exe', id)).toBe('photogpj.exe');
     expect(savedName('a\nb\u0000.txt', id)).toBe('ab.txt');
   });
 
-  it('cannot lead out of the folder, nor make a hidden file', () => {
+  it('cannot escape the folder or create a hidden file', () => {
     expect(savedName('../../etc/passwd', id)).toBe('_.._etc_passwd');
     expect(savedName('.bashrc', id)).toBe('bashrc');
   });
 
-  it('is made from the id where there is none', () => {
+  it('falls back to the id if empty', () => {
     expect(shownName(' ', id)).toBe('object ab12ab12');
     expect(savedName('', id)).toBe('lull-ab12ab12ab12');
   });
 });
 
-describe('what is shown without being opened', () => {
+describe('previews', () => {
   it.each([
     ['image/png', 1000, 'image'],
     ['image/png', 90_000_000, null],

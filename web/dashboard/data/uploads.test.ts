@@ -10,7 +10,7 @@ interface Under {
   fail(message: string): void;
 }
 
-/** A lull whose puts end when the test says so. */
+/** A fake `lull` whose puts finish when the test says so. */
 function slowLull(): { lull: Pick<Lull, 'put'>; under: Under[] } {
   const under: Under[] = [];
   const put: Lull['put'] = (data, options = {}) =>
@@ -31,7 +31,7 @@ const file = (name: string, bytes = 10) => new File([new Uint8Array(bytes)], nam
 const begun = (under: readonly Under[], names: readonly string[]) => vi.waitFor(() => expect(under.map(({ name }) => name)).toEqual(names));
 
 describe('uploads', () => {
-  it('go two at a time, in order, and end with the id', async () => {
+  it('run two at a time, in order, and finish with the object id', async () => {
     const uploads = createUploads();
     const { lull, under } = slowLull();
     uploads.add(lull, [file('a'), file('b'), file('c')], null);
@@ -42,7 +42,7 @@ describe('uploads', () => {
     expect(uploads.store.getState()[1]!.step).toEqual({ kind: 'put', id: 'id of b' });
   });
 
-  it('tell how far they are', async () => {
+  it('report progress', async () => {
     const uploads = createUploads();
     const { lull, under } = slowLull();
     uploads.add(lull, [file('a')], null);
@@ -51,7 +51,7 @@ describe('uploads', () => {
     expect(uploads.store.getState()[0]!.step).toEqual({ kind: 'putting', doneBytes: 4 });
   });
 
-  it('are called off whether they wait or run, and make room for the next', async () => {
+  it('can be cancelled while queued or running, which starts the next', async () => {
     const uploads = createUploads();
     const { lull, under } = slowLull();
     uploads.add(lull, [file('a'), file('b'), file('c'), file('d')], null);
@@ -63,7 +63,7 @@ describe('uploads', () => {
     expect(uploads.store.getState().map(({ name }) => name)).toEqual(['b', 'd']);
   });
 
-  it('say why one failed, and go on with the others', async () => {
+  it('report a failure and continue with the others', async () => {
     const uploads = createUploads();
     const { lull, under } = slowLull();
     uploads.add(lull, [file('a'), file('b'), file('c')], null);
@@ -78,10 +78,10 @@ describe('uploads', () => {
     const { lull, under } = slowLull();
     uploads.add(lull, [file('large', 2_000), file('small')], 1_000);
     await begun(under, ['small']);
-    expect(uploads.store.getState()[0]!.step).toMatchObject({ kind: 'failed', sentence: expect.stringContaining('large has 2 kB') });
+    expect(uploads.store.getState()[0]!.step).toMatchObject({ kind: 'failed', sentence: expect.stringContaining('large is 2 kB') });
   });
 
-  it('take a bounded number of files at once, and say so', async () => {
+  it('accept a limited number of files at a time, and report the rest', async () => {
     const uploads = createUploads();
     const { lull, under } = slowLull();
     uploads.add(
@@ -91,10 +91,10 @@ describe('uploads', () => {
     );
     await begun(under, ['f0', 'f1']);
     expect(uploads.store.getState()).toHaveLength(filesMax + 1);
-    expect(uploads.store.getState().at(-1)!.step).toMatchObject({ sentence: expect.stringContaining('the other 3 were left out') });
+    expect(uploads.store.getState().at(-1)!.step).toMatchObject({ sentence: expect.stringContaining('the other 3 were skipped') });
   });
 
-  it('say that a folder is none of their business', async () => {
+  it('reject a folder', async () => {
     const uploads = createUploads();
     const { lull } = slowLull();
     const folder = file('photos');

@@ -1,4 +1,4 @@
-// Files on their way into the network. They outlive the page that began them: one may look elsewhere meanwhile.
+// The upload queue. Uploads continue when the user navigates to another page.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
@@ -19,14 +19,14 @@ export interface Upload {
 }
 
 const objectBytesMax = objectSegmentsMax * segmentBytes;
-/** More at once would only share the same links. */
+/** More concurrent uploads would only share the same links. */
 const atOnce = 2;
-/** Files in one go, and lines that stay until they are cleared. */
+/** Files per drop, which also bounds the rows shown. */
 export const filesMax = 200;
 
 export type Uploads = ReturnType<typeof createUploads>;
 
-/** A queue of puts, `atOnce` at a time, in the order they were dropped. */
+/** Runs `concurrency` uploads at a time, in the order they were added. */
 export function createUploads() {
   const store = createStore<readonly Upload[]>(() => []);
   const stops = new Map<number, AbortController>();
@@ -68,7 +68,7 @@ export function createUploads() {
 
   return {
     store,
-    /** `allowedBytes` is what this browser may use; null while that is not known. */
+    /** `allowedBytes` is this browser's storage limit; null until it is known. */
     add(lull: Pick<Lull, 'put'>, dropped: readonly File[], allowedBytes: number | null): void {
       const added = dropped.slice(0, filesMax).map((file): Upload => {
         const key = nextKey++;
@@ -82,10 +82,10 @@ export function createUploads() {
         };
       });
       if (dropped.length > filesMax) {
-        const sentence = `At most ${filesMax} files are taken at once: the other ${dropped.length - filesMax} were left out.`;
+        const sentence = `At most ${filesMax} files can be uploaded at a time: the other ${dropped.length - filesMax} were skipped.`;
         added.push({ key: nextKey++, name: '', size: 0, step: { kind: 'failed', sentence } });
       }
-      // What ended is news only until the next.
+      // Finished uploads are listed only until the next drop.
       store.setState((all) => [...all.filter(({ step }) => step.kind === 'waiting' || step.kind === 'putting'), ...added], true);
       next(lull);
     },
@@ -94,12 +94,12 @@ export function createUploads() {
       stops.get(key)?.abort();
       drop((each) => each.key === key && each.step.kind === 'waiting');
     },
-    /** Puts the lines away that have ended. */
+    /** Removes finished and failed uploads from the list. */
     clear: () => drop(({ step }) => step.kind === 'put' || step.kind === 'failed'),
   };
 }
 
-/** A folder is dropped as a file that cannot be read; so is a file that was moved since. */
+/** A dropped folder appears as an unreadable file, as does a file that was moved after it was chosen. */
 async function readable(file: File): Promise<void> {
   try {
     await file.slice(0, 1).arrayBuffer();

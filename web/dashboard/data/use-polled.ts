@@ -2,16 +2,13 @@ import { useEffect, useState } from 'react';
 import { sentenceOf } from '../shell/deps.ts';
 
 export interface Polled<T> {
-  /** null until it came once; kept while asking again fails. */
+  /** null until the first result; retained when a later poll fails. */
   readonly value: T | null;
-  /** Why the last asking failed; '' while all is well. */
+  /** The last poll's error; '' if it succeeded. */
   readonly problem: string;
 }
 
-/**
- * Asks at once, again `everyMs` after each answer, and when `ask` is another function (keep it the same with useCallback). A page that
- * nobody sees asks nothing.
- */
+/** Calls `load` immediately, `everyMs` after each result, and whenever `load` changes (so memoise it). A hidden page does not poll. */
 export function usePolled<T>(ask: () => Promise<T>, everyMs: number): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>({ value: null, problem: '' });
   useEffect(() => {

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'react';
 import { useSnapshot } from '../shell/deps.ts';
 
-/** The time, renewed twice a minute: for times that are said in minutes and days. */
+/** The skew-corrected wall clock, updated twice a minute: for times shown in minutes or days. */
 export function useWall(): number {
   const [now, setNow] = useState(() => Date.now());
   useEffect(() => {

@@ -13,18 +13,18 @@ import {
 
 const MiB = 2 ** 20;
 
-describe('what the browser promises', () => {
+describe('the persistence message', () => {
   it.each([
     ['kept', 'own', /^Kept until you remove it\.$/],
     ['not-asked', 'own', /^The browser may clear this when space runs short\.$/],
     ['unknown', 'own', /^The browser may clear this when space runs short\.$/],
-    ['refused', 'own', /said no/],
+    ['refused', 'own', /declined/],
     ['kept', 'none', /keeps nothing/],
     ['kept', 'second', /Another tab/],
   ] as const)('%s, store %s', (durability, store, words) => expect(durabilityWords(durability, store)).toMatch(words));
 });
 
-it('says that a job may be lost to its person unless the browser promised to keep it', () =>
+it('warns that a job’s identity may be lost unless storage is persistent', () =>
   expect((['kept', 'refused', 'not-asked', 'unknown'] as const).map((durability) => returnWords(durability) === '')).toEqual([
     true,
     false,
@@ -34,54 +34,54 @@ it('says that a job may be lost to its person unless the browser promised to kee
 
 it.each([
   ['at the limit', { usedBytes: 127, allowedBytes: 128 }, 'limit'],
-  ['where the browser gives less than the limit', { usedBytes: 40, allowedBytes: 40 }, 'disk'],
-  ['where the browser gives nothing', { usedBytes: 0, allowedBytes: 0 }, 'disk'],
-  ['where room is not what is missing', { usedBytes: 0, allowedBytes: 128 }, 'none'],
-] as const)('knows what helps %s', (_, kept, remedy) => expect(remedyOf(kept, 128)).toBe(remedy));
+  ['when the browser allows less than the limit', { usedBytes: 40, allowedBytes: 40 }, 'disk'],
+  ['when the browser allows nothing', { usedBytes: 0, allowedBytes: 0 }, 'disk'],
+  ['when the store is not full', { usedBytes: 0, allowedBytes: 128 }, 'none'],
+] as const)('chooses the remedy %s', (_, kept, remedy) => expect(remedyOf(kept, 128)).toBe(remedy));
 
-it('agrees in number about what is kept for others', () => {
+it('pluralises the summary of objects stored for others', () => {
   expect(keptWords(1, false, 1, 5 * MiB)).toBe('1 object of 1 person, 5 MB in this browser');
   expect(keptWords(200, true, 3, 5 * MiB)).toBe('200 or more objects of 3 people, 5 MB in this browser');
 });
 
 describe('repair', () => {
-  it('says how much is under way and how fast', () => {
+  it('reports active repairs and their rate', () => {
     const words = repairWords({ running: 2, waiting: 0, doneBytes: 0, bytesPerSecond: 3.1 * MiB });
     expect(words).toMatchObject({ active: true, text: '2 objects being repaired, 3.1 MB/s' });
   });
 
-  it('agrees in number about what waits', () => {
-    expect(repairWords({ running: 1, waiting: 1, doneBytes: 0, bytesPerSecond: 0 }).detail).toBe('1 more waits for its turn.');
-    expect(repairWords({ running: 1, waiting: 5, doneBytes: 0, bytesPerSecond: 0 }).detail).toBe('5 more wait for their turn.');
-    expect(repairWords({ running: 0, waiting: 1, doneBytes: 0, bytesPerSecond: 0 }).text).toBe('1 object waits for repair');
+  it('pluralises the queued count', () => {
+    expect(repairWords({ running: 1, waiting: 1, doneBytes: 0, bytesPerSecond: 0 }).detail).toBe('1 more is queued.');
+    expect(repairWords({ running: 1, waiting: 5, doneBytes: 0, bytesPerSecond: 0 }).detail).toBe('5 more are queued.');
+    expect(repairWords({ running: 0, waiting: 1, doneBytes: 0, bytesPerSecond: 0 }).text).toBe('1 object is queued for repair');
   });
 
-  it('says that nothing is to be done, and what was', () => {
+  it('reports that nothing needs repair, and how much was repaired', () => {
     const words = repairWords({ running: 0, waiting: 0, doneBytes: 12 * MiB, bytesPerSecond: 0 });
     expect(words).toEqual({ active: false, text: 'Nothing needs repair', detail: '12 MB repaired by this tab so far.' });
   });
 });
 
-it('says what was forged, and when, without digits that nobody reads', () => {
+it('describes a forgery with an abbreviated id and its age', () => {
   expect(forgedWords(`slice ${'ab12'.repeat(16)}`, 12_000)).toBe('slice ab12ab12…, just now');
   expect(forgedWords('the manifest', 190_000)).toBe('the manifest, 3 min ago');
 });
 
 describe('a file that is too large', () => {
-  it('is refused in a sentence that says what to do', () => {
+  it('is refused with a remedy', () => {
     expect(sizeProblem('holiday.mov', 300 * MiB, 128 * MiB, 4096 * MiB)).toBe(
-      'holiday.mov has 300 MB, more than the 128 MB this browser is allowed to use: allow more on the Donate page, or put a smaller file.',
+      'holiday.mov is 300 MB, more than the 128 MB this browser is allowed to use: allow more on the Donate page, or upload a smaller file.',
     );
-    expect(sizeProblem('all.tar', 5000 * MiB, null, 4096 * MiB)).toBe('all.tar has 4.9 GB, and an object may have at most 4 GB.');
+    expect(sizeProblem('all.tar', 5000 * MiB, null, 4096 * MiB)).toBe('all.tar is 4.9 GB, but the maximum object size is 4 GB.');
   });
 
-  it('is taken where it fits, and where nothing is known yet', () => {
+  it('is accepted if it fits, or if the limit is not known yet', () => {
     expect(sizeProblem('a', 128 * MiB, 128 * MiB, 4096 * MiB)).toBeNull();
     expect(sizeProblem('a', 128 * MiB, null, 4096 * MiB)).toBeNull();
   });
 });
 
-it('sums what is kept for each person, most bytes first', () => {
+it('totals objects per owner, most bytes first', () => {
   const kept = [
     { by: 'aa', heldHereBytes: 10, online: 3, n: 3 },
     { by: 'bb', heldHereBytes: 90, online: 3, n: 3 },

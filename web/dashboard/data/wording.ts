@@ -1,41 +1,41 @@
-// Sentences of the Data page about this tab's store: room, what outlives it, repair.
+// The Data page's messages about this tab's store: capacity, persistence and repair.
 import { bytes, count, duration, plural } from '../view/format.ts';
 
-/** What the browser has said about keeping this site's data. */
+/** The state of the browser's persistent storage permission. */
 export type Durability =
-  /** It has no way to be asked. */
+  /** The browser has no API for it. */
   | 'unknown'
   | 'not-asked'
   | 'refused'
-  /** It is cleared only by the person. */
+  /** Granted: only the user can clear the data. */
   | 'kept';
 
-/** What this tab's storage is: its own, the one another tab of the browser speaks for, or none that lasts. */
+/** Whether this tab leads the profile's store, another tab does, or there is no persistent store. */
 export type StoreKind = 'own' | 'second' | 'none';
 
 export function durabilityWords(durability: Durability, store: StoreKind): string {
-  if (store === 'second') return 'Another tab of this browser keeps the data; this one can put and get.';
-  if (store === 'none') return 'This window keeps nothing: what is here is gone when it is closed. Use a normal window to keep data.';
+  if (store === 'second') return 'Another tab of this browser stores the data; this one can upload and download.';
+  if (store === 'none') return 'This window keeps nothing: its data is lost when it closes. Use a normal window to keep data.';
   switch (durability) {
     case 'kept':
       return 'Kept until you remove it.';
     case 'refused':
-      return 'The browser may clear this when space runs short: it was asked not to, and said no.';
+      return 'The browser may clear this when space runs short: it declined to keep the data permanently.';
     case 'not-asked':
     case 'unknown':
       return 'The browser may clear this when space runs short.';
   }
 }
 
-/** Whether this browser will still know tomorrow whose its jobs are; '' where it promised so. */
+/** Warns that the browser may clear the identity that owns a job; '' if storage is persistent. */
 export const returnWords = (durability: Durability): string =>
   durability === 'kept'
     ? ''
     : 'This browser may forget that the job is yours: Safari after seven days without a visit, others when the disk is full.';
 
 /**
- * What helps where the store has a problem: more room on the machine, a higher limit, or neither (what it is then says itself).
- * @param limitBytes what the person allows; the browser may allow less
+ * The remedy for a storage problem: more disk space, a higher limit, or neither (the problem's own message then explains it).
+ * @param limitBytes the user's limit; the browser may allow less
  */
 export function remedyOf(
   { usedBytes, allowedBytes }: { usedBytes: number; allowedBytes: number },
@@ -67,22 +67,22 @@ export function repairWords({ waiting, running, doneBytes, bytesPerSecond }: Rep
     return {
       active: true,
       text: `${plural(running, 'object')} being repaired, ${bytes(bytesPerSecond)}/s`,
-      detail: waiting > 0 ? `${plural(waiting, 'more waits', 'more wait')} for its turn.`.replace('wait for its', 'wait for their') : done,
+      detail: waiting > 0 ? `${plural(waiting, 'more is', 'more are')} queued.` : done,
     };
   }
-  if (waiting > 0) return { active: true, text: `${plural(waiting, 'object waits', 'objects wait')} for repair`, detail: done };
-  return { active: false, text: 'Nothing needs repair', detail: done || 'Lost slices are made anew by themselves.' };
+  if (waiting > 0) return { active: true, text: `${plural(waiting, 'object is', 'objects are')} queued for repair`, detail: done };
+  return { active: false, text: 'Nothing needs repair', detail: done || 'Lost slices are rebuilt automatically.' };
 }
 
-/** Why a file is not taken, or null where it may be tried. */
+/** Why a file is too large to upload; null if it is not. */
 export function sizeProblem(name: string, size: number, allowedBytes: number | null, objectBytesMax: number): string | null {
-  if (size > objectBytesMax) return `${name} has ${bytes(size)}, and an object may have at most ${bytes(objectBytesMax)}.`;
+  if (size > objectBytesMax) return `${name} is ${bytes(size)}, but the maximum object size is ${bytes(objectBytesMax)}.`;
   if (allowedBytes !== null && size > allowedBytes)
-    return `${name} has ${bytes(size)}, more than the ${bytes(allowedBytes)} this browser is allowed to use: allow more on the Donate page, or put a smaller file.`;
+    return `${name} is ${bytes(size)}, more than the ${bytes(allowedBytes)} this browser is allowed to use: allow more on the Donate page, or upload a smaller file.`;
   return null;
 }
 
-/** What was forged, with ids as short as people compare them; and when, in whole minutes. */
+/** Describes forged data with abbreviated ids, and its age in whole minutes. */
 export function forgedWords(what: string, agoMs: number): string {
   const when = agoMs < 60_000 ? 'just now' : `${duration(Math.floor(agoMs / 60_000) * 60_000)} ago`;
   return `${what.replaceAll(/[0-9a-f]{64}/g, (id) => `${id.slice(0, 8)}…`)}, ${when}`;
@@ -92,11 +92,11 @@ export interface OwnerSum {
   readonly by: string;
   readonly objects: number;
   readonly heldHereBytes: number;
-  /** Those of which a slice is missing or away. */
+  /** How many have a missing or offline slice. */
   readonly short: number;
 }
 
-/** What is kept for each person, most bytes first. */
+/** Totals per owner, most bytes first. */
 export function sumByOwner(
   objects: readonly { readonly by: string; readonly heldHereBytes: number; readonly online: number; readonly n: number }[],
 ): readonly OwnerSum[] {
@@ -111,7 +111,7 @@ export function sumByOwner(
   return [...sums].map(([by, sum]) => ({ by, ...sum })).toSorted((a, b) => b.heldHereBytes - a.heldHereBytes || (a.by < b.by ? -1 : 1));
 }
 
-/** How much this browser keeps; `more`: than could be listed. */
+/** `more`: the listing was truncated. */
 export function keptWords(objects: number, more: boolean, owners: number, heldHereBytes: number): string {
   const of = more ? `${count(objects)} or more objects` : plural(objects, 'object');
   return `${of} of ${plural(owners, 'person', 'people')}, ${bytes(heldHereBytes)} in this browser`;
@@ -129,5 +129,5 @@ const kinds: readonly (readonly [RegExp, string])[] = [
   [/^text\//, 'text'],
 ];
 
-/** A media type as a word. */
+/** A one-word label for a media type. */
 export const kindWord = (type: string): string => kinds.find(([pattern]) => pattern.test(type))?.[1] ?? 'file';

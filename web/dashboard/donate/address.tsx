@@ -1,4 +1,4 @@
-// Who sees this browser's internet address, and the choice to hide it.
+// Explains who sees this browser's IP address, and offers to hide it behind the relay.
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 
 export function AddressField() {

@@ -1,4 +1,4 @@
-// Whose jobs run here, as the person chose.
+// Lets the donor choose whose jobs run here: the follow list, the block list, and a summary of the operator's deny list.
 import { isHex32 } from '../../kernel/lib/ids.ts';
 import { groupNameOf, nameOf } from '../../kernel/lib/names.ts';
 import type { Limits, ResourceState } from '../../kernel/protocol/contracts/resources.ts';
@@ -22,7 +22,7 @@ export function ChoiceCard({ resources }: { resources: ResourceState }) {
       <input type="radio" name="whose-jobs" checked={limits.jobs === value} onChange={() => change({ jobs: value })} /> {words}
     </label>
   );
-  // What was chosen stands here; the usual is one line.
+  // The card stays collapsed while the defaults apply.
   const hasChosen = limits.jobs !== 'all' || limits.follow.length + limits.never.length > 0;
   return (
     <details className="card fold" open={hasChosen}>
@@ -31,13 +31,13 @@ export function ChoiceCard({ resources }: { resources: ResourceState }) {
       </summary>
       <div className="choice">
         <fieldset className="whose">
-          <legend className="h2">I compute</legend>
+          <legend className="h2">Jobs to run</legend>
           {option('all', 'Everybody’s jobs')}
           {option('followed', 'Only my own and those of people I follow')}
         </fieldset>
         <Listed
           title="People I follow"
-          empty="Nobody yet. Follow somebody from a job that runs here: they then have a share of this machine of their own."
+          empty="Nobody yet. Follow someone from a job that runs here to give them their own share of this machine."
           action="Unfollow"
           ids={limits.follow}
           name={nameOf}
@@ -45,7 +45,7 @@ export function ChoiceCard({ resources }: { resources: ResourceState }) {
         />
         <Listed
           title="Never run here"
-          empty="Nothing. Whatever you stop with “Never” stands here."
+          empty="Nothing yet. Anything you block with “Never run” is listed here."
           action="Allow again"
           ids={limits.never}
           name={named}
@@ -58,7 +58,7 @@ export function ChoiceCard({ resources }: { resources: ResourceState }) {
   );
 }
 
-/** What the operator of the site has denied, in one line; nothing where the site has none, or they have denied nothing yet. */
+/** Summarises the operator's deny list; renders nothing if the site has no operator. */
 function DeniedHere() {
   const denied = useSnapshot((snapshot) => snapshot.denied);
   if (denied === null || denied.operator === null) return null;
@@ -68,7 +68,7 @@ function DeniedHere() {
       <p className="mute">{deniedWords(denied)}</p>
       {denied.entries.length === 0 ? null : (
         <details>
-          <summary>What, and why</summary>
+          <summary>Denied entries</summary>
           <ul>
             {denied.entries.slice(0, 100).map(({ what, id, reason }) => (
               <li key={`${what} ${id}`}>

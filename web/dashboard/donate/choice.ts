@@ -1,6 +1,6 @@
-// Lists that a person adds to and takes from. Pure.
+// Immutable updates of id lists, such as the follow and block lists.
 
 export const without = <T extends string>(list: readonly T[], id: T): T[] => list.filter((each) => each !== id);
 
-/** The newest last; of what does not fit the oldest goes. */
+/** Appends `id`, dropping the oldest entries beyond `max`. */
 export const withOne = <T extends string>(list: readonly T[], id: T, max: number): T[] => [...without(list, id), id].slice(-max);

@@ -1,3 +1,4 @@
+// The Donate page: what this tab is doing, its running parts, its history and its limits.
 import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
@@ -50,7 +51,7 @@ export function DonatePage() {
   const on = resources.value.donating;
   const paused = resources.value.reason.code === 'paused';
   const working = running.some(({ phase }) => phase === 'running');
-  // Elsewhere the way to the button has stopped what it would finish.
+  // Otherwise reaching for the button has already stopped the parts that it would finish.
   const goesOnBeside = resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
   return (
     <>
@@ -59,10 +60,10 @@ export function DonatePage() {
           <Heading title="Donate">{secondTab && !on ? secondTabHeading : said.heading}</Heading>
           <p className="mute">
             {secondTab && !on
-              ? 'That one speaks for this browser and keeps its data. This one can submit and watch; if the other closes, this one takes over.'
+              ? 'That tab donates and stores data for this browser. This one can submit and watch jobs, and takes over if the other closes.'
               : said.sentence}
           </p>
-          {on ? <Reasons reasons={said.beside} /> : null}
+          {on ? <Reasons reasons={said.otherReasons} /> : null}
           {on ? <OwnJob resources={resources.value} /> : null}
         </div>
         {on ? (
@@ -72,7 +73,7 @@ export function DonatePage() {
             </button>
             {paused ? (
               <button className="link sm" type="button" disabled={busy} onClick={() => run(() => donor.pause(0))}>
-                Go on now
+                Resume now
               </button>
             ) : (
               <button className="link sm" type="button" disabled={busy} onClick={() => run(() => donor.pause(pauseMs))}>
@@ -123,11 +124,11 @@ export function DonatePage() {
   );
 }
 
-/** What else holds work back: the page's sentence says the first. */
+/** The secondary reasons that limit work; the page's status line gives the main one. */
 function Reasons({ reasons }: { reasons: readonly string[] }) {
   if (reasons.length === 0) return null;
   return (
-    <ul className="reasons sm mute" aria-label="What else holds it back">
+    <ul className="reasons sm mute" aria-label="Other reasons">
       {reasons.map((sentence) => (
         <li key={sentence}>{sentence}</li>
       ))}
@@ -135,7 +136,7 @@ function Reasons({ reasons }: { reasons: readonly string[] }) {
   );
 }
 
-/** Whoever waits for their own job here may have it computed although they use the machine. */
+/** Offers to compute the user's own job although they are using the machine. */
 function OwnJob({ resources }: { resources: ResourceState }) {
   const job = useSnapshot(({ jobs, self }) => {
     const isWanted = ({ id, state, manifest }: JobSummary) =>
@@ -158,20 +159,20 @@ function OwnJob({ resources }: { resources: ResourceState }) {
   );
 }
 
-/** A full disk, or storage that the browser refuses: the tab still computes, but it can keep nothing more for others. */
+/** Reports a full disk or storage that the browser refuses: the tab still computes, but stores nothing more for others. */
 function KeptNotice() {
-  // The shell has said already where the store was closed.
+  // The shell already reports a closed store.
   const problem = useSnapshot((snapshot) => (snapshot.storageClosed === '' ? (snapshot.kept?.problem ?? '') : ''));
   return problem === '' ? null : <Notice tone="dusk">{problem}</Notice>;
 }
 
-/** They said yes before, and then stopped. */
+/** For a donor who has consented before and then stopped. */
 function Again({ resources: { limits }, busy, onStart }: { resources: ResourceState; busy: boolean; onStart: () => void }) {
   return (
     <section className="card consent short" aria-label="Start again">
       <p>
-        You know how it goes: while nobody uses this machine, at most {plural(limits.cores, 'core')} and{' '}
-        {bytes(limits.storageMiB * 2 ** 20)}.
+        As before: while nobody uses this machine, Lull uses at most {plural(limits.cores, 'core')} and {bytes(limits.storageMiB * 2 ** 20)}
+        .
       </p>
       <button className="btn" type="button" disabled={busy} onClick={onStart}>
         Start donating
@@ -190,7 +191,7 @@ function RunningTable() {
   const dialog = lookedAt === undefined ? null : <JobDialog key={lookedAt.id} job={lookedAt} onClose={() => setLooked(null)} />;
   if (running.value.length === 0 && dialog === null) {
     return (
-      <Empty title="No job runs in this tab.">
+      <Empty title="No job is running in this tab.">
         <p className="mute sm">
           Have work to do? <Link to="/jobs/new">Submit a job</Link> of your own.
         </p>
@@ -228,7 +229,7 @@ function RunningTable() {
                 <td className="num">
                   {job === undefined ? null : (
                     <button type="button" className="link sm" onClick={() => setLooked(job.id)}>
-                      Look
+                      View
                     </button>
                   )}
                 </td>
@@ -243,7 +244,7 @@ function RunningTable() {
   );
 }
 
-/** Since this tab was opened. */
+/** Totals since this tab was opened. */
 function Sums({ secondTab }: { secondTab: boolean }) {
   const given = useSnapshot((snapshot) => snapshot.given);
   const kept = useSnapshot((snapshot) => snapshot.kept);
@@ -256,13 +257,13 @@ function Sums({ secondTab }: { secondTab: boolean }) {
         </dd>
       </div>
       <div>
-        <dt>Time given</dt>
+        <dt>Time donated</dt>
         <dd>
           {duration(given.cpuMs)} <span className="mute">of one core</span>
         </dd>
       </div>
       <div>
-        <dt>Data kept for others</dt>
+        <dt>Data stored for others</dt>
         <dd>
           {kept === null ? '…' : bytes(kept.usedBytes)}{' '}
           <span className="mute">{kept === null ? '' : secondTab ? 'by the other tab' : `of ${bytes(kept.allowedBytes)}`}</span>

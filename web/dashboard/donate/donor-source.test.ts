@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { testBus } from '../../sdk/testing/test-bus.ts';
 import { donorSource } from './donor-source.ts';
 
-test('a limit is sent by itself: nothing is said on whether the person donates', async () => {
+test('changing a limit does not change whether the tab donates', async () => {
   const asked: unknown[] = [];
   const donor = donorSource(() => testBus({ 'resources limits update': (change) => asked.push(change) }));
   // Any other request would be refused.

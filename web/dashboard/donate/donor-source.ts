@@ -1,4 +1,4 @@
-// What the donor's page asks the kernel beyond the public API: limits by themselves, a pause, and what this machine did.
+// The Donate page's kernel requests beyond the public API: limits, pausing, receipts and reports.
 import { abuseContract } from '../../kernel/protocol/contracts/abuse.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
@@ -9,30 +9,31 @@ import type { Bus } from '../../kernel/service.ts';
 
 export type { Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
 
-/** The server is waited for. */
+/** A report waits for the server. */
 const reportTimeoutMs = 30_000;
 
+/** Every method rejects with a message for the user. */
 export interface DonorSource {
-  /** What the person allows, and no word on whether they donate: while the store is not open yet nobody here knows that. Rejects with a sentence. */
+  /** Changes the limits without saying whether to donate, which is not known until the store is open. */
   limit(change: Partial<Limits>): Promise<void>;
-  /** No work for so long; 0 goes on. Rejects with a sentence. */
+  /** Pauses work for `ms`; 0 resumes. */
   pause(ms: number): Promise<void>;
-  /** A job of one's own goes on here whoever uses the machine, until it has ended; null takes that back. Rejects with a sentence. */
+  /** Computes one of the user's jobs to its end even while the machine is in use; null cancels that. */
   anyway(job: JobId | null): Promise<void>;
-  /** What this machine did, the latest job first. Rejects with a sentence. */
+  /** This machine's receipts, the latest job first. */
   receipts(): Promise<readonly Receipt[]>;
-  /** Never runs the job here again and reports it to the operator. Answers '' where they have the report, else why it waits. Rejects with a sentence. */
+  /** Blocks the job here and reports it to the operator. Resolves with '' once the report is delivered, or with why it is pending. */
   report(job: JobId, words: ReportWords): Promise<string>;
 }
 
 export interface ReportWords {
   readonly reason: ReportReason;
   readonly words: string;
-  /** Never run anything of whoever submitted it, either. */
+  /** Also block everything from the job's submitter. */
   readonly submitter: boolean;
 }
 
-/** `bus` is the kernel's of the moment: it is another one when this tab takes the profile's store over. */
+/** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
 export function donorSource(bus: () => Bus): DonorSource {
   return {
     async limit(change) {
@@ -56,7 +57,7 @@ export function donorSource(bus: () => Bus): DonorSource {
       const known = await bus().ask(ledgerContract, 'jobs', 'query', {});
       if (!known.ok) throw new Error(known.fault.message);
       const manifest = known.value.body.jobs.find(({ id }) => id === job)?.manifest;
-      if (manifest === undefined) throw new Error('This tab no longer knows that job.');
+      if (manifest === undefined) throw new Error('This job is no longer available in this tab.');
       const answer = await bus().ask(abuseContract, 'reports', 'create', { job, manifest, ...words }, { timeoutMs: reportTimeoutMs });
       if (!answer.ok) throw new Error(answer.fault.message);
       return answer.value.body.why;

@@ -1,4 +1,4 @@
-// The page at "/": the opening for somebody who has never donated, and the Donate page for everybody else.
+// The page at "/": the welcome page for a visitor who has never donated, and the Donate page for everyone else.
 import { useSnapshot } from '../shell/deps.ts';
 import { later } from '../shell/later.tsx';
 import { isSecondTab, type Snapshot } from '../snapshots.ts';
@@ -10,7 +10,7 @@ export function FirstPage() {
   return useSnapshot(isUndecided) ? <Opening /> : <DonatePage />;
 }
 
-/** On a first visit this is known before the kernel has arrived. */
+/** On a first visit this is known before the kernel has loaded. */
 function isUndecided(snapshot: Snapshot): boolean {
   const resources = snapshot.resources?.value;
   return resources === undefined ? snapshot.firstVisit : resources.consent === null && !resources.donating && !isSecondTab(snapshot);

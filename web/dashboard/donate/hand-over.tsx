@@ -5,7 +5,7 @@ import { handOverWords } from './hand-over-words.ts';
 
 const shownForMs = 60_000;
 
-/** Why the line is in use though the work has stopped, and then how that went. */
+/** Explains why the tab is still uploading after work has stopped, and then shows the outcome. */
 export function HandOverNotice({ now }: { now: number }) {
   const handOver = useSnapshot((snapshot) => snapshot.handOver);
   if (handOver === null || now - handOver.atMs > shownForMs) return null;
@@ -14,7 +14,7 @@ export function HandOverNotice({ now }: { now: number }) {
 
 const warn = (event: Event) => event.preventDefault();
 
-/** A closing tab gets no time to send anything. All that a page can do is have the browser ask first. */
+/** A closing tab gets no time to send anything, so the page can only have the browser ask for confirmation. */
 export function askBeforeClosingDuringHandOver(snapshots: SnapshotStore): void {
   snapshots.subscribe(({ handOver }) => {
     if (handOver?.value.state === 'sending') addEventListener('beforeunload', warn);

@@ -1,4 +1,4 @@
-// What this machine did for others: a receipt a job, and all of them as a file.
+// The donation history: one receipt per job, and a download of all of them.
 import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/names.ts';
 import { save } from '../view/save.ts';
@@ -28,9 +28,9 @@ export function HistoryCard() {
   };
   const shown = (all ? receipts : receipts?.slice(0, rowsShown)) ?? [];
   return (
-    <section className="card stack" aria-label="What this machine did">
+    <section className="card stack" aria-label="Donation history">
       <div className="between">
-        <h2>What this machine did</h2>
+        <h2>Donation history</h2>
         {receipts === null || receipts.length === 0 ? null : (
           <span className="sm">
             <span className="mute">{receiptsSummary(receipts)} </span>
@@ -42,10 +42,10 @@ export function HistoryCard() {
       </div>
       {problem === '' ? null : <Notice tone="dusk">{problem}</Notice>}
       {receipts === null ? (
-        <Skeleton lines={3} label="The receipts are being read" />
+        <Skeleton lines={3} label="Loading receipts" />
       ) : receipts.length === 0 ? (
         <Empty title="Nothing yet.">
-          <p className="mute sm">A receipt for each job stays here: what ran, for whom, how long, and what came of it.</p>
+          <p className="mute sm">Each job leaves a receipt here: what ran, for whom, for how long, and how it ended.</p>
         </Empty>
       ) : (
         <div className="scroll">
@@ -55,7 +55,7 @@ export function HistoryCard() {
                 'Job',
                 ['For', 'wide'],
                 ['Parts', 'num wide'],
-                ['Time given', 'num'],
+                ['Time donated', 'num'],
                 ['Results', 'num wide'],
                 'Outcome',
                 { unseen: 'More' },
@@ -74,13 +74,8 @@ export function HistoryCard() {
                   <td className="sm">{verdictWords(receipt)}</td>
                   <td className="num">
                     {jobs?.some(({ id }) => id === receipt.job) === true ? (
-                      <button
-                        type="button"
-                        className="link sm"
-                        aria-label={`Look at ${receipt.name}`}
-                        onClick={() => setLooked(receipt.job)}
-                      >
-                        Look
+                      <button type="button" className="link sm" aria-label={`View ${receipt.name}`} onClick={() => setLooked(receipt.job)}>
+                        View
                       </button>
                     ) : null}
                   </td>

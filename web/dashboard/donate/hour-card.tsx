@@ -3,16 +3,16 @@ import { ticking } from '../view/format.ts';
 import { boxesOf, hourMoments, stretchesOf, toneOf } from './last-hour.ts';
 
 const height = 56;
-/** What stands for a time without work done: seen, and never taken for work. */
+/** The bar height for idle time: visible, but never mistaken for work. */
 const restHeight = 7;
 const stretchesShown = 4;
 
-/** How much computed when, and what kept the rest of the hour from it. */
+/** Charts the busy cores over the last hour, and the reasons for idle time. */
 export function LastHour({ cores }: { cores: number }) {
   const hour = useSnapshot((snapshot) => snapshot.lastHour);
   const stretches = stretchesOf(hour).slice(0, stretchesShown);
   const most = Math.max(cores, ...hour.map((each) => each.cores));
-  const said = stretches.map(({ words, ms }) => `${words} ${ticking(ms)}`);
+  const said = stretches.map(({ label, ms }) => `${label} ${ticking(ms)}`);
   return (
     <figure className="last-hour">
       <svg
@@ -31,10 +31,10 @@ export function LastHour({ cores }: { cores: number }) {
         <span>now</span>
       </div>
       <figcaption className="legend sm">
-        {stretches.map(({ words, tone, ms }) => (
-          <span key={words}>
+        {stretches.map(({ label, tone, ms }) => (
+          <span key={label}>
             <i className={tone} />
-            {words} <b>{ticking(ms)}</b>
+            {label} <b>{ticking(ms)}</b>
           </span>
         ))}
       </figcaption>

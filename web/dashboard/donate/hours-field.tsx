@@ -1,7 +1,7 @@
 import type { Hours } from '../../kernel/protocol/contracts/resources.ts';
 import { days, firstHours, minuteOf, timeOf, withDay } from './hours.ts';
 
-/** When work may run: at any time, or in one span of hours on chosen days. More spans, set by a script, stay as they are. */
+/** Edits the schedule: any time, or one span of hours on chosen days. Further spans set by a script are left unchanged. */
 export function HoursField({ schedule, onChange }: { schedule: readonly Hours[]; onChange: (schedule: Hours[]) => void }) {
   const [hours, ...others] = schedule;
   const change = (next: Hours | undefined) => {
@@ -46,7 +46,7 @@ export function HoursField({ schedule, onChange }: { schedule: readonly Hours[];
               </label>
             ))}
           </span>
-          {others.length > 0 ? <span className="sm mute">and more hours that a script has set</span> : null}
+          {others.length > 0 ? <span className="sm mute">plus other hours set by a script</span> : null}
         </>
       )}
     </fieldset>

@@ -1,4 +1,4 @@
-// What runs here, for whom, with its code to read, and what the person can do about it.
+// A dialog that shows a job's submitter and code, and lets the donor follow, block or report.
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
 import { groupNameOf, nameOf } from '../../kernel/lib/names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
@@ -23,7 +23,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
   const ownGroup = useSnapshot((snapshot) => snapshot.group?.group);
   const [reporting, setReporting] = useState(false);
   const code = useCode(job);
-  // Closed before it is taken away: then the browser gives the focus back to what had it.
+  // Close before unmounting, so that the browser restores the focus.
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
@@ -58,7 +58,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
       {reporting ? <ReportForm job={job} onBack={() => setReporting(false)} onClose={onClose} /> : null}
       {reporting ? null : (
         <>
-          <h2>Its code</h2>
+          <h2>Code</h2>
           {code === null ? (
             <Skeleton lines={5} />
           ) : code.ok ? (
@@ -68,7 +68,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
           )}
           {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
           {takesReports === false && submitter !== own ? (
-            <p className="mute sm">Nobody takes reports on this site. What you never run here is your own choice, and it holds.</p>
+            <p className="mute sm">This site does not accept reports. You can still block a job from running here.</p>
           ) : null}
           <div className="actions">
             {submitter === own || limits === undefined ? null : (
@@ -97,7 +97,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
                   disabled={busy}
                   onClick={() => change({ never: withOne(limits.never, submitter, neverMax) }, onClose)}
                 >
-                  Never run anything of theirs
+                  Never run their jobs or apps
                 </button>
                 {job.home === ownGroup ? null : (
                   <button
@@ -106,7 +106,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
                     disabled={busy}
                     onClick={() => change({ never: withOne(limits.never, job.home, neverMax) }, onClose)}
                   >
-                    Never run jobs of the group {groupNameOf(job.home)}
+                    Never run jobs from group {groupNameOf(job.home)}
                   </button>
                 )}
                 {takesReports ? (
@@ -126,7 +126,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
   );
 }
 
-/** The text of a job's code, as text; null while it comes. */
+/** The job's code as text; null while it loads. */
 function useCode(job: JobSummary): { readonly ok: boolean; readonly text: string } | null {
   const { lull, objects } = useDeps();
   const [code, setCode] = useState<{ readonly ok: boolean; readonly text: string } | null>(null);
@@ -140,7 +140,7 @@ function useCode(job: JobSummary): { readonly ok: boolean; readonly text: string
       .then((blob) => blob.text())
       .then(
         (text) => told(true, text),
-        (error: unknown) => told(false, `It cannot be read just now: ${sentenceOf(error)}`),
+        (error: unknown) => told(false, `Could not load the code: ${sentenceOf(error)}`),
       );
     return () => {
       gone = true;

@@ -3,7 +3,7 @@ import { boxesOf, hourMoments, moment, momentMs, stretchesOf, withMoment, type M
 
 const state = (code: string, donating = true) => ({ donating, reason: { code, sentence: '' } }) as never;
 
-it('tells of the last hour what computed, and why nothing did', () => {
+it('totals the last hour by activity and by reason for idling', () => {
   const said = [
     moment(1.5, state('')),
     moment(0, state('in-use')),
@@ -12,7 +12,7 @@ it('tells of the last hour what computed, and why nothing did', () => {
     moment(0, state('')),
     moment(0, state('', false)),
   ];
-  expect(stretchesOf(said).map(({ words, tone, ms }) => [words, tone, ms / momentMs])).toEqual([
+  expect(stretchesOf(said).map(({ label, tone, ms }) => [label, tone, ms / momentMs])).toEqual([
     ['in use by you', 'dusk', 2],
     ['computing', 'tide', 1],
     ['not quiet for long enough yet', 'dusk', 1],
@@ -21,7 +21,7 @@ it('tells of the last hour what computed, and why nothing did', () => {
   ]);
 });
 
-it('is as long as an hour, with the newest at its end', () => {
+it('holds one hour of samples, the newest last', () => {
   let hour: readonly Moment[] = [];
   for (let i = 0; i < hourMoments + 5; i++)
     hour = withMoment(hour, { cores: i > hourMoments ? 1 : 0, why: i > hourMoments ? '' : 'ready' });

@@ -1,16 +1,16 @@
-// What became of the last hour, in moments of equal length: how many cores computed, and why none did. Pure.
+// The last hour as evenly spaced samples: how many cores were busy, or why none was.
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { reasonOfMany } from '../../kernel/protocol/reasons.ts';
 
 export const momentMs = 15_000;
 const momentsMax = 3_600_000 / momentMs;
-/** Less than this of a core is what is left of a part that was just stopped. */
+/** Less than this share of a core is just the tail of a stopped part. */
 const coresMin = 0.02;
 
 export interface Moment {
-  /** On the average; 0 where nothing computed. */
+  /** Mean busy cores; 0 if nothing computed. */
   readonly cores: number;
-  /** Why nothing did: a reason's code, 'ready' where there was no work, 'off' where nobody gives. */
+  /** Why nothing computed: a reason code, 'ready' if there was no work, 'off' if not donating. */
   readonly why: string;
 }
 
@@ -24,7 +24,7 @@ export const withMoment = (hour: readonly Moment[], latest: Moment): readonly Mo
 export type Tone = 'tide' | 'dusk' | 'mute' | 'none';
 export const toneOf = ({ why }: Moment): Tone => (why === '' ? 'tide' : why === 'ready' ? 'mute' : why === 'off' ? 'none' : 'dusk');
 
-/** As said to the person of the machine. */
+/** The label for a reason, addressed to the machine's user. */
 function wordsOf(why: string): string {
   if (why === '') return 'computing';
   if (why === 'ready') return 'no work';
@@ -33,22 +33,22 @@ function wordsOf(why: string): string {
 }
 
 export interface Stretch {
-  readonly words: string;
+  readonly label: string;
   readonly tone: Tone;
   readonly ms: number;
 }
 
-/** What the hour went into, the longest first; reasons of the same words are one. */
+/** Total time per activity, the longest first. Reasons with the same label are merged. */
 export function stretchesOf(hour: readonly Moment[]): Stretch[] {
   const found = new Map<string, Stretch>();
   for (const each of hour) {
-    const words = wordsOf(each.why);
-    found.set(words, { words, tone: toneOf(each), ms: (found.get(words)?.ms ?? 0) + momentMs });
+    const label = wordsOf(each.why);
+    found.set(label, { label, tone: toneOf(each), ms: (found.get(label)?.ms ?? 0) + momentMs });
   }
   return [...found.values()].toSorted((a, b) => b.ms - a.ms);
 }
 
-/** Moments that look the same are one box: [first, end) counted from an hour ago. */
+/** Merges consecutive samples that look the same into one box: [first, end), counted from an hour ago. */
 export function boxesOf(hour: readonly Moment[]): (Moment & { readonly first: number; readonly end: number })[] {
   const boxes: (Moment & { readonly first: number; end: number })[] = [];
   const begin = momentsMax - hour.length;

@@ -1,4 +1,4 @@
-// What the person allows. Each change is sent when the hand has come to rest, and kept by the kernel.
+// The donor's limits. Each change is sent once the slider has settled, and the kernel stores it.
 import type { Limits, ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
@@ -22,13 +22,19 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
   const { run, problem } = useCommand();
   const { limits, coresOfMachine, today } = resources;
   const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
-  const stepped = (label: string, steps: readonly number[], value: number, say: (step: number) => string, send: (step: number) => void) => (
+  const stepped = (
+    label: string,
+    steps: readonly number[],
+    value: number,
+    format: (step: number) => string,
+    send: (step: number) => void,
+  ) => (
     <Slider
       label={label}
       value={nearest(steps, value)}
       min={0}
       max={steps.length - 1}
-      say={(i) => say(steps[i]!)}
+      format={(i) => format(steps[i]!)}
       onChange={(i) => send(steps[i]!)}
     />
   );
@@ -36,11 +42,11 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
   return (
     <section className="card limits" aria-label="Limits">
       <Slider
-        label="Cores at most"
+        label="Maximum cores"
         value={limits.cores}
         min={1}
         max={coresOfMachine}
-        say={(value) => `${value} of ${coresOfMachine}`}
+        format={(value) => `${value} of ${coresOfMachine}`}
         onChange={(cores) => change({ cores })}
       />
       {stepped(
@@ -50,19 +56,19 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
         (seconds) => ticking(seconds * 1000),
         (idleAfterSeconds) => change({ idleAfterSeconds }),
       )}
-      {stepped('Storage at most', storageSteps, limits.storageMiB, size, (storageMiB) => change({ storageMiB }))}
+      {stepped('Maximum storage', storageSteps, limits.storageMiB, size, (storageMiB) => change({ storageMiB }))}
       <div className="limits-always">
         <Tick
-          label="Even while I use it"
+          label="Even while I use this machine"
           on={limits.whenBusy === 'ignore'}
           onChange={(on) => change({ whenBusy: on ? 'ignore' : 'yield' })}
         />
         <span className="sm mute">
           {limits.whenBusy === 'ignore'
-            ? 'Nothing stops when you touch the machine or other programs need it: it may become slow.'
+            ? 'Nothing stops when you touch the machine or other programs need it, so it may become slow.'
             : limits.coresInUse === 0
               ? 'Without this, everything stops when you touch the machine.'
-              : `Without this, ${plural(limits.coresInUse, 'core')} may go on when you touch the machine.`}
+              : `Without this, ${plural(limits.coresInUse, 'core')} may keep running when you touch the machine.`}
         </span>
       </div>
       <AddressField />
@@ -70,11 +76,11 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
         <summary>More limits</summary>
         <div className="limits-grid">
           <Slider
-            label="Cores while I use it"
+            label="Cores while in use"
             value={limits.coresInUse}
             min={0}
             max={coresOfMachine}
-            say={(value) => (value === 0 ? 'none: everything stops' : `${value} of ${coresOfMachine}`)}
+            format={(value) => (value === 0 ? 'none: everything stops' : `${value} of ${coresOfMachine}`)}
             onChange={(coresInUse) => change({ coresInUse })}
           />
           {stepped(
@@ -84,16 +90,16 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
             (share) => (share === 100 ? 'all of it' : `${share} %: rests in between, stays cooler`),
             (shareOfTime) => change({ shareOfTime }),
           )}
-          {stepped('Memory at most', memorySteps, limits.memoryMiB, size, (memoryMiB) => change({ memoryMiB }))}
+          {stepped('Maximum memory', memorySteps, limits.memoryMiB, size, (memoryMiB) => change({ memoryMiB }))}
           {stepped(
-            'Upload a day',
+            'Upload per day',
             trafficSteps,
             limits.uploadMiBPerDay,
             (step) => `${size(step)}, ${size(today.uploadMiB)} sent today`,
             (uploadMiBPerDay) => change({ uploadMiBPerDay }),
           )}
           {stepped(
-            'Download a day',
+            'Download per day',
             trafficSteps,
             limits.downloadMiBPerDay,
             (step) => `${size(step)}, ${size(today.downloadMiB)} fetched today`,

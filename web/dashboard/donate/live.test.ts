@@ -5,7 +5,7 @@ import { liveNow } from './live.ts';
 const member = (state: string, workersAllowed: number, workersRunning: number, itemsPerSecond: number) =>
   ({ offer: { state, machine: { cores: 8 }, sandbox: { workersAllowed, workersRunning, itemsPerSecond } } }) as unknown as Member;
 
-it('the group at this moment counts who is here, who gives, and what is done', () => {
+it('counts the group’s tabs, donors and active work', () => {
   const members = [member('off', 0, 0, 0), member('idle', 4, 3, 12), member('in use', 0, 0, 0), { offer: null } as unknown as Member];
   expect(liveNow(members, [{ state: 'running' }, { state: 'done' }, { state: 'queued' }])).toEqual({
     tabs: 4,

@@ -1,13 +1,13 @@
-// The group at this moment, in figures for whoever has just come.
+// Live figures about the group, for the welcome page.
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 
 export interface LiveNow {
   readonly tabs: number;
-  /** Tabs that give, and the cores that may compute on them at this moment: none where somebody uses the machine. */
+  /** Donating tabs, and the cores that they allow right now: none on a machine that is in use. */
   readonly donors: number;
   readonly cores: number;
-  /** Tabs that compute at this moment. */
+  /** Tabs that are computing. */
   readonly busy: number;
   readonly perSecond: number;
   readonly underWay: number;

@@ -11,29 +11,29 @@ import { liveNow } from './live.ts';
 import { startDonating } from './start.ts';
 import { WhatOthersSee } from './what-others-see.tsx';
 
-/** What somebody sees who has never said yes or no: what this is, that it is alive, and two ways in. */
+/** The page for a visitor who has not yet decided whether to donate: what Lull is, who is online, and two ways to start. */
 export function Opening() {
   const deps = useDeps();
   const { run, busy, problem } = useCommand();
-  // Known once the kernel runs; nobody can say yes before.
+  // Known once the kernel runs; donating cannot start before that.
   const limits = useSnapshot(({ resources }) => resources?.value.limits);
   return (
     <>
       <div className="opening">
         <Heading title="Donate">A computer made of everybody’s quiet moments</Heading>
         <p className="opening-said">
-          Lull runs small programs in browser tabs whose people are away, and brings the results to whoever asked for them. No install, no
-          account, nobody’s server.
+          Lull runs small programs in the browser tabs of idle machines, and returns the results to whoever submitted them. No install, no
+          account, no central computer.
         </p>
         <Live />
       </div>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
       <div className="ways">
-        <section className="card stack way" aria-label="Give">
-          <h2 className="way-title">Give</h2>
+        <section className="card stack way" aria-label="Donate time">
+          <h2 className="way-title">Donate time</h2>
           <p>
             While you are not using this machine, this tab computes jobs for others{limits && ` on at most ${plural(limits.cores, 'core')}`}
-            . Touch anything and it stops within a blink.
+            . Touch anything and it stops instantly.
           </p>
           <div className="actions start">
             <button className="btn" type="button" disabled={busy || limits === undefined} onClick={() => run(() => startDonating(deps))}>
@@ -73,12 +73,12 @@ export function Opening() {
             <dt>What runs</dt>
             <dd>
               Small programs that other people submitted, only while nobody uses this machine. They run in a locked box: they cannot see
-              your files, your other pages or the network. Their code is one click away while they run: “Look” shows it, and so does the
-              page of each job. This tab may also keep apps, such as a shared whiteboard; they share the same cores and limits.
+              your files, your other pages or the network. Their code is one click away while they run: “View” shows it, and so does the
+              page of each job. This tab may also run apps, such as a shared whiteboard; they share the same cores and limits.
             </dd>
           </div>
           <div>
-            <dt>What is kept</dt>
+            <dt>What is stored</dt>
             <dd>
               Code and data of other people’s jobs{limits && `, at most ${bytes(limits.storageMiB * 2 ** 20)}`}, in this browser’s storage.
             </dd>
@@ -93,8 +93,8 @@ export function Opening() {
           <div>
             <dt>How to stop</dt>
             <dd>
-              Touch the mouse or a key and everything stops at once, until you leave again. Press “Stop donating”, or close the tab, and it
-              is over. Clearing this site’s data removes everything.
+              Touch the mouse or a key and everything stops immediately, until you leave again. Press “Stop donating” or close the tab to
+              stop for good. Clearing this site’s data removes everything.
             </dd>
           </div>
         </dl>
@@ -103,10 +103,10 @@ export function Opening() {
   );
 }
 
-/** Fewer are said faster than they are counted. */
+/** With fewer members the text alone is clearer. */
 const dotsMin = 4;
 
-/** Who is here at this moment, in a sentence, and as dots where there are many. */
+/** Who is online, as text, and as dots if there are many. */
 function Live() {
   const met = useSnapshot(membersMet);
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
@@ -142,13 +142,13 @@ function Live() {
         {met === undefined ? (
           <span className="mute">Looking for others …</span>
         ) : tabs === 1 ? (
-          'You are the first one here just now. It works all the same: your own tab can compute your jobs.'
+          'You are the only one here right now. Lull still works: your own tab can compute your jobs.'
         ) : (
           <>
             <b>{plural(tabs, 'tab')} here now</b>,{' '}
             {donors === 0
-              ? 'nobody giving'
-              : `${plural(donors, 'gives', 'give')}${cores === 0 ? ', in use just now' : ` ${plural(cores, 'core')}`}`}
+              ? 'nobody donating'
+              : `${plural(donors, 'donates', 'donate')}${cores === 0 ? ', in use right now' : ` ${plural(cores, 'core')}`}`}
             {perSecond > 0 ? `, ${rate(perSecond)} items a second` : ''}
             {underWay > 0 ? ` · ${plural(underWay, 'job')} under way` : ''}
           </>

@@ -1,12 +1,12 @@
 import { useEffect, useState } from 'react';
 
-/** Subset of IdleDetector: the browser asks the person. */
+/** The part of IdleDetector that prompts the user for permission. */
 interface Asks {
   requestPermission(): Promise<string>;
 }
 const detector = (): Asks | undefined => (globalThis as { IdleDetector?: Asks }).IdleDetector;
 
-/** Lets the browser tell whether somebody uses other programs, too; nothing where it cannot, or was told not to. */
+/** Offers the idle detection permission, which reveals whether other programs are in use. Renders nothing if it is unsupported or denied. */
 export function PersonField() {
   const [permission, setPermission] = useState<string>('denied');
   useEffect(() => {
@@ -28,7 +28,7 @@ export function PersonField() {
       status?.removeEventListener('change', look);
     };
   }, []);
-  if (permission === 'granted') return <span className="sm mute">The browser tells when you use other programs, and Lull waits then.</span>;
+  if (permission === 'granted') return <span className="sm mute">Lull also waits while you use other programs.</span>;
   if (permission !== 'prompt') return null;
   return (
     <button

@@ -19,10 +19,10 @@ const receipt = (change: Partial<Receipt> = {}): Receipt =>
     ...change,
   }) as Receipt;
 
-test('how parts ended is said in words, the most frequent first', () => {
+test('lists how parts ended, the most frequent first', () => {
   expect(verdictWords(receipt())).toBe('all finished');
   expect(verdictWords(receipt({ verdicts: { finished: 2, stopped: 5, unloadable: 0, died: 1, 'no-data': 0 } }))).toBe(
-    '5 given back unfinished, 2 finished, 1 broke their sandbox',
+    '5 returned unfinished, 2 finished, 1 crashed',
   );
 });
 
@@ -37,6 +37,6 @@ test('the file has code hash, submitter, CPU seconds, bytes and verdicts of each
   ]);
 });
 
-test('the whole of it is counted', () => {
+test('the summary counts jobs and parts', () => {
   expect(receiptsSummary([receipt(), receipt({ parts: 1 })])).toBe('2 jobs, 4 parts');
 });

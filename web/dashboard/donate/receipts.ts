@@ -1,4 +1,4 @@
-// What this machine did, in words and as a file. Pure.
+// Formats a donor's receipts as labels and as a JSON file.
 import { nameOf } from '../../kernel/lib/names.ts';
 import { plural } from '../view/format.ts';
 import type { Receipt } from './donor-source.ts';
@@ -7,8 +7,8 @@ import type { Receipt } from './donor-source.ts';
 export function verdictWords({ verdicts }: Pick<Receipt, 'verdicts'>): string {
   const said: readonly [number, string][] = [
     [verdicts.finished, 'finished'],
-    [verdicts.stopped, 'given back unfinished'],
-    [verdicts.died, 'broke their sandbox'],
+    [verdicts.stopped, 'returned unfinished'],
+    [verdicts.died, 'crashed'],
     [verdicts.unloadable, 'could not be loaded'],
     [verdicts['no-data'], 'had no data'],
   ];

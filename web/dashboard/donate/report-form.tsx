@@ -1,4 +1,4 @@
-// What is wrong with a job, for the operator of the site; and at once it runs here no more.
+// The form for reporting a job to the site's operator. Reporting also blocks the job here immediately.
 import { useState, type FormEvent } from 'react';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { reportReasons, reportWordsMax, type ReportReason } from '../../kernel/protocol/deny-list.ts';
@@ -14,7 +14,7 @@ export function ReportForm({ job, onBack, onClose }: { job: JobSummary; onBack: 
   const [reason, setReason] = useState<ReportReason | null>(null);
   const [words, setWords] = useState('');
   const [theirs, setTheirs] = useState(false);
-  /** '' once the operator has it; why it waits; null before. */
+  /** null before sending, '' once delivered, otherwise why the report is pending. */
   const [sent, setSent] = useState<string | null>(null);
   const submitter = nameOf(job.manifest.submitter);
   const submit = (event: FormEvent) => {
@@ -27,7 +27,7 @@ export function ReportForm({ job, onBack, onClose }: { job: JobSummary; onBack: 
         <Notice tone={sent === '' ? 'tide' : 'dusk'}>
           {sent === ''
             ? 'The operator of this site has your report. The job does not run here any more.'
-            : `The job does not run here any more. The report waits here and is sent later: ${sent}`}
+            : `The job does not run here any more. The report is saved and will be sent later: ${sent}`}
         </Notice>
         <div className="actions">
           <button type="button" className="btn" onClick={onClose}>
@@ -39,7 +39,7 @@ export function ReportForm({ job, onBack, onClose }: { job: JobSummary; onBack: 
   return (
     <form className="stack" onSubmit={submit}>
       <fieldset className="whose">
-        <legend className="h2">What is wrong with it?</legend>
+        <legend className="h2">What is wrong with this job?</legend>
         {reasons.map(([value, said]) => (
           <label className="tick" key={value}>
             <input type="radio" name="report-reason" required checked={reason === value} onChange={() => setReason(value)} /> {said}
@@ -51,11 +51,12 @@ export function ReportForm({ job, onBack, onClose }: { job: JobSummary; onBack: 
         <textarea rows={3} maxLength={reportWordsMax} value={words} onChange={(event) => setWords(event.target.value)} />
       </label>
       <label className="tick">
-        <input type="checkbox" checked={theirs} onChange={(event) => setTheirs(event.target.checked)} /> Never run anything of {submitter}{' '}
+        <input type="checkbox" checked={theirs} onChange={(event) => setTheirs(event.target.checked)} /> Never run anything from {submitter}{' '}
         here, either
       </label>
       <p className="mute sm">
-        The operator of this site learns the job, its code’s fingerprint, who submitted it, and your public key. The job stops here at once.
+        The operator of this site receives the job, its code’s fingerprint, who submitted it, and your public key. The job stops here
+        immediately.
       </p>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
       <div className="actions">

@@ -2,20 +2,20 @@ import { useEffect, useState, type CSSProperties } from 'react';
 
 const settleMs = 250;
 
-/** Sends a value only when the hand has come to rest. */
+/** A slider that reports its value only once it has settled. */
 export function Slider({
   label,
   value,
   min,
   max,
-  say,
+  format,
   onChange,
 }: {
   label: string;
   value: number;
   min: number;
   max: number;
-  say: (value: number) => string;
+  format: (value: number) => string;
   onChange: (value: number) => void;
 }) {
   const [wanted, setWanted] = useState<number | null>(null);
@@ -26,7 +26,7 @@ export function Slider({
       setWanted(null);
     }, settleMs);
     return () => clearTimeout(timer);
-    // oxlint-disable-next-line react/exhaustive-deps -- onChange is new at each render; only a new wish counts
+    // oxlint-disable-next-line react/exhaustive-deps -- onChange is new at each render; only a new pending value counts
   }, [wanted]);
   const shown = wanted ?? value;
   return (
@@ -39,10 +39,10 @@ export function Slider({
         max={max}
         step={1}
         value={shown}
-        aria-valuetext={say(shown)}
+        aria-valuetext={format(shown)}
         onChange={(event) => setWanted(Number(event.target.value))}
       />
-      <span className="sm">{say(shown)}</span>
+      <span className="sm">{format(shown)}</span>
     </label>
   );
 }

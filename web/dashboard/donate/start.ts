@@ -1,7 +1,7 @@
 import type { Deps } from '../shell/deps.ts';
 
 export function startDonating({ lull, durable }: Pick<Deps, 'lull' | 'durable'>): Promise<unknown> {
-  // What is kept for others should outlast a full disk. The browser may show the question to the person, who has just said yes.
+  // Data stored for others should survive storage pressure. The browser may prompt the user, who has just agreed to donate.
   void durable.ask();
   return lull.donate(true);
 }

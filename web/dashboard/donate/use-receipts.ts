@@ -3,17 +3,17 @@ import { usePolled, type Polled } from '../data/use-polled.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import type { Receipt } from './donor-source.ts';
 
-/** What this machine did for others, and when it was asked. */
+/** This machine's receipts, and when they were fetched. */
 export function useReceipts(): Polled<{ readonly receipts: readonly Receipt[]; readonly at: number }> {
   const { donor } = useDeps();
   const started = useSnapshot(({ self }) => self !== null);
-  // Whoever reaches for what runs has stopped it by that: so it can be looked at here, too, where it has just run.
+  // Reaching for a running job stops it, so refresh then: it can still be viewed in the history.
   const stopped = useSnapshot(({ running }) => running.value.length === 0);
   const ask = useCallback(async () => {
-    // Asked again once it has.
+    // Polled again once the kernel has started.
     if (!started) return new Promise<never>(() => undefined);
     return { receipts: await donor.receipts(), at: Date.now() };
-    // oxlint-disable-next-line react/exhaustive-deps -- what was just stopped is a reason to ask again
+    // oxlint-disable-next-line react/exhaustive-deps -- stopping triggers a refresh
   }, [donor, started, stopped]);
   return usePolled(ask, 3_000);
 }

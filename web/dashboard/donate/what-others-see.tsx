@@ -1,9 +1,10 @@
+// Lists everything that other tabs can learn about a donor.
 import type { Offer } from '../../kernel/protocol/offer.ts';
 
 type Nested = 'machine' | 'sandbox' | 'storage';
 type OfferField = Exclude<keyof Offer, Nested> | { [Part in Nested]: keyof Offer[Part] }[Nested];
 
-const machine = 'How many cores and how much memory this machine has, and how much storage you give and others use.';
+const machine = 'How many cores and how much memory this machine has, and how much storage you donate and others use.';
 const state = 'Whether Lull may run, or why not: somebody is at the machine, it is busy or on battery, or one of your limits applies.';
 const work = 'How many cores it offers and uses, how fast they are, and how long you usually stay away.';
 
@@ -30,7 +31,7 @@ export function WhatOthersSee() {
       {[...new Set(Object.values(disclosures))].map((sentence) => (
         <li key={sentence}>{sentence}</li>
       ))}
-      <li>Which jobs, apps and data it computes, keeps or declines, and when.</li>
+      <li>Which jobs, apps and data it computes, stores or declines, and when.</li>
     </ul>
   );
 }

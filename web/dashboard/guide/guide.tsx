@@ -1,4 +1,4 @@
-// The first job, step by step: a strip over the pages that it leads through. It is there for whoever asked for it, in this tab.
+// The first-job tutorial: a banner on each page that it leads through. It is opt-in, per tab.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import { tabTexts } from '../../adapters/site-data.ts';
@@ -19,7 +19,7 @@ function put(on: boolean): void {
     if (on) tabTexts()?.setItem(key, 'on');
     else tabTexts()?.removeItem(key);
   } catch {
-    // It is remembered for as long as the page lives.
+    // Without session storage the state lasts until the page is reloaded.
   }
 }
 
@@ -28,30 +28,30 @@ export type GuideAt = 'new-job' | 'waiting' | 'running' | 'done';
 const steps: Record<GuideAt, { readonly step: number; readonly title: string; readonly text: string }> = {
   'new-job': {
     step: 1,
-    title: 'This is a whole job',
+    title: 'This is a complete job',
     text: 'The code on the left paints one tile of a picture; the range says that there are 96 of them. Try it on three items if you like, then press “Submit job”.',
   },
   waiting: {
     step: 2,
-    title: 'The job is handed over',
-    text: 'It waits for somebody’s idle core. Nobody there? Press “Compute it in this tab”, then keep your hands off for a moment, or press “Compute anyway”.',
+    title: 'The job is submitted',
+    text: 'It is waiting for an idle core. Nobody online? Press “Compute it in this tab”, then keep your hands off for a moment, or press “Compute anyway”.',
   },
   running: {
     step: 2,
     title: 'Your tiles are being computed',
-    text: 'Each appears as somebody finishes it, and beside the picture stands who that was. Where it says that you can close this tab, you can: the picture waits for you.',
+    text: 'Each appears when a donor finishes it, and the donors are listed beside the picture. Once the page says that you can close this tab, the picture will wait for you.',
   },
   done: {
     step: 3,
     title: 'That is your first picture',
-    text: 'Save it with “Download picture”. Then change a number of the code and run it again, or begin with one of the other samples.',
+    text: 'Save it with “Download picture”. Then change a number in the code and run it again, or try one of the other samples.',
   },
 };
 
-/** Whether somebody is being led through their first job. */
+/** Whether the tutorial is active. */
 export const useGuided = (): boolean => useStore(store, (state) => state.on);
 
-/** Where the first job is, in a sentence; nothing for whoever did not ask for it. */
+/** The banner for the current step; renders nothing unless the tutorial is active. */
 export function GuideStep({ at }: { at: GuideAt }) {
   if (!useGuided()) return null;
   const { step, title, text } = steps[at];
@@ -68,7 +68,7 @@ export function GuideStep({ at }: { at: GuideAt }) {
           </Link>
         ) : null}
         <button type="button" className="link sm" onClick={guide.end}>
-          {at === 'done' ? 'Close' : 'No guide, please'}
+          {at === 'done' ? 'Close' : 'Skip the guide'}
         </button>
       </div>
     </aside>

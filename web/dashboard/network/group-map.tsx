@@ -16,7 +16,7 @@ interface MapProps {
   readonly onSelect: (peer: string) => void;
 }
 
-/** This tab's group in the middle, its neighbours around, the links of bridges as lines from tab to tab. */
+/** Draws this tab's group in the middle, its neighbours around it, and bridge links as lines between tabs. */
 export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps) {
   const links = useSnapshot((snapshot) => snapshot.links);
   const { members } = group;
@@ -25,7 +25,7 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
   const linked = new Set<string>(links.map(({ peer }) => peer));
   const at = new Map<string, Place>(members.map(({ peer }, i) => [peer, places[i]!]));
   const there = neighbours.map((neighbour, i) => membersOn(neighbour, circles[i]!));
-  for (const dots of there) for (const { peer, place } of dots) at.set(peer, place);
+  for (const dots of there) for (const { peer, position } of dots) at.set(peer, position);
   return (
     <svg
       viewBox={`${box.x} ${box.y} ${box.width} ${box.height}`}
@@ -51,8 +51,10 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
       })}
       {members.map(({ peer }, i) => {
         if (i === 0) return null;
-        const place = places[i]!;
-        return <line key={peer} className={linked.has(peer) ? 'link-line' : 'link-line relayed'} x1={0} y1={0} x2={place.x} y2={place.y} />;
+        const position = places[i]!;
+        return (
+          <line key={peer} className={linked.has(peer) ? 'link-line' : 'link-line relayed'} x1={0} y1={0} x2={position.x} y2={position.y} />
+        );
       })}
       {neighbours.flatMap(({ group: id, bridges }) =>
         bridges.map((bridge) => {
@@ -68,10 +70,10 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
       {members.map((member, i) => (
         <Node
           key={member.peer}
-          place={places[i]!}
+          position={places[i]!}
           name={i === 0 ? 'you' : nameOf(member.identity)}
           label={`${i === 0 ? 'you, ' : ''}${nameOf(member.identity)}`}
-          look={standing(member)}
+          status={standing(member)}
           size={i === 0 ? 17 : 12}
           text={
             members.length <= 14 || i === 0 || member.peer === chosen ? (i === 0 ? 'below' : places[i]!.x >= -1 ? 'right' : 'left') : null
@@ -81,13 +83,13 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
         />
       ))}
       {there.flatMap((dots, i) =>
-        dots.map(({ peer, place, look }) => (
+        dots.map(({ peer, position, status }) => (
           <Node
             key={peer}
-            place={place}
+            position={position}
             name={nameOf(peer)}
             label={`${nameOf(peer)} of ${neighbours[i]!.name}`}
-            look={look}
+            status={status}
             size={9}
             text={peer === chosen ? 'below' : null}
             chosen={peer === chosen}
@@ -99,28 +101,28 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
   );
 }
 
-function membersOn(neighbour: Neighbour, circle: Circle): { peer: string; place: Place; look: Standing }[] {
+function membersOn(neighbour: Neighbour, circle: Circle): { peer: string; position: Place; status: Standing }[] {
   const rings = ringsOf(neighbour.members.length, circle.radius);
   return neighbour.members.map(({ peer }, i) => ({
     peer,
-    place: { x: circle.x + rings[i]!.x, y: circle.y + rings[i]!.y },
-    look: standingThere(neighbour, i),
+    position: { x: circle.x + rings[i]!.x, y: circle.y + rings[i]!.y },
+    status: standingThere(neighbour, i),
   }));
 }
 
 interface NodeProps {
-  readonly place: Place;
+  readonly position: Place;
   readonly name: string;
   readonly label: string;
-  readonly look: Standing;
+  readonly status: Standing;
   readonly size: number;
-  /** Where its name stands; null for none. */
+  /** Where to draw the name; null to omit it. */
   readonly text: 'below' | 'left' | 'right' | null;
   readonly chosen: boolean;
   readonly onSelect: () => void;
 }
 
-function Node({ place, name, label, look, size, text, chosen, onSelect }: NodeProps) {
+function Node({ position, name, label, status, size, text, chosen, onSelect }: NodeProps) {
   const pick = (event: KeyboardEvent) => {
     if (event.key !== 'Enter' && event.key !== ' ') return;
     event.preventDefault();
@@ -129,22 +131,22 @@ function Node({ place, name, label, look, size, text, chosen, onSelect }: NodePr
   const beside = text === 'right' ? size + 8 : text === 'left' ? -size - 8 : 0;
   return (
     <g
-      className={`node ${look.tone}`}
-      transform={`translate(${place.x.toFixed(1)} ${place.y.toFixed(1)})`}
+      className={`node ${status.tone}`}
+      transform={`translate(${position.x.toFixed(1)} ${position.y.toFixed(1)})`}
       role="button"
       tabIndex={0}
       aria-pressed={chosen}
-      aria-label={`${label}, ${look.word}`}
+      aria-label={`${label}, ${status.word}`}
       onClick={onSelect}
       onKeyDown={pick}
     >
       <circle className="node-halo" r={size + 6} />
-      <Dot shape={look.shape} size={size} />
+      <Dot shape={status.shape} size={size} />
       {text === null ? null : (
         <text
           x={beside}
           y={text === 'below' ? size + 9 : 0}
-          // By its edge, not its baseline: it is larger on a phone.
+          // Aligned by its edge, not its baseline, because the text is larger on a phone.
           dominantBaseline={text === 'below' ? 'hanging' : 'central'}
           textAnchor={text === 'right' ? 'start' : text === 'left' ? 'end' : 'middle'}
         >
@@ -155,7 +157,7 @@ function Node({ place, name, label, look, size, text, chosen, onSelect }: NodePr
   );
 }
 
-/** Told apart without colour: full, half, hollow, and a hollow one with a question mark. */
+/** Distinguishable without colour: full, half, hollow, or hollow with a question mark. */
 function Dot({ shape, size }: { shape: Shape; size: number }) {
   switch (shape) {
     case 'full':
@@ -182,15 +184,15 @@ function Dot({ shape, size }: { shape: Shape; size: number }) {
 }
 
 export const Legend = () => (
-  <ul className="map-legend" aria-label="What the marks mean">
-    {shapes.map(([shape, tone, word]) => (
+  <ul className="map-legend" aria-label="Legend">
+    {shapes.map(([shape, tone, label]) => (
       <li key={shape}>
         <svg viewBox="-10 -10 20 20" width="16" height="16" aria-hidden="true">
           <g className={`node ${tone}`}>
             <Dot shape={shape} size={8} />
           </g>
         </svg>
-        {word}
+        {label}
       </li>
     ))}
     <li>

@@ -54,7 +54,7 @@ export function JobsBetween({ group, neighbours }: JobsBetweenProps) {
       <h2>Jobs between groups</h2>
       {shared.length === 0 ? (
         <p className="mute">
-          This group replicates no job now. A large job’s ledger is kept by its home, two standby groups, and whoever opens the job.
+          This group replicates no job now. A large job’s ledger is stored by its home, two standby groups, and anyone who opens the job.
         </p>
       ) : (
         <div className="scroll">
@@ -106,7 +106,7 @@ function RelationLine({ relation, up }: { relation: ClockRelationOfJob; up: bool
   return (
     <div title={relationSentence(relation.relation)}>
       {groupNameOf(relation.group)} <Pill tone={toneOfRelation[relation.relation]}>{relation.relation}</Pill>{' '}
-      <span className="mute sm">{up ? eventCounts(relation) : 'when last heard'}</span>
+      <span className="mute sm">{up ? eventCounts(relation) : 'at last contact'}</span>
     </div>
   );
 }
@@ -117,7 +117,7 @@ interface JobClockProps {
   readonly relations: readonly ClockRelationOfJob[];
 }
 
-/** The vector clock of a job, and the last merges in words. */
+/** Shows a job's vector clock and its latest merges. */
 function JobClock({ job, neighbours, relations }: JobClockProps) {
   const { network } = useDeps();
   const ask = useCallback(async () => clockLines(await network.clockOf(job.id)), [network, job.id]);
@@ -133,7 +133,7 @@ function JobClock({ job, neighbours, relations }: JobClockProps) {
           <li key={relation.group}>
             <b>{groupNameOf(relation.group)}</b>: {historyWords(relation)}.{' '}
             {isCutOff(relation.group, neighbours)
-              ? 'It is cut off now: each side goes on by itself.'
+              ? 'That group is cut off: each side continues independently.'
               : relation.words || relationSentence(relation.relation)}
             {relation.lastMergeAt === null ? null : (
               <span className="mute"> Last merge at {new Date(relation.lastMergeAt).toLocaleTimeString()}.</span>
@@ -145,7 +145,7 @@ function JobClock({ job, neighbours, relations }: JobClockProps) {
       {lines === null ? null : (
         <>
           <p className="sm">
-            Its clock here: {plural(events, 'event')}, written by {plural(lines.length, 'tab')}.
+            Local vector clock: {plural(events, 'event')}, written by {plural(lines.length, 'tab')}.
           </p>
           <ul className="plain clock-lines">
             {lines.slice(0, clockLinesShown).map(({ actor, name, held }) => (

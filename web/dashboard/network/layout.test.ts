@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { homeRadius, mapLayout, neighbourRadius, placesOf, ringsOf } from './layout.ts';
 
 describe('the map of groups', () => {
-  it('has self in the middle and nobody on top of another, from 1 peer to 48', () => {
+  it('puts self in the middle, without overlaps, for 1 to 48 peers', () => {
     for (let peers = 1; peers <= 48; peers++) {
       for (const { y } of placesOf(Math.min(peers, 13), homeRadius, true).slice(1)) expect(Math.abs(y)).toBeGreaterThan(15);
       const places = placesOf(peers, homeRadius);
@@ -15,7 +15,7 @@ describe('the map of groups', () => {
     }
   });
 
-  it('keeps the members of a neighbour apart and inside, from 1 to 24', () => {
+  it('keeps a neighbour’s 1 to 24 members apart and inside its circle', () => {
     for (let peers = 1; peers <= 24; peers++) {
       const places = ringsOf(peers, neighbourRadius);
       expect(places).toHaveLength(peers);
@@ -26,7 +26,7 @@ describe('the map of groups', () => {
     }
   });
 
-  it('keeps groups apart and in the picture, from no neighbour to 6', () => {
+  it('keeps 0 to 6 neighbours apart and inside the view box', () => {
     for (let neighbours = 0; neighbours <= 6; neighbours++) {
       const { circles, box } = mapLayout(neighbours);
       expect(circles).toHaveLength(neighbours);
@@ -34,7 +34,7 @@ describe('the map of groups', () => {
         expect(Math.hypot(a.x, a.y)).toBeGreaterThan(homeRadius + a.radius + 14);
         expect(a.x - a.radius).toBeGreaterThanOrEqual(box.x);
         expect(a.x + a.radius).toBeLessThanOrEqual(box.x + box.width);
-        // Its name stands above it.
+        // Leaves space for the name above the circle.
         expect(a.y - a.radius - 20).toBeGreaterThanOrEqual(box.y);
         expect(a.y + a.radius).toBeLessThanOrEqual(box.y + box.height);
         for (const b of circles.slice(i + 1)) expect(Math.hypot(a.x - b.x, a.y - b.y)).toBeGreaterThan(2 * neighbourRadius + 20);

@@ -1,5 +1,4 @@
-// Where groups and their peers stand on the map: this tab's group in the middle, itself in the middle of that, neighbours around; always in
-// the same place.
+// Computes stable positions for the network map: this tab in the middle of its group, and the neighbouring groups around that.
 
 export interface Place {
   readonly x: number;
@@ -14,7 +13,7 @@ const innerMax = 12;
 export const homeRadius = 190;
 export const neighbourRadius = 82;
 
-/** One place a peer, in the order given (self first), inside a circle of `radius` around (0, 0); `turned` leaves left and right to the bridges. */
+/** One position per peer (self first) inside a circle of `radius` around (0, 0). `rotated` leaves the left and right free for bridges. */
 export function placesOf(peers: number, radius: number, turned = false): Place[] {
   if (peers === 0) return [];
   const others = peers - 1;
@@ -29,7 +28,7 @@ export function placesOf(peers: number, radius: number, turned = false): Place[]
   ];
 }
 
-/** The members of a neighbour, on as many rings as they need. */
+/** Positions for the members of a neighbouring group, on one or two rings. */
 export function ringsOf(peers: number, radius: number): Place[] {
   if (peers <= 1) return Array.from({ length: peers }, () => ({ x: 0, y: 0 }));
   const inner = peers > innerMax ? Math.floor(peers / 3) : 0;
@@ -41,11 +40,11 @@ export function ringsOf(peers: number, radius: number): Place[] {
 
 export interface MapLayout {
   readonly circles: readonly Circle[];
-  /** As an SVG's viewBox has it. */
+  /** The SVG viewBox. */
   readonly box: { readonly x: number; readonly y: number; readonly width: number; readonly height: number };
 }
 
-/** One circle a neighbour, the first to the right of the middle, half of them to its left. */
+/** One circle per neighbour: the first half to the right of the middle, the rest to the left. */
 export function mapLayout(neighbours: number): MapLayout {
   const right = Math.ceil(neighbours / 2);
   const apart = 2 * neighbourRadius + 54;
@@ -56,7 +55,7 @@ export function mapLayout(neighbours: number): MapLayout {
       radius: neighbourRadius,
     }));
   const circles = [...column(right, 1), ...column(neighbours - right, -1)];
-  // Names of the innermost need room beside a group that is alone.
+  // A side without neighbours still needs a margin for names.
   const edge = (has: boolean) => (has ? homeRadius + 190 + neighbourRadius + 16 : 330);
   const [left, height] = [edge(neighbours > 1), Math.max(464, right * apart + 24)];
   return { circles, box: { x: -left, y: -height / 2, width: left + edge(neighbours > 0), height } };

@@ -1,3 +1,4 @@
+// The Network page: this group's peers, the map, and the neighbouring groups.
 import { useState } from 'react';
 import { groupNameOf } from '../../kernel/lib/names.ts';
 import { groupStatsOf } from '../../kernel/protocol/census.ts';
@@ -101,8 +102,8 @@ function sentenceOfGroup(members: readonly Member[]): string {
   const { donors, cores, busy } = groupStatsOf(members, 0);
   if (donors === 0)
     return members.some(({ offer }) => offer === null)
-      ? 'Not all have said yet whether they donate.'
-      : 'Nobody in this group is donating just now.';
+      ? 'Some tabs have not yet reported whether they donate.'
+      : 'Nobody in this group is donating right now.';
   return `${plural(donors, 'donor offers', 'donors offer')} ${plural(cores, 'core')} in this group; ${busy === 0 ? 'none is' : plural(busy, 'is', 'are')} computing now.`;
 }
 
@@ -143,7 +144,7 @@ function PeerTable({ members, ways, chosen, onSelect }: PeerTableProps) {
             ['Cores busy', 'num wide'],
             ['Items per second', 'num wide'],
             ['Link', 'num wide'],
-            ['Keeps', 'num wide'],
+            ['Stored', 'num wide'],
           ]}
         />
         <tbody>

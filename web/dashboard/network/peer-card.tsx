@@ -1,3 +1,4 @@
+// Detail cards for the selected peer, of this group or of a neighbouring one.
 import { useEffect, useState, type ReactNode } from 'react';
 import { nameOf } from '../../kernel/lib/names.ts';
 import type { Neighbour, Outsider } from '../../kernel/protocol/contracts/groups.ts';
@@ -10,14 +11,14 @@ import type { PeerDoings } from './source.ts';
 import { routeWords, type Way } from './ways.ts';
 import { atWork, sentenceFor, standing, standingThere, withLiveWork, type Standing } from './standing.ts';
 
-/** '12 ms', and 'by relay' where a server passes everything on. */
+/** '12 ms', prefixed with 'via relay' if the link uses TURN. */
 export const linkWords = ({ rttMs }: Pick<Member, 'rttMs'>, way?: Way) =>
-  rttMs === null ? 'by one hop' : `${way?.route === 'relay' ? 'by relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
+  rttMs === null ? 'via a peer' : `${way?.route === 'relay' ? 'via relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
 
-/** Everything this tab knows of a peer of its group, and what that one says it runs and keeps. */
+/** What this tab knows about a peer of its group, and what that peer reports running and storing. */
 export function PeerCard({ member: offered, self, way }: { member: Member; self: boolean; way: Way | undefined }) {
-  const doings = useDoings(offered.peer);
-  const member = withLiveWork(offered, doings.running);
+  const activity = useDoings(offered.peer);
+  const member = withLiveWork(offered, activity.running);
   const reason = useSnapshot((snapshot) => (self ? (snapshot.resources?.value.reason.sentence ?? '') : ''));
   const bridgeTo = useSnapshot((snapshot) =>
     (snapshot.groups?.value.neighbours ?? [])
@@ -27,7 +28,7 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
   );
   const { offer } = member;
   return (
-    <Card peer={member.peer} identity={member.identity} look={standing(member)} mark={self ? '(you)' : ''}>
+    <Card peer={member.peer} identity={member.identity} status={standing(member)} mark={self ? '(you)' : ''}>
       <p className="sm">{reason || sentenceFor(member)}</p>
       <dl className="facts">
         {offer === null ? null : (
@@ -41,7 +42,7 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
             </div>
             {offer.state === 'off' ? null : (
               <div>
-                <dt>Works now</dt>
+                <dt>Workload</dt>
                 <dd>
                   {offer.sandbox.workersRunning} of {plural(offer.sandbox.workersAllowed, 'core')} allowed,{' '}
                   {plural(offer.sandbox.claimed, 'part')} claimed
@@ -52,13 +53,13 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
               <dt>Storage</dt>
               <dd>
                 {offer.storage.keeps
-                  ? `${bytes(offer.storage.usedMiB * 2 ** 20)} of ${bytes(offer.storage.allowedMiB * 2 ** 20)} kept for others`
-                  : 'gives none of it to others'}
+                  ? `${bytes(offer.storage.usedMiB * 2 ** 20)} of ${bytes(offer.storage.allowedMiB * 2 ** 20)} stored for others`
+                  : 'stores nothing for others'}
               </dd>
             </div>
           </>
         )}
-        <Doings doings={doings} />
+        <Doings activity={activity} />
         {bridgeTo === '' ? null : (
           <div>
             <dt>Bridge to</dt>
@@ -69,12 +70,12 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
           <div>
             <dt>Link</dt>
             {member.rttMs === null ? (
-              <dd>by one hop through another peer</dd>
+              <dd>indirect, through another peer</dd>
             ) : (
               <>
                 {way?.route ? <dd>{routeWords[way.route]}</dd> : null}
                 <dd>
-                  {linkWords(member)} there and back{way === undefined ? '' : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
+                  {linkWords(member)} round trip{way === undefined ? '' : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
                 </dd>
               </>
             )}
@@ -85,26 +86,26 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
   );
 }
 
-/** The same of a peer of another group, as far as it is known. */
+/** The card for a peer of another group. */
 export function OutsiderCard({ peer, neighbour, way }: { peer: Outsider; neighbour: Neighbour; way: Way | undefined }) {
-  const look = standingThere(
+  const status = standingThere(
     neighbour,
     neighbour.members.findIndex((other) => other.peer === peer.peer),
   );
-  const doings = useDoings(neighbour.up ? peer.peer : null);
+  const activity = useDoings(neighbour.up ? peer.peer : null);
   const isBridge = neighbour.bridges.some(({ there }) => there === peer.peer);
   return (
-    <Card peer={peer.peer} identity={peer.identity} look={look} mark={`of ${neighbour.name}`}>
+    <Card peer={peer.peer} identity={peer.identity} status={status} mark={`of ${neighbour.name}`}>
       <p className="sm">
         {!neighbour.up
-          ? `Nobody here reaches ${neighbour.name} now, so what it does is not known.`
+          ? `${neighbour.name} is unreachable, so this peer’s activity is unknown.`
           : isBridge
-            ? 'It keeps a bridge between its group and this one.'
-            : `It works in the neighbouring group ${neighbour.name}.`}
+            ? 'This peer is a bridge between its group and this one.'
+            : `This peer is in the neighbouring group ${neighbour.name}.`}
       </p>
       {neighbour.up ? (
         <dl className="facts">
-          <Doings doings={doings} />
+          <Doings activity={activity} />
           {!way?.route ? null : (
             <div>
               <dt>Link</dt>
@@ -117,7 +118,18 @@ export function OutsiderCard({ peer, neighbour, way }: { peer: Outsider; neighbo
   );
 }
 
-function Card({ identity, look, mark, children }: { peer: string; identity: string; look: Standing; mark: string; children: ReactNode }) {
+function Card({
+  identity,
+  status,
+  mark,
+  children,
+}: {
+  peer: string;
+  identity: string;
+  status: Standing;
+  mark: string;
+  children: ReactNode;
+}) {
   const hasOwn = useSnapshot((snapshot) => snapshot.ownNames[identity] !== undefined);
   return (
     <section className="card stack peer-card" aria-label="Selected peer">
@@ -126,13 +138,13 @@ function Card({ identity, look, mark, children }: { peer: string; identity: stri
           <PeerName identity={identity} />
           {mark === '' ? null : <span className="mute"> {mark}</span>}
         </h2>
-        <Pill tone={look.tone}>{look.word}</Pill>
+        <Pill tone={status.tone}>{status.word}</Pill>
       </div>
       {children}
       <dl className="facts">
         {hasOwn ? (
           <div>
-            <dt>By its key</dt>
+            <dt>Generated name</dt>
             <dd>{nameOf(identity)}</dd>
           </div>
         ) : null}
@@ -147,27 +159,27 @@ function Card({ identity, look, mark, children }: { peer: string; identity: stri
 
 const runsShown = 3;
 
-/** Asked of the peer itself while its card is open. */
+/** Subscribes to the peer's activity while its card is open. */
 function useDoings(peer: string | null): PeerDoings {
   const { network } = useDeps();
-  const [told, setTold] = useState<{ peer: string; doings: PeerDoings }>();
-  useEffect(() => (peer === null ? undefined : network.watchPeer(peer, (doings) => setTold({ peer, doings }))), [network, peer]);
-  return told?.peer === peer ? told.doings : { running: null, kept: null };
+  const [told, setTold] = useState<{ peer: string; activity: PeerDoings }>();
+  useEffect(() => (peer === null ? undefined : network.watchPeer(peer, (activity) => setTold({ peer, activity }))), [network, peer]);
+  return told?.peer === peer ? told.activity : { running: null, kept: null };
 }
 
-function Doings({ doings }: { doings: PeerDoings }) {
+function Doings({ activity }: { activity: PeerDoings }) {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
-  const { kept } = doings;
-  const running = doings.running && atWork(doings.running);
+  const { kept } = activity;
+  const running = activity.running && atWork(activity.running);
   return (
     <>
       <div>
-        <dt>Runs</dt>
+        <dt>Running</dt>
         <dd>
           {running === null ? (
-            <span className="mute">asking it</span>
+            <span className="mute">loading</span>
           ) : running.length === 0 ? (
-            doings.running?.length ? (
+            activity.running?.length ? (
               'about to start a part'
             ) : (
               'nothing now'
@@ -188,10 +200,10 @@ function Doings({ doings }: { doings: PeerDoings }) {
         </dd>
       </div>
       <div>
-        <dt>Holds</dt>
+        <dt>Stored data</dt>
         <dd>
           {kept === null ? (
-            <span className="mute">asking it</span>
+            <span className="mute">loading</span>
           ) : kept.objects === 0 ? (
             'nothing'
           ) : (

@@ -1,5 +1,4 @@
-// What the Network page asks beyond the snapshots: other tabs for what they run and keep, bridges for how jobs stand, the ledger for a job's clock.
-// Only while somebody looks.
+// The Network page's kernel requests beyond the snapshots: peers' activity, ledger comparisons, vector clocks, routes and the census. They run only while the page is open.
 import { jobId, peerId, type GroupId, type PeerId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { Census } from '../../kernel/protocol/census.ts';
@@ -15,27 +14,27 @@ import type { Bus } from '../../kernel/service.ts';
 import type { Ways } from './ways.ts';
 
 export interface PeerDoings {
-  /** null until it has answered. */
+  /** null until the peer has responded. */
   readonly running: readonly Running[] | null;
   readonly kept: Pick<PublicationOf<typeof blocksContract, 'usage'>, 'objects' | 'usedBytes'> | null;
 }
 
 export interface NetworkSource {
-  /** What a tab runs and keeps, on every change, until it is cancelled. */
+  /** Subscribes to what a peer runs and stores. */
   watchPeer(peer: string, listen: (doings: PeerDoings) => void): () => void;
-  /** How a member's copies of jobs compare with other groups', on every change, until it is cancelled. */
+  /** Subscribes to how a member's ledgers compare with other groups'. */
   watchRelations(member: string, listen: (relations: readonly ClockRelationOfJob[]) => void): () => void;
-  /** Rejects with a sentence. */
+  /** Rejects with a message for the user. */
   clockOf(job: string): Promise<VectorClock>;
-  /** Which way this tab's links take now. Rejects with a sentence. */
+  /** The current routes of this tab's links. Rejects with a message for the user. */
   ways(): Promise<Ways>;
   /** Every group, from the tracker. Rejects while the server is unreachable. */
   census(): Promise<Census>;
-  /** Asked of a member of that group. Rejects if none responds. */
+  /** Requested from a member of that group. Rejects if none responds. */
   groupStatus(group: GroupId): Promise<GroupStatus>;
 }
 
-/** `bus` is the kernel's of the moment: it is another one when this tab takes the profile's store over. */
+/** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
 export function networkSource(bus: () => Bus): NetworkSource {
   /** Polling sticks to one member, so that it needs only one link. */
   let lastContact: { readonly group: GroupId; readonly peer: PeerId } | undefined;

@@ -1,4 +1,4 @@
-// What a tab is up to, in the words and the shape of the Network page: no state is told by colour alone.
+// A peer's status as a label, a colour and a shape, so that no status is conveyed by colour alone.
 import { groupStatsOf } from '../../kernel/protocol/census.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { MemberState, Neighbour } from '../../kernel/protocol/contracts/groups.ts';
@@ -7,7 +7,7 @@ import { isStoreNode } from '../../kernel/protocol/offer.ts';
 import { reasonThere } from '../../kernel/protocol/reasons.ts';
 import type { Tone } from '../pieces/pieces.tsx';
 
-/** full: ready or at work; half: its person comes first now; hollow: computes nothing; doubt: does not answer. */
+/** full: ready or computing; half: yielding to its user; hollow: not computing; doubt: not responding. */
 export type Shape = 'full' | 'half' | 'hollow' | 'doubt';
 
 export interface Standing {
@@ -20,32 +20,32 @@ const standings: Readonly<Record<MemberState, Standing>> = {
   idle: { word: 'idle', tone: 'tide', shape: 'full' },
   cooling: { word: 'cooling', tone: 'dusk', shape: 'half' },
   'in use': { word: 'in use', tone: 'dusk', shape: 'half' },
-  constrained: { word: 'held back', tone: 'dusk', shape: 'half' },
+  constrained: { word: 'limited', tone: 'dusk', shape: 'half' },
   stopped: { word: 'asleep', tone: 'mute', shape: 'hollow' },
   off: { word: 'not donating', tone: 'mute', shape: 'hollow' },
-  suspect: { word: 'not answering', tone: 'coral', shape: 'doubt' },
+  suspect: { word: 'not responding', tone: 'coral', shape: 'doubt' },
   unknown: { word: 'just joined', tone: 'mute', shape: 'hollow' },
 };
 
-/** The shapes with a word each, for the legend. */
+/** The legend's entries. */
 export const shapes: readonly (readonly [shape: Shape, tone: Tone, word: string])[] = [
-  ['full', 'tide', 'computes, or may'],
+  ['full', 'tide', 'computing or ready'],
   ['half', 'dusk', 'in use'],
-  ['hollow', 'mute', 'computes nothing'],
-  ['doubt', 'coral', 'does not answer'],
+  ['hollow', 'mute', 'not computing'],
+  ['doubt', 'coral', 'not responding'],
 ];
 
-/** Of the tab at that place of another group: what its group said of it, while that one is heard. */
+/** The status of member `at` of another group, as that group reports it while it is reachable. */
 export function standingThere({ up, states }: Pick<Neighbour, 'up' | 'states'>, at: number): Standing {
   const state = up ? (states[at] ?? 'unknown') : 'suspect';
-  // Whether it has anything to compute is not told.
+  // Groups do not report whether a member is actually computing.
   return state === 'idle' ? { ...standings.idle, word: 'donating' } : standings[state];
 }
 
-/** Of whoever has that identity, if they are in this group. */
+/** The status of an identity, if it is in this group. */
 export function standingOf(identity: string, members: readonly Member[]): Standing | undefined {
   const theirs = members.filter((each) => each.identity === identity);
-  // Of several tabs of one browser one gives, and the others only watch.
+  // Only one tab of a browser donates; the others just watch.
   const member = theirs.find(({ offer }) => offer !== null && offer.state !== 'off') ?? theirs[0];
   return member && standing(member);
 }
@@ -59,15 +59,15 @@ export function standing({ status, offer }: Pick<Member, 'status' | 'offer'>): S
 }
 
 export function sentenceFor({ status, offer }: Pick<Member, 'status' | 'offer'>): string {
-  if (status === 'suspect') return 'It has not answered for a moment. Its work is given to others if it stays silent.';
-  if (offer === null) return 'It joined just now and has not said yet what it offers.';
+  if (status === 'suspect') return 'This peer is not responding. Its work is reassigned if it stays silent.';
+  if (offer === null) return 'This peer has just joined and has not yet reported what it offers.';
   if (offer.reason !== '') return reasonThere(offer.reason);
   return offer.sandbox.workersRunning > 0
-    ? 'Nobody is using that machine, so it computes.'
+    ? 'Nobody is using that machine, so it is computing.'
     : 'Nobody is using that machine: it is ready for work.';
 }
 
-/** Of the parts that a tab has claimed those that have a core: the next ones wait there already. */
+/** The claimed parts that occupy a core, as opposed to those queued behind them. */
 export const atWork = (claimed: readonly Running[]): readonly Running[] =>
   claimed.filter(({ phase }) => phase === 'running' || phase === 'stopping');
 

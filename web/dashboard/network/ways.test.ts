@@ -2,11 +2,9 @@ import { expect, it } from 'vitest';
 import { obstacles } from '../../kernel/protocol/contracts/network.ts';
 import { unreachedSentence } from './ways.ts';
 
-it('says who cannot be reached, why, and what would help', () => {
+it('reports unreachable tabs with the cause and a remedy', () => {
   expect(unreachedSentence({ unreached: 0, obstacle: 'no-udp' })).toBe('');
-  expect(unreachedSentence({ unreached: 1, obstacle: null })).toBe(
-    'One more tab is here, but no connection to it comes about. It is tried again and again.',
-  );
+  expect(unreachedSentence({ unreached: 1, obstacle: null })).toBe('One more tab is here, but it cannot be reached. Lull keeps retrying.');
   expect(unreachedSentence({ unreached: 3, obstacle: 'no-turn' })).toMatch(/^3 more tabs are here, .* with a TURN server\.$/);
   for (const obstacle of obstacles) expect(unreachedSentence({ unreached: 2, obstacle })).toMatch(/network|server/);
 });

@@ -1,7 +1,7 @@
-// What the Network page says of the ways that links take, and of what would help where there is none. Pure, so that every sentence has a test.
+// Describes the routes of this tab's links, and gives advice when peers cannot be reached.
 import type { LinkRoute, Obstacle } from '../../kernel/protocol/contracts/network.ts';
 
-/** Of a link of this tab. */
+/** The route and traffic of one link. */
 export interface Way {
   /** null until it is known. */
   readonly route: LinkRoute | null;
@@ -12,7 +12,7 @@ export interface Way {
 export interface Ways {
   /** By peer. */
   readonly links: ReadonlyMap<string, Way>;
-  /** Tabs of the group that nobody here reaches. */
+  /** How many tabs of the group cannot be reached. */
   readonly unreached: number;
   readonly obstacle: Obstacle | null;
 }
@@ -27,17 +27,16 @@ export const routeWords: Readonly<Record<LinkRoute, string>> = {
 
 const elsewhere = 'Another network, such as a phone’s, may help.';
 const advice: Readonly<Record<Obstacle, string>> = {
-  'no-stun': 'This site helps only tabs on one local network to find each other. Whoever runs it can change that, with a STUN server.',
-  'no-udp': `This network seems to block what tabs connect by (UDP). ${elsewhere} Whoever runs this site can help for good, with a TURN server.`,
-  'no-turn': `The routers in between let nothing through. ${elsewhere} Whoever runs this site can help for good, with a TURN server.`,
-  'turn-silent': `The routers in between let nothing through, and the site’s relay does not answer. ${elsewhere} Whoever runs this site should look at its TURN server.`,
-  'far-side': 'This tab has every way open, so the trouble is at the other end. Another network may help there.',
+  'no-stun': 'This site can only connect tabs on the same local network. Its operator can fix that with a STUN server.',
+  'no-udp': `This network seems to block UDP, which tabs use to connect. ${elsewhere} The site’s operator can fix this with a TURN server.`,
+  'no-turn': `The routers in between block direct connections. ${elsewhere} The site’s operator can fix this with a TURN server.`,
+  'turn-silent': `The routers in between block direct connections, and the site’s relay is not responding. ${elsewhere} The site’s operator should check its TURN server.`,
+  'far-side': 'This tab’s connection is fine, so the problem is at the other end. Another network may help there.',
 };
 
-/** What keeps this tab from others that are there; '' where nothing does. */
+/** Why other tabs cannot be reached; '' if all can. */
 export function unreachedSentence({ unreached, obstacle }: Pick<Ways, 'unreached' | 'obstacle'>): string {
   if (unreached === 0) return '';
-  const there =
-    unreached === 1 ? 'One more tab is here, but no connection to it' : `${unreached} more tabs are here, but no connection to them`;
-  return `${there} comes about. ${obstacle === null ? 'It is tried again and again.' : advice[obstacle]}`;
+  const there = unreached === 1 ? 'One more tab is here, but it' : `${unreached} more tabs are here, but they`;
+  return `${there} cannot be reached. ${obstacle === null ? 'Lull keeps retrying.' : advice[obstacle]}`;
 }

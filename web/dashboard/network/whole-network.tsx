@@ -15,7 +15,7 @@ import { coresLabel, standing } from './standing.ts';
 const pollMs = 3_000;
 const pageRows = 10;
 
-/** Every group of the network. Nothing while there is only one, which the rest of the page shows. */
+/** Lists every group of the network. Renders nothing if there is only one, which the rest of the page shows. */
 export function WholeNetwork({ own }: { own: GroupId }) {
   const { value: census, problem } = usePolled(useDeps().network.census, pollMs);
   const [chosen, choose] = useState<GroupId | null>(null);

@@ -46,25 +46,25 @@ const relation: ClockRelationOfJob = {
   words: '',
 };
 
-describe('what is said of a neighbour', () => {
-  it('is how it is reached, or since when it is not', () => {
+describe('a neighbour’s description', () => {
+  it('gives its bridges, or the time since it was cut off', () => {
     expect(neighbourSentence(neighbour, 0)).toBe('1 tab, reached over 1 bridge.');
     expect(neighbourSentence({ ...neighbour, up: false, heardMsAgo: 25_000 }, 5_000)).toBe(
-      'Cut off: last heard 30 s ago. Both groups go on by themselves.',
+      'Cut off: last contact 30 s ago. Both groups continue independently.',
     );
-    expect(neighbourSentence({ ...neighbour, heardMsAgo: null }, 0)).toBe('Nobody here has reached it yet.');
+    expect(neighbourSentence({ ...neighbour, heardMsAgo: null }, 0)).toBe('No member has reached this group yet.');
     expect(reachOf({ up: false, heardMsAgo: 25_000 }).word).toBe('cut off');
     expect(reachOf({ up: false, heardMsAgo: null }).word).toBe('not reached yet');
   });
 
-  it('is what waits there and what is spare', () => {
-    expect(loadSentence(neighbour)).toBe('3 parts wait there; 1 core is spare.');
-    expect(loadSentence({ spareWorkers: 0, waitingFunctions: 0 })).toBe('Nothing waits there; no core is spare.');
+  it('gives its queued parts and spare cores', () => {
+    expect(loadSentence(neighbour)).toBe('3 parts are queued there; 1 core is spare.');
+    expect(loadSentence({ spareWorkers: 0, waitingFunctions: 0 })).toBe('Nothing is queued there; no core is spare.');
   });
 });
 
-describe('what is said of a job', () => {
-  it('is how it came to stand as it does', () => {
+describe('a job’s description', () => {
+  it('gives the recent history of its relation', () => {
     expect(historyWords(relation)).toBe('behind, then concurrent, then equal');
     expect(historyWords({ ...relation, history: [] })).toBe('equal');
     const often = Array.from({ length: 16 }, (_, since) => ({ relation: since % 2 === 0 ? 'ahead' : 'equal', since }) as const);
@@ -74,7 +74,7 @@ describe('what is said of a job', () => {
     expect(relationSentence('concurrent')).toMatch(/^Each group/);
   });
 
-  it('is its clock, a line a tab', () => {
+  it('gives its vector clock, one line per tab', () => {
     const lines = clockLines({ [peer('1')]: [[1, 3]], [peer('2')]: [[1, 20], [25, 25]] }); // prettier-ignore
     expect(lines.map(({ events, held }) => [events, held])).toEqual([
       [21, '1–20, 25'],
@@ -82,7 +82,7 @@ describe('what is said of a job', () => {
     ]);
   });
 
-  it('is what a member said last, also after all have fallen silent', () => {
+  it('retains the last reported relation after all members have left', () => {
     const later = { ...relation, theirs: 12, relation: 'behind' as const };
     const elsewhere = { ...relation, group: groupId('d'.repeat(32)) };
     const all = [[relation, elsewhere], [later], []].reduce<Relations>(withRelations, new Map());

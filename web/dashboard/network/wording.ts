@@ -1,4 +1,4 @@
-// What the Network page says of other groups and of how jobs stand there. Pure, so that every sentence has a test.
+// The Network page's messages about neighbouring groups and how their ledgers compare with ours.
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../kernel/protocol/event.ts';
@@ -12,10 +12,10 @@ export type Relation = ClockRelationOfJob['relation'];
 export const toneOfRelation: Readonly<Record<Relation, Tone>> = { equal: 'tide', behind: 'dusk', ahead: 'dusk', concurrent: 'coral' };
 
 const relationSentences: Readonly<Record<Relation, string>> = {
-  equal: 'Both groups know the same.',
-  behind: 'The other group knows of something that has not come here yet.',
-  ahead: 'This group knows of something that the other has not heard yet.',
-  concurrent: 'Each group knows of something that the other has not heard yet.',
+  equal: 'Both groups have the same events.',
+  behind: 'The other group has events that have not arrived here yet.',
+  ahead: 'This group has events that the other has not received yet.',
+  concurrent: 'Each group has events that the other has not received yet.',
 };
 export const relationSentence = (relation: Relation): string => relationSentences[relation];
 
@@ -23,7 +23,7 @@ export const relationSentence = (relation: Relation): string => relationSentence
 export const eventCounts = ({ ours, theirs }: Pick<ClockRelationOfJob, 'ours' | 'theirs'>): string =>
   `${plural(ours, 'event')} here, ${count(theirs)} there`;
 
-/** A group that was never heard is not cut off: its first bridge is being made. */
+/** A group that was never reached is not cut off: its first bridge is still connecting. */
 export const reachOf = ({ up, heardMsAgo }: Pick<Neighbour, 'up' | 'heardMsAgo'>): { readonly word: string; readonly tone: Tone } =>
   up
     ? { word: 'connected', tone: 'tide' }
@@ -33,18 +33,18 @@ export const reachOf = ({ up, heardMsAgo }: Pick<Neighbour, 'up' | 'heardMsAgo'>
 
 /** @param ageMs how long ago the view was published */
 export function neighbourSentence({ up, heardMsAgo, bridges, members }: Neighbour, ageMs: number): string {
-  if (heardMsAgo === null) return 'Nobody here has reached it yet.';
-  if (!up) return `Cut off: last heard ${about(heardMsAgo + ageMs)} ago. Both groups go on by themselves.`;
+  if (heardMsAgo === null) return 'No member has reached this group yet.';
+  if (!up) return `Cut off: last contact ${about(heardMsAgo + ageMs)} ago. Both groups continue independently.`;
   const ends = new Set(bridges.map(({ here }) => here)).size;
   return `${plural(members.length, 'tab')}, reached over ${plural(ends, 'bridge')}.`;
 }
 
 export function loadSentence({ spareWorkers, waitingFunctions }: Pick<Neighbour, 'spareWorkers' | 'waitingFunctions'>): string {
-  const waits = waitingFunctions === 0 ? 'Nothing waits there' : `${plural(waitingFunctions, 'part waits', 'parts wait')} there`;
+  const waits = waitingFunctions === 0 ? 'Nothing is queued there' : `${plural(waitingFunctions, 'part is', 'parts are')} queued there`;
   return `${waits}; ${spareWorkers === 0 ? 'no core is' : plural(spareWorkers, 'core is', 'cores are')} spare.`;
 }
 
-/** 'ahead, then concurrent, then equal': how it went lately, the latest last; what repeats is said once. */
+/** The recent relations without repeats, the latest last: 'ahead, then concurrent, then equal'. */
 export function historyWords({ history, relation }: Pick<ClockRelationOfJob, 'history' | 'relation'>): string {
   const steps = [...history.map((step) => step.relation), relation];
   return steps
@@ -61,7 +61,7 @@ export interface ClockLine {
   readonly held: string;
 }
 
-/** A line a tab that wrote events of the job, the one with the most first. */
+/** One line per tab that wrote events of the job, most events first. */
 export function clockLines(clock: VectorClock): ClockLine[] {
   return Object.entries(clock)
     .map(([actor, intervals = []]) => ({
@@ -75,10 +75,7 @@ export function clockLines(clock: VectorClock): ClockLine[] {
 
 export type Relations = ReadonlyMap<string, ClockRelationOfJob>;
 
-/**
- * One line a job and group, as a member said last. It stays when that member has left: while the groups are cut off people want to
- * see how they stood.
- */
+/** Retains the latest relation per job and group, even after the reporting member has left, so that it stays visible during a partition. */
 export function withRelations(before: Relations, told: readonly ClockRelationOfJob[]): Relations {
   const next = new Map(before);
   for (const relation of told) {

@@ -1,4 +1,4 @@
-// Who may submit jobs and host apps.
+// The console's Access tab: who may submit jobs and host apps.
 import { useId, useState } from 'react';
 import { identityId } from '../../kernel/lib/ids.ts';
 import { nameOf } from '../../kernel/lib/names.ts';
@@ -62,13 +62,13 @@ function Rules({ list, change }: Props) {
       {asked === undefined ? null : (
         <Confirm
           title={`Require a credential to ${rightWords[asked]}?`}
-          action="Require it"
+          action="Require credential"
           yes={() => restrict(asked).then(close)}
           onNo={close}
         >
           <p>
             Existing {asked === 'host' ? 'apps' : 'jobs'} of people without one are suspended, this browser’s own too. Nothing is deleted:
-            they go on once you give a credential or open the site again.
+            they resume once you grant a credential or open the site again.
           </p>
           <Field
             label="How to get a credential"
@@ -101,7 +101,7 @@ function Credentials({ list, change }: Props) {
     <section className="card stack" aria-label="Credentials">
       <h2>Credentials</h2>
       {list.credentials.length === 0 ? (
-        <p className="mute">Nobody has one yet. People find their public key in Settings, and in the refusal.</p>
+        <p className="mute">No credentials yet. People find their public key in Settings, and in the error when they are refused.</p>
       ) : (
         <ul className="file-list">
           {list.credentials.map(({ identity, may }) => (
@@ -121,7 +121,7 @@ function Credentials({ list, change }: Props) {
           ))}
         </ul>
       )}
-      <AddForm action="Give credential" add={give}>
+      <AddForm action="Grant credential" add={give}>
         <Field label="Public key" name="key" required list={`${id}-here`} placeholder="paste it, or pick somebody here" />
         <datalist id={`${id}-here`}>
           {[...new Set(members?.map(({ identity }) => identity))].map((identity) => (
@@ -131,7 +131,7 @@ function Credentials({ list, change }: Props) {
           ))}
         </datalist>
         <div className="field">
-          <label htmlFor={id}>May</label>
+          <label htmlFor={id}>Permissions</label>
           <select id={id} name="may">
             {choices.map((may, at) => (
               <option key={may.join()} value={at}>
@@ -144,7 +144,7 @@ function Credentials({ list, change }: Props) {
       {revoking === undefined ? null : (
         <Confirm
           title={`Revoke the credential of ${nameOf(revoking)}?`}
-          action="Revoke it"
+          action="Revoke credential"
           yes={() => change((before) => ({ credentials: others(before, revoking) })).then(close)}
           onNo={close}
         >

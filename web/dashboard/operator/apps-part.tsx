@@ -1,4 +1,4 @@
-// The network's own apps, which belong to the operator's key, and those that others host.
+// The console's Apps tab: the apps that belong to the operator's key, and those that others host.
 import { useEffect, useState } from 'react';
 import type { DeniedState } from '../../kernel/protocol/contracts/abuse.ts';
 import type { AppInfo, Apps } from '../../sdk/app-types.ts';
@@ -62,7 +62,7 @@ function Joined({ session, denied, apps }: Props & { apps: Apps }) {
           <div className="actions">
             <OwnerButtons app={apps.app(managed.id)} info={managed} />
             <Link to={`/apps/${managed.id}`} className="btn ghost">
-              Open its page
+              Open app page
             </Link>
           </div>
         </div>
@@ -86,9 +86,9 @@ function Joined({ session, denied, apps }: Props & { apps: Apps }) {
         {all.length === 0 ? <p className="mute">Nobody in this group hosts an app.</p> : <AppTable apps={all} action={action} />}
       </section>
       <section className="stack" aria-label="Add an app">
-        <h2>Add an app of the network</h2>
+        <h2>Add an app as the operator</h2>
         <StartTiles onStart={(start) => setView({ start })} />
-        <p className="hint">It belongs to the operator’s key, so you can configure and upgrade it from any browser.</p>
+        <p className="hint">The app belongs to the operator’s key, so you can configure and upgrade it from any browser.</p>
       </section>
       {view.suspect === undefined ? null : <DenyDialog session={session} suspect={view.suspect} onClose={() => setView({})} />}
     </>

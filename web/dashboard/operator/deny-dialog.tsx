@@ -1,3 +1,4 @@
+// The dialog that adds a job, an app, its code or its owner to the deny list.
 import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/names.ts';
 import { deniedKinds, type DeniedKind, type DenyEntry } from '../../kernel/protocol/deny-list.ts';
@@ -10,7 +11,7 @@ import type { OperatorSession } from './source.ts';
 export type Suspect = Readonly<Record<DeniedKind | 'name', string>>;
 
 export async function deny(session: OperatorSession, entry: DenyEntry): Promise<void> {
-  if (entry.reason === '') throw new Error('Give a reason: those concerned will read it.');
+  if (entry.reason === '') throw new Error('A reason is required. It is shown to everyone affected.');
   await session.change(denyListKind, ({ entries }) => ({ entries: [...entries.filter(({ id }) => id !== entry.id), entry] }));
 }
 
@@ -19,11 +20,11 @@ export const isDenied = (suspect: Suspect, entries: readonly DenyEntry[]): boole
 export function DenyDialog({ session, suspect, onClose }: { session: OperatorSession; suspect: Suspect; onClose: () => void }) {
   const [what, setWhat] = useState<DeniedKind>('job');
   const [reason, setReason] = useState('');
-  const words = { job: 'Only this one', code: 'Everything with the same code', identity: `Everything of ${nameOf(suspect.identity)}` };
+  const words = { job: 'Only this one', code: 'Everything with the same code', identity: `Everything from ${nameOf(suspect.identity)}` };
   return (
     <Confirm
       title={`Deny “${suspect.name}”?`}
-      action="Deny it"
+      action="Add to deny list"
       yes={() => deny(session, { what, id: suspect[what], reason: reason.trim() }).then(onClose)}
       onNo={onClose}
     >

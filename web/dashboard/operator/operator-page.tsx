@@ -1,3 +1,4 @@
+// The operator's console, unlocked with the operator's key file.
 import { useState } from 'react';
 import { create } from 'zustand';
 import { ChooseFiles } from '../new-job/file-list.tsx';
@@ -12,7 +13,7 @@ import { PolicyPart } from './policy-part.tsx';
 import { ReportsPart } from './reports-part.tsx';
 import type { OperatorSession } from './source.ts';
 
-/** Outlasts a look at another page of the site, but not a reload. */
+/** Survives navigation within the site, but not a reload. */
 const useUnlocked = create<{ readonly session: OperatorSession | null }>(() => ({ session: null }));
 
 const parts = ['Reports', 'Apps', 'Access', 'Code'] as const;
@@ -30,7 +31,7 @@ export function OperatorPage() {
             <Heading title="Operator">
               {denied?.operator === null ? 'This site has no operator' : 'The operator’s console is locked'}
             </Heading>
-            <p className="mute">Whoever runs this site reads reports here, manages its apps, and decides who may use it.</p>
+            <p className="mute">The site’s operator reads reports here, manages its apps, and decides who may use it.</p>
           </div>
         </div>
         <div className="card stack console-key">
@@ -71,7 +72,7 @@ export function OperatorPage() {
 
 const SetUp = () => (
   <>
-    <p>If it is your site, make a key and start the server with it:</p>
+    <p>If it is your site, create a key and start the server with it:</p>
     <pre>{'export OPERATOR_DIRECTORY=/var/lib/lull\nnpx lull operator key\nnpx lull start'}</pre>
   </>
 );
@@ -84,7 +85,7 @@ function Unlock({ operator }: { operator: string }) {
   return (
     <>
       <p>
-        Unlock it with <code>operator.key</code>, the file that <code className="nowrap">npx lull operator key</code> made.
+        Unlock the console with <code>operator.key</code>, the file that <code className="nowrap">npx lull operator key</code> created.
       </p>
       <div>
         <ChooseFiles words="Choose the key file" label="Key file" onFiles={([chosen]) => run(() => unlock(chosen!.file))} />

@@ -1,4 +1,4 @@
-// Approved code, and the minimum versions of apps.
+// The console's Code tab: approved code, and the minimum versions of apps.
 import { useId } from 'react';
 import { noteCharsMax, withApproval, withMinimumVersion, withoutApproval, type CodePolicy } from '../../kernel/protocol/code-policy.ts';
 import { codePolicyKind } from '../../kernel/protocol/operator-lists.ts';
@@ -27,7 +27,7 @@ export function PolicyPart({ session, policy }: { session: OperatorSession; poli
 function Approvals({ policy, change }: Props) {
   const { run, busy, problem } = useCommand();
   const approve = (entered: Entered) => {
-    // A pasted refusal names the person's key before the hash.
+    // A pasted refusal contains the user's key before the hash.
     const hash = pastedId(entered('hash').replace(/.*its hash is/s, ''), 'A hash');
     return change((before) => withApproval(before, hash, entered('note')));
   };
@@ -57,7 +57,7 @@ function Approvals({ policy, change }: Props) {
       )}
       <Problem>{problem}</Problem>
       <AddForm action="Approve" add={approve}>
-        <Field label="Hash of the code" name="hash" required />
+        <Field label="Code hash" name="hash" required />
         <Field label="Note" name="note" maxLength={noteCharsMax} placeholder="everybody can read it" />
       </AddForm>
     </section>
@@ -72,7 +72,7 @@ function MinimumVersions({ policy, change }: Props) {
   return (
     <section className="card stack" aria-label="Forced upgrades">
       <h2>Forced upgrades</h2>
-      <p className="mute">An app below its minimum version keeps its state, but takes no calls until its owner upgrades it.</p>
+      <p className="mute">An app below its minimum version keeps its state, but rejects calls until its owner upgrades it.</p>
       {policy.minimumVersions.length === 0 ? null : (
         <ul className="file-list">
           {policy.minimumVersions.map(({ app, version }) => {
@@ -90,11 +90,11 @@ function MinimumVersions({ policy, change }: Props) {
                 <button
                   type="button"
                   className="btn ghost small"
-                  aria-label={`Lift for ${name}`}
+                  aria-label={`Clear requirement for ${name}`}
                   disabled={busy}
                   onClick={() => run(() => set(app, 1))}
                 >
-                  Lift
+                  Clear
                 </button>
               </li>
             );

@@ -1,4 +1,4 @@
-// What donors have reported, and what is denied.
+// The console's Reports tab: donors' reports and the deny list.
 import { useCallback, useId, useState } from 'react';
 import { nameOf } from '../../kernel/lib/names.ts';
 import { deniedKinds, reportReasons, reportsByJob, type DeniedKind, type DenyEntry, type Report } from '../../kernel/protocol/deny-list.ts';
@@ -38,8 +38,8 @@ export function ReportsPart({ session, entries }: Props) {
       <section className="card stack" aria-label="Reports">
         <h2>Reported by donors</h2>
         <Problem>{problem}</Problem>
-        {value === null && problem === '' ? <Skeleton lines={2} label="Reports are being fetched" /> : null}
-        {value?.length === 0 ? <p className="mute">Nobody has reported anything.</p> : null}
+        {value === null && problem === '' ? <Skeleton lines={2} label="Loading reports" /> : null}
+        {value?.length === 0 ? <p className="mute">No reports.</p> : null}
         {jobs.slice(page * pageRows, (page + 1) * pageRows).map((reports) => (
           <Reported key={reports[0]!.job} session={session} entries={entries} reports={reports} />
         ))}
@@ -63,7 +63,7 @@ function Reported({ session, entries, reports }: Props & { reports: readonly Rep
             <b>{name || 'A job'}</b>
           </Link>{' '}
           <span className="mute sm">
-            of {nameOf(submitter)}, {plural(reports.length, 'report')}
+            by {nameOf(submitter)}, {plural(reports.length, 'report')}
           </span>
         </p>
         {isDenied(suspect, entries) ? (
@@ -121,7 +121,7 @@ function Denials({ session, entries }: Props) {
         }
       >
         <div className="field">
-          <label htmlFor={field}>What</label>
+          <label htmlFor={field}>Type</label>
           <select id={field} name="what">
             {deniedKinds.map((kind) => (
               <option key={kind} value={kind}>
@@ -130,7 +130,7 @@ function Denials({ session, entries }: Props) {
             ))}
           </select>
         </div>
-        <Field label="Its id or link" name="id" required />
+        <Field label="ID or link" name="id" required />
         <Field label="Reason" name="reason" required maxLength={200} placeholder="everybody can read it" />
       </AddForm>
     </section>

@@ -1,3 +1,4 @@
+// Cards for viewing, exporting, importing and switching identities.
 import { useId, useRef, useState, type FormEvent } from 'react';
 import { nameOf } from '../../kernel/lib/names.ts';
 import { CopyButton } from '../data/copy-button.tsx';
@@ -12,12 +13,12 @@ import { phraseOf, phraseWords, readPhrase } from './phrase.ts';
 import type { IdentityState } from './source.ts';
 import { becomingWords } from './wording.ts';
 
-/** Who one is, the secret as words or a file, and who else one has been here. */
+/** The current identity, its export as a phrase or file, and this browser's other identities. */
 export function IdentityCard({ state, onChange }: { state: IdentityState | null; onChange: () => void }) {
   if (state === null) {
     return (
       <section className="card stack" aria-label="Your identity">
-        <Skeleton lines={5} label="Your identity is being read" />
+        <Skeleton lines={5} label="Loading your identity" />
       </section>
     );
   }
@@ -27,14 +28,16 @@ export function IdentityCard({ state, onChange }: { state: IdentityState | null;
       <div>
         <b className="peer-name">{nameOf(state.identity)}</b>
         <details className="sm">
-          <summary>Its key</summary>
+          <summary>Public key</summary>
           <p className="key mute">{state.identity}</p>
         </details>
       </div>
       <NameField identity={state.identity} />
-      <p className="sm">Your jobs belong to a key in this browser. It takes that key to change them or to accept their results.</p>
+      <p className="sm">Your jobs belong to a key in this browser. You need that key to change them or to accept their results.</p>
       {state.kept ? null : (
-        <Notice tone="dusk">This browser keeps no data, so this identity ends with the page. Keep its phrase if you submit a job.</Notice>
+        <Notice tone="dusk">
+          This browser keeps no data, so this identity is lost when the page closes. Save its phrase if you submit a job.
+        </Notice>
       )}
       <Export identity={state.identity} />
       {state.others.length === 0 ? null : <Others state={state} onChange={onChange} />}
@@ -54,9 +57,9 @@ function Export({ identity }: { identity: string }) {
     });
   return (
     <>
-      <h3>Take it to another browser</h3>
+      <h3>Export to another browser</h3>
       <p className="sm mute">
-        As a phrase of {phraseWords} words, or a file. Whoever has either is you here: keep it where you keep passwords.
+        As a phrase of {phraseWords} words, or a file. Anyone who has either can act as you, so store it like a password.
       </p>
       <div className="actions leading">
         {phrase === null ? (
@@ -136,8 +139,8 @@ function Others({ state, onChange }: { state: IdentityState; onChange: () => voi
           onNo={stop}
         >
           <p className="sm">
-            Unless its phrase or file is kept elsewhere, nobody can ever be {nameOf(asked.other)} again, and nobody can change its jobs or
-            take their results for good.
+            Unless its phrase or file is saved elsewhere, the identity {nameOf(asked.other)} is lost for good, and nobody can change its
+            jobs or accept their results.
           </p>
         </Confirm>
       ) : null}
@@ -162,7 +165,7 @@ function BecomeDialog({ from, to, yes, onNo }: { from: string; to: string; yes: 
   );
 }
 
-/** A phrase or a file; looked through here, and asked about before anything changes. */
+/** Imports a phrase or file: validates it, and asks for confirmation before anything changes. */
 export function BringInCard({ state }: { state: IdentityState | null }) {
   const { profile } = useDeps();
   const id = useId();
@@ -173,8 +176,8 @@ export function BringInCard({ state }: { state: IdentityState | null }) {
   if (state === null) return null;
   const offer = async (seed: Uint8Array, claimed?: string) => {
     const identity = await profile.identityOf(seed);
-    if (claimed !== undefined && claimed !== identity) setProblem('This file is damaged: its phrase is not that of its key.');
-    else if (identity === state.identity) setProblem(`That is ${nameOf(identity)}, who you are already.`);
+    if (claimed !== undefined && claimed !== identity) setProblem('This file is damaged: its phrase does not match its key.');
+    else if (identity === state.identity) setProblem(`You are already using this identity, ${nameOf(identity)}.`);
     else setFound({ seed, identity });
   };
   const submit = (event: FormEvent) => {
@@ -186,7 +189,7 @@ export function BringInCard({ state }: { state: IdentityState | null }) {
   const open = async (chosen: File | undefined) => {
     if (chosen === undefined) return;
     setProblem('');
-    // Not read where it cannot be one: it may be gigabytes.
+    // Do not read a file that is too large to be an identity: it may be gigabytes.
     const read = readIdentityFile(chosen.size > identityFileBytesMax ? ' '.repeat(identityFileBytesMax + 1) : await chosen.text());
     if (!read.ok) setProblem(read.sentence);
     else await offer(read.seed, read.identity);
@@ -230,7 +233,7 @@ export function BringInCard({ state }: { state: IdentityState | null }) {
           type="file"
           accept=".json,application/json"
           hidden
-          aria-label="File of an identity"
+          aria-label="Identity file"
           onChange={({ currentTarget }) => {
             open(currentTarget.files?.[0]).catch(() => setProblem('The file could not be read.'));
             // The same file may be chosen again.

@@ -1,4 +1,4 @@
-// An identity as a file: JSON that a person can read, with the same 24 words that can be typed from paper.
+// Reads and writes identity files: readable JSON that holds the 24-word phrase.
 import { nameOf } from '../../kernel/lib/names.ts';
 import { phraseOf, readPhrase, type Read } from './phrase.ts';
 
@@ -7,7 +7,7 @@ const kind = 'lull identity';
 
 export interface IdentityFile {
   readonly seed: Uint8Array;
-  /** Whose it says it is, 64 hex digits: checked by whoever can make the key. */
+  /** The public key that the file claims, as 64 hex digits. The caller checks it against the seed. */
   readonly identity: string;
 }
 
@@ -17,7 +17,7 @@ export function identityFileOf(seed: Uint8Array, identity: string): { readonly n
     version: 1,
     name: nameOf(identity),
     identity,
-    note: 'This is the secret itself: whoever has it is you on Lull. Bring it in on the Settings page of another browser.',
+    note: 'Keep this file secret: anyone who has it can act as you on Lull. Bring it in on the Settings page of another browser.',
     phrase: phraseOf(seed).join(' '),
   };
   return { name: `lull-${nameOf(identity).replaceAll(/[^a-z]+/g, '-')}.json`, text: `${JSON.stringify(file, null, 2)}\n` };
@@ -30,11 +30,11 @@ export function readIdentityFile(text: string): (Read & { readonly ok: false }) 
   try {
     file = JSON.parse(text);
   } catch {
-    return wrong('This is no file that Lull saved an identity in.');
+    return wrong('This is not a Lull identity file.');
   }
   if (typeof file !== 'object' || file === null || !('file' in file) || file.file !== kind)
-    return wrong('This is no file that Lull saved an identity in.');
-  if (!('version' in file) || file.version !== 1) return wrong('A newer version of Lull saved this file: load this page again.');
+    return wrong('This is not a Lull identity file.');
+  if (!('version' in file) || file.version !== 1) return wrong('A newer version of Lull saved this file. Reload the page.');
   const { phrase, identity } = file as { phrase?: unknown; identity?: unknown };
   if (typeof phrase !== 'string' || typeof identity !== 'string') return wrong('Part of this file is missing.');
   const read = readPhrase(phrase);

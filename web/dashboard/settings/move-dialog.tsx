@@ -1,4 +1,4 @@
-// Asks before this browser goes into another network: whoever donates is interrupted by it.
+// Dialogs that confirm switching to another network, which interrupts donating.
 import { useId, useState } from 'react';
 import { networkTitleCharsMax, networkTitleOf, type KnownNetwork } from '../../kernel/lib/invite.ts';
 import { Confirm } from '../pieces/confirm.tsx';
@@ -25,7 +25,7 @@ export function MoveDialog({
   const { profile } = useDeps();
   const wish = useWish(inUse);
   return (
-    <Confirm title={title} action={action} yes={async () => profile.moveTo(to, wish.answered())} onNo={onNo}>
+    <Confirm title={title} action={action} yes={async () => profile.moveTo(to, wish.accepted())} onNo={onNo}>
       <MovingWords to={to} />
       {wish.question}
     </Confirm>
@@ -44,7 +44,7 @@ function MovingWords({ to }: { to: KnownNetwork | null }) {
   );
 }
 
-/** On whatever page the link led to. */
+/** Handles a pending invite, on whichever page its link opened. */
 export function InviteQuestion() {
   const { profile } = useDeps();
   const invite = useInvite();
@@ -52,9 +52,9 @@ export function InviteQuestion() {
   if (invite.kind === 'damaged') {
     return (
       <Notice tone="coral">
-        That invite link is not complete: ask for it again, or copy all of it.{' '}
+        This invite link is incomplete: ask for it again, or copy all of it.{' '}
         <button type="button" className="link" onClick={() => profile.invite.refuse()}>
-          All right
+          Dismiss
         </button>
       </Notice>
     );
@@ -64,8 +64,8 @@ export function InviteQuestion() {
   return known ? (
     <MoveDialog
       to={network}
-      title={`Go back to ${titleOf(network)}, a private network?`}
-      action="Go there"
+      title={`Switch back to ${titleOf(network)}, a private network?`}
+      action="Switch"
       inUse={inUse}
       onNo={() => profile.invite.refuse()}
     />
@@ -84,11 +84,11 @@ function JoinDialog({ network, inUse }: { network: KnownNetwork; inUse: boolean 
     <Confirm
       title="You are invited to a private network"
       action="Join"
-      yes={async () => profile.moveTo(named, wish.answered())}
+      yes={async () => profile.moveTo(named, wish.accepted())}
       onNo={() => profile.invite.refuse()}
     >
       <div className="field">
-        <label htmlFor={id}>What you call it</label>
+        <label htmlFor={id}>Network name</label>
         <input
           id={id}
           type="text"
@@ -99,7 +99,7 @@ function JoinDialog({ network, inUse }: { network: KnownNetwork; inUse: boolean 
           onChange={(event) => setName(event.target.value)}
         />
         <span id={`${id}-hint`} className="hint">
-          Whoever made the link suggested that; only you see what you call it. Everybody with the link is in the network: join if you know
+          The link suggests this name; only you see the one you choose. Anyone with the link can join the network, so join only if you know
           who sent it.
         </span>
       </div>

@@ -3,10 +3,10 @@ import { nameOf } from '../../kernel/lib/names.ts';
 import { ownNameCharsMax, ownNameOf } from '../../kernel/lib/own-name.ts';
 import { useCommand, useDeps } from '../shell/deps.ts';
 
-/** What the person calls themselves; '' where they leave it at the two words. */
+/** The user's display name; '' if they use the generated two-word name. */
 export interface NameSource {
   own(): string;
-  /** Throws a sentence for a person. */
+  /** Throws a message for the user. */
   choose(text: string): void;
 }
 
@@ -28,7 +28,7 @@ export function NameField({ identity }: { identity: string }) {
   };
   return (
     <form className="field" onSubmit={submit}>
-      <label htmlFor={id}>What others may call you</label>
+      <label htmlFor={id}>Display name</label>
       <div className="open-line">
         <input
           id={id}
@@ -46,7 +46,7 @@ export function NameField({ identity }: { identity: string }) {
       </div>
       <span id={`${id}-hint`} className={taken ? 'hint wrong' : 'hint'}>
         {taken
-          ? 'That could be taken for somebody else’s two words, or for no name at all: choose another.'
+          ? 'This name looks blank or like someone else’s generated name. Choose another.'
           : `Your group and its neighbours see it. Anybody can pick any name, so they can also see that you are ${nameOf(identity)}.`}
       </span>
       {problem === '' ? null : (

@@ -12,20 +12,20 @@ type Asked =
   | { readonly what: 'move'; readonly to: KnownNetwork | null; readonly title: string; readonly action: string }
   | { readonly what: 'invite' | 'forget'; readonly network: KnownNetwork };
 
-/** Where this browser is, how others are let in, and where else it may go. */
+/** Lists this browser's networks, and lets the user create, switch, invite and forget. */
 export function NetworksCard() {
   const { profile } = useDeps();
   const [networks, setNetworks] = useState(() => profile.networks());
   const [asked, setAsked] = useState<Asked | null>(null);
   const stop = () => setAsked(null);
   const here = profile.network;
-  const move = (to: KnownNetwork | null) => setAsked({ what: 'move', to, title: `Go to ${titleOf(to)}?`, action: 'Go there' });
+  const move = (to: KnownNetwork | null) => setAsked({ what: 'move', to, title: `Switch to ${titleOf(to)}?`, action: 'Switch' });
   return (
     <section className="card stack" aria-label="Networks">
       <h2>Networks</h2>
       <p className="sm">
-        Only people with the invite link see a private network’s jobs, data and members. Whether and how much this browser donates is chosen
-        for each network by itself.
+        Only people with the invite link see a private network’s jobs, data and members. Whether and how much this browser donates is set
+        separately for each network.
       </p>
       <ul className="rows" aria-label="Networks this browser knows">
         <Row network={null} here={here === null} onMove={() => move(null)} />
@@ -42,8 +42,8 @@ export function NetworksCard() {
       </ul>
       {here === null ? null : (
         <p className="sm mute">
-          Whoever has the invite link can join and invite others, and nobody can be turned out again: for that, make a new network and
-          invite anew.{' '}
+          Anyone with the invite link can join and invite others. Members cannot be removed: create a new network and send new invites
+          instead.{' '}
           <button
             type="button"
             className="link"
@@ -54,7 +54,7 @@ export function NetworksCard() {
         </p>
       )}
       <MakeNetwork
-        onMade={(to) => setAsked({ what: 'move', to, title: `Make ${titleOf(to)} and go there?`, action: 'Make and go there' })}
+        onMade={(to) => setAsked({ what: 'move', to, title: `Create ${titleOf(to)} and switch to it?`, action: 'Create and switch' })}
       />
       {asked?.what === 'move' ? <MoveDialog to={asked.to} title={asked.title} action={asked.action} onNo={stop} /> : null}
       {asked?.what === 'invite' ? <InviteDialog network={asked.network} onClose={stop} /> : null}
@@ -70,8 +70,8 @@ export function NetworksCard() {
           onNo={stop}
         >
           <p className="sm">
-            Its key and all that this browser keeps for it are deleted here. Without an invite link you cannot come back; if nobody else has
-            the key, what is in the network is lost.
+            The network’s key and all its data in this browser are deleted. Without an invite link you cannot come back; if nobody else has
+            the key, everything in the network is lost.
           </p>
         </Confirm>
       ) : null}
@@ -107,7 +107,7 @@ function Row({
         )}
         {here ? null : (
           <button type="button" className="btn ghost small" aria-describedby={id} onClick={onMove}>
-            Go there
+            Switch
           </button>
         )}
         {here || onForget === undefined ? null : (
@@ -124,7 +124,7 @@ function MakeNetwork({ onMade }: { onMade: (network: KnownNetwork) => void }) {
   const { profile } = useDeps();
   return (
     <MakeForm
-      label="Make a private network"
+      label="Create a private network"
       placeholder="a class, a lab, a family"
       hint="Its name stays in this browser and in your invite links; the server learns neither it nor the key."
       maxLength={networkTitleCharsMax}

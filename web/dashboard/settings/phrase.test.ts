@@ -22,12 +22,12 @@ const vectors = [
 ] as const;
 
 describe('a phrase', () => {
-  test.each(vectors)('of the secret %s is that of the standard', (seed, phrase) => {
+  test.each(vectors)('for the secret %s matches the BIP39 vector', (seed, phrase) => {
     expect(phraseOf(bytesOfHex(seed)).join(' ')).toBe(phrase);
     expect(readPhrase(phrase)).toEqual({ ok: true, seed: bytesOfHex(seed) });
   });
 
-  test('is read as people paste it: numbered, in capitals, with commas, over lines', () => {
+  test('is parsed as people paste it: numbered, in capitals, with commas, over lines', () => {
     fc.assert(
       fc.property(
         seeds,
@@ -44,14 +44,14 @@ describe('a phrase', () => {
 
   test.each([
     ['', 'Type or paste the 24 words.'],
-    ['zoo', 'A phrase has 24 words; this is one.'],
-    ['zoo zoo', 'A phrase has 24 words; these are 2.'],
+    ['zoo', 'A phrase has 24 words, but this one has 1.'],
+    ['zoo zoo', 'A phrase has 24 words, but this one has 2.'],
     [`${'zoo '.repeat(6)}zooo`, 'Word 7, “zooo”, is not in the list. Is it “zoo”?'],
     ['abandonned', 'Word 1, “abandonned”, is not in the list. Is it “abandon”?'],
     ['zoo bttle', 'Word 2, “bttle”, is not in the list. Is it “battle”?'],
     ['zoo qqqqqq', 'Word 2, “qqqqqq”, is not in the list.'],
     ['zoo <b>', 'Word 2, “<b>”, is not in the list.'],
-    ['x'.repeat(3_000), 'That is much longer than a phrase of 24 words.'],
+    ['x'.repeat(3_000), 'This text is much longer than a phrase of 24 words.'],
   ])('%j: %s', (text, sentence) => {
     expect(sentenceOf(text)).toBe(sentence);
   });
@@ -62,14 +62,14 @@ describe('a phrase', () => {
       [words[3], words[9]] = [words[9]!, words[3]!];
       return sentenceOf(words.join(' '));
     });
-    const refused = swapped.filter((sentence) => sentence.includes('one of them is another, or two are in the wrong order'));
+    const refused = swapped.filter((sentence) => sentence.includes('one word is wrong, or two are in the wrong order'));
     expect(refused.length).toBeGreaterThan(190);
     expect(phraseWords).toBe(24);
   });
 });
 
 describe('a file', () => {
-  test('holds the secret, whose it is, and a name that any system takes', () => {
+  test('holds the secret and the identity, under a portable file name', () => {
     fc.assert(
       fc.property(seeds, seeds, (seed, key) => {
         const identity = hexOf(key);
@@ -82,10 +82,10 @@ describe('a file', () => {
 
   const good = identityFileOf(new Uint8Array(32), 'ab'.repeat(32)).text;
   test.each([
-    ['a picture', '\u0089PNG', 'This is no file that Lull saved an identity in.'],
-    ['other JSON', '{"results":[]}', 'This is no file that Lull saved an identity in.'],
-    ['null', 'null', 'This is no file that Lull saved an identity in.'],
-    ['a later one', good.replace('"version": 1', '"version": 2'), 'A newer version of Lull saved this file: load this page again.'],
+    ['a picture', '\u0089PNG', 'This is not a Lull identity file.'],
+    ['other JSON', '{"results":[]}', 'This is not a Lull identity file.'],
+    ['null', 'null', 'This is not a Lull identity file.'],
+    ['a later one', good.replace('"version": 1', '"version": 2'), 'A newer version of Lull saved this file. Reload the page.'],
     ['half of one', good.replace('"identity"', '"identiti"'), 'Part of this file is missing.'],
     [
       'a damaged one',
@@ -93,7 +93,7 @@ describe('a file', () => {
       'The phrase in this file is damaged. Word 1, “abandoned”, is not in the list. Is it “abandon”?',
     ],
     ['a large one', ' '.repeat(identityFileBytesMax + 1), 'This file is too large to be a saved identity.'],
-  ])('that is %s is refused in words', (_, text, sentence) => {
+  ])('that is %s is rejected with a message', (_, text, sentence) => {
     expect(readIdentityFile(text)).toEqual({ ok: false, sentence });
   });
 });

@@ -1,10 +1,9 @@
-// An identity's secret as 24 words (BIP39, English list): 32 bytes and a checksum of 8 bits. What is wrong with a phrase is said by the
-// word, because whoever types it copies it from paper.
+// An identity's secret as 24 words (BIP39, English list): 32 bytes and an 8-bit checksum. Errors name the offending word, because users copy phrases from paper.
 import { entropyToMnemonic, mnemonicToEntropy } from '@scure/bip39';
 import { wordlist } from '@scure/bip39/wordlists/english.js';
 
 export const phraseWords = 24;
-/** A phrase has some 150 characters; more than this is something else, and is not looked through. */
+/** A phrase has about 150 characters; much longer input is rejected without parsing. */
 export const phraseCharsMax = 2_000;
 
 export type Read = { readonly ok: true; readonly seed: Uint8Array } | { readonly ok: false; readonly sentence: string };
@@ -13,9 +12,9 @@ const wrong = (sentence: string): Read => ({ ok: false, sentence });
 /** @param seed 32 bytes */
 export const phraseOf = (seed: Uint8Array): readonly string[] => entropyToMnemonic(seed, wordlist).split(' ');
 
-/** Reads words as people paste them: numbered, with commas, in capitals, over several lines. */
+/** Accepts words as people paste them: numbered, with commas, in capitals, over several lines. */
 export function readPhrase(text: string): Read {
-  if (text.length > phraseCharsMax) return wrong(`That is much longer than a phrase of ${phraseWords} words.`);
+  if (text.length > phraseCharsMax) return wrong(`This text is much longer than a phrase of ${phraseWords} words.`);
   const words = text
     .normalize('NFKD')
     .toLowerCase()
@@ -28,26 +27,25 @@ export function readPhrase(text: string): Read {
     const likely = alikeIn(words[at]!);
     return wrong(`Word ${at + 1}, “${words[at]!.slice(0, 20)}”, is not in the list.${likely === undefined ? '' : ` Is it “${likely}”?`}`);
   }
-  if (words.length !== phraseWords)
-    return wrong(`A phrase has ${phraseWords} words; ${words.length === 1 ? 'this is one' : `these are ${words.length}`}.`);
+  if (words.length !== phraseWords) return wrong(`A phrase has ${phraseWords} words, but this one has ${words.length}.`);
   try {
     return { ok: true, seed: mnemonicToEntropy(words.join(' '), wordlist) };
   } catch {
-    return wrong('These are all words of the list, but not of one phrase: one of them is another, or two are in the wrong order.');
+    return wrong('All words are in the list, but the phrase is invalid: one word is wrong, or two are in the wrong order.');
   }
 }
 
 const known = new Set(wordlist);
-/** The first four letters of a word of the list are those of no other. */
+/** The first four letters identify a word of the list. */
 const telling = 4;
 
-/** The word that was probably meant; undefined where none is near. */
+/** The word that was probably meant; undefined if none is close. */
 function alikeIn(word: string): string | undefined {
   const sameHead = word.length >= telling ? wordlist.find((each) => each.startsWith(word.slice(0, telling))) : undefined;
   return sameHead ?? wordlist.find((each) => oneEditApart(each, word));
 }
 
-/** One letter more, less or other. */
+/** One letter inserted, deleted or replaced. */
 function oneEditApart(a: string, b: string): boolean {
   if (Math.abs(a.length - b.length) > 1) return false;
   let same = 0;

@@ -1,3 +1,4 @@
+// The Settings page: networks and identities.
 import { useCallback, useEffect, useState } from 'react';
 import { version } from '../../../package.json';
 import { nameOf } from '../../kernel/lib/names.ts';

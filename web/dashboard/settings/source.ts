@@ -1,49 +1,49 @@
-// What belongs to this browser profile: which network it is in, and who it is.
+// The dashboard's interface to the browser profile: its networks and identities.
 import { useSyncExternalStore } from 'react';
 import type { InviteWish, KnownNetwork } from '../../kernel/lib/invite.ts';
 import { useDeps } from '../shell/deps.ts';
 
-/** A link that brought the person here and waits for an answer. */
+/** An invite link that the user has opened but not yet accepted or declined. */
 export type PendingInvite =
   | { readonly kind: 'invite'; readonly network: KnownNetwork; readonly known: boolean; readonly inUse: boolean }
-  /** Of the network that this browser is in; it asks to compute while the machine is used. */
+  /** For the current network; it only asks to compute while the machine is in use. */
   | { readonly kind: 'wish' }
-  /** Cut on its way here. */
+  /** The link is truncated. */
   | { readonly kind: 'damaged' };
 
 export interface IdentityState {
   readonly identity: string;
-  /** False where the browser keeps no data: the identity ends with the page. */
+  /** False if the browser stores no data, so that the identity is lost with the page. */
   readonly kept: boolean;
   /** Identities whose secrets are in this browser too. */
   readonly others: readonly string[];
 }
 
-/** What changes the profile loads all its tabs again, so nothing after it matters. Everything rejects with a sentence for a person. */
+/** Changing the profile reloads all its tabs, so no code runs after that. Every method rejects with a message for the user. */
 export interface ProfileSource {
   /** The private network this page is in; null: the public one. */
   readonly network: KnownNetwork | null;
   /** All private networks that the profile knows. */
   networks(): readonly KnownNetwork[];
-  /** An invite; it opens `path` of the site, the first page unless given. */
+  /** An invite link that opens `path`, by default the home page. */
   linkOf(network: KnownNetwork, path?: string, wish?: InviteWish): string;
-  /** A new private network; the profile is not in it yet. */
+  /** Creates a private network without switching to it. */
   make(name: string): Promise<KnownNetwork>;
-  /** `agreed`: and computes there from then on, also while the machine is used. */
+  /** `agreed`: also donate there, even while the machine is in use. */
   moveTo(network: KnownNetwork | null, agreed?: boolean): Promise<void>;
-  /** Deletes the key and what this browser keeps for the network. Not of the one it is in. */
+  /** Deletes the network's key and its data in this browser. Not allowed for the current network. */
   forget(network: KnownNetwork): Promise<void>;
 
   readonly invite: {
     state(): PendingInvite | null;
     subscribe(listener: () => void): () => void;
-    /** It was answered, or "Not now": it goes as it came. */
+    /** Clears the pending invite, once it is handled or declined. */
     refuse(): void;
   };
 
   identity(): Promise<IdentityState>;
   secret(): Promise<Uint8Array>;
-  /** Whose secret that is. */
+  /** The public key of a secret. */
   identityOf(seed: Uint8Array): Promise<string>;
   bringIn(seed: Uint8Array): Promise<void>;
   become(other: string): Promise<void>;

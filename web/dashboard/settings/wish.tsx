@@ -1,14 +1,14 @@
-// What the maker of an invite asks of whoever opens it: to compute also while they use their machine. Only a yes sets anything going.
+// An invite may ask its recipient to compute even while they use their machine. Nothing starts without an explicit yes.
 import { useState, type ReactNode } from 'react';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { inUseLimits } from './in-use.ts';
 
-const question = 'Whoever invited you asks: may this machine compute for the others, also while you use it?';
+const question = 'The person who invited you asks: may this machine compute for the others, even while you use it?';
 const whatYesMeans = 'On one core while you use it, on more while nobody does, and on battery too. Stop it at any time on the Donate page.';
 
-/** In a dialog. `answered` throws a sentence for the person while there is no answer: neither is taken for granted. */
-export function useWish(asked: boolean): { readonly question: ReactNode; readonly answered: () => boolean } {
+/** The question for a dialog. `accepted` throws a message for the user until they have chosen, because there is no default. */
+export function useWish(asked: boolean): { readonly question: ReactNode; readonly accepted: () => boolean } {
   const [answer, setAnswer] = useState<boolean | null>(null);
   const option = (value: boolean, words: ReactNode) => (
     <label>
@@ -17,8 +17,8 @@ export function useWish(asked: boolean): { readonly question: ReactNode; readonl
     </label>
   );
   return {
-    answered() {
-      if (asked && answer === null) throw new Error('Say yes or no to what you are asked first.');
+    accepted() {
+      if (asked && answer === null) throw new Error('Choose Yes or No first.');
       return asked && answer === true;
     },
     question: asked ? (
@@ -33,7 +33,7 @@ export function useWish(asked: boolean): { readonly question: ReactNode; readonl
         {option(
           false,
           <>
-            <b>No.</b> It computes for nobody unless you start that yourself.
+            <b>No.</b> This machine computes nothing unless you start donating yourself.
           </>,
         )}
       </fieldset>
@@ -41,7 +41,7 @@ export function useWish(asked: boolean): { readonly question: ReactNode; readonl
   };
 }
 
-/** For somebody who is in the network already: the page they came for stays in sight. Nothing where they do so anyway. */
+/** For a user who is already in the network: a notice, so that the linked page stays visible. Renders nothing if they already compute while in use. */
 export function WishNotice() {
   const { lull, profile } = useDeps();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value);

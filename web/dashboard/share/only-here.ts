@@ -1,7 +1,6 @@
-// Whether the links that a page shows lead anybody else to it: a server that listens on one machine alone is at an address which means, to
-// every other machine, that machine itself.
+// Detects loopback host names, whose links do not work from any other machine.
 
 const loopback = /^(?:(?:.+\.)?localhost|127(?:\.\d{1,3}){3}|\[::1\])$/i;
 
-/** `hostname` as `location` has it. */
+/** `hostname` is in the form of `location.hostname`. */
 export const isOnlyHere = (hostname: string): boolean => loopback.test(hostname);

@@ -8,12 +8,12 @@ interface Drawing {
   readonly path: string;
 }
 
-/** `text` for the camera of a phone: always dark on white, by night too, for many cameras read nothing else. */
+/** Always dark on white, even in dark mode, because many cameras read nothing else. */
 export function QrCode({ text, label }: { text: string; label: string }) {
   const [drawing, setDrawing] = useState<Drawing | 'absent' | null>(null);
   useEffect(() => {
     let gone = false;
-    // Loaded only here: most pages never show one.
+    // Loaded on demand: most pages never show a QR code.
     import('uqr').then(
       ({ encode }) => {
         const { size, data } = encode(text, { border: quietModules });

@@ -1,4 +1,4 @@
-// Links for other people: to copy, and to hold up to their phones.
+// Dialogs that share a link, as text to copy and as a QR code.
 import { useId, useLayoutEffect, useRef, useState, type ReactNode } from 'react';
 import type { KnownNetwork } from '../../kernel/lib/invite.ts';
 import { CopyButton } from '../data/copy-button.tsx';
@@ -23,7 +23,7 @@ export function InviteDialog({ network, onClose }: { network: KnownNetwork; onCl
   );
 }
 
-/** The link of a job's or an app's page; in a private network one that lets people in, too, unless it is for those who are there. */
+/** Shares a job's or an app's page. In a private network the link includes an invite, unless the user unticks that. */
 export function PageLinkDialog({ what, id, name, onClose }: { what: 'job' | 'app'; id: string; name: string; onClose: () => void }) {
   const { profile } = useDeps();
   const { network } = profile;
@@ -37,7 +37,7 @@ export function PageLinkDialog({ what, id, name, onClose }: { what: 'job' | 'app
         <>
           <Check
             label={`Also let people into ${titleOf(network)}`}
-            hint={`Only who is in that network sees the ${what}. Whoever has this link can join it, and invite others.`}
+            hint={`Only members of that network can see the ${what}. Anyone with this link can join and invite others.`}
             on={lets}
             onChange={setLets}
           />
@@ -70,7 +70,7 @@ function Check({ label, hint, on, onChange }: { label: string; hint: string; on:
   );
 }
 
-/** `link` as text and as a QR code; `children` change what it says. */
+/** Shows `link` as text and as a QR code; `children` are options that change it. */
 export function ShareDialog({
   title,
   link,
@@ -86,7 +86,7 @@ export function ShareDialog({
 }) {
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
-  // Closed before it is taken away: then the browser gives the focus back to what had it.
+  // Close before unmounting, so that the browser restores the focus.
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();

@@ -1,3 +1,4 @@
+// The dependencies that pages get through React context, and the hooks that most pages use.
 import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
 import type { pythonPackages } from '../../sdk/python-packages.ts';
@@ -41,14 +42,14 @@ export const DepsContext = createContext<Deps | null>(null);
 
 export function useDeps(): Deps {
   const deps = useContext(DepsContext);
-  if (deps === null) throw new Error('a page outside mountDashboard');
+  if (deps === null) throw new Error('useDeps() was called outside mountDashboard().');
   return deps;
 }
 
-/** Part of the snapshot; `select` returns something that is equal while nothing changed (a field, a number, a string). */
+/** Subscribes to part of the snapshot. `select` must return a stable value, such as a field, a number or a string. */
 export const useSnapshot = <T>(select: (snapshot: Snapshot) => T): T => useStore(useDeps().snapshots, select);
 
-/** performance.now(), renewed every `everyMs` while `on`. */
+/** performance.now(), updated every `everyMs` while `on`. */
 export function useNow(everyMs: number, on = true): number {
   const [now, setNow] = useState(() => performance.now());
   useEffect(() => {
@@ -59,7 +60,7 @@ export function useNow(everyMs: number, on = true): number {
   return now;
 }
 
-/** Runs a command; says what went wrong in words, and whether it is under way. */
+/** Runs an async command, and tracks whether it is in progress and its error message. */
 export function useCommand(): { run: (command: () => Promise<unknown>) => void; busy: boolean; problem: string } {
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState('');

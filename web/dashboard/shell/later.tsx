@@ -1,10 +1,10 @@
-// Pages with a script of their own. Once it is there the page is drawn at once, without a moment of something else.
+// Lazily loaded pages. Once a page's script has loaded, it renders immediately, without a flash of the fallback.
 import { lazy, Suspense, useState, type ComponentType } from 'react';
 import { Skeleton } from '../pieces/pieces.tsx';
 
 const wanted: (() => Promise<unknown>)[] = [];
 
-/** Fetches them one after the other, so that moving to any of them is instant. What cannot be had now is asked for when it is opened. */
+/** Prefetches the pages one by one, so that navigation is instant. A page that fails now is fetched again when it is opened. */
 export async function fetchPages(): Promise<void> {
   for (const fetch of wanted) {
     await idle();
@@ -12,7 +12,7 @@ export async function fetchPages(): Promise<void> {
   }
 }
 
-/** Safari does not say when it has time. */
+/** Safari has no requestIdleCallback. */
 const idle = () =>
   new Promise<void>((resolve) => {
     if (typeof requestIdleCallback === 'function') requestIdleCallback(() => resolve(), { timeout: 5_000 });
@@ -24,8 +24,8 @@ export function later<P extends object>(load: () => Promise<ComponentType<P>>): 
   const fetch = async () => ({ default: (there ??= await load()) });
   const Coming = lazy(fetch);
   wanted.push(fetch);
-  return function Later(props: P) {
-    // One of the two for as long as the page is open: another one would begin anew.
+  return function LazyPage(props: P) {
+    // Fixed while the page is open: switching components would reset its state.
     const [Page] = useState(() => there ?? Coming);
     return (
       <Suspense fallback={<Loading />}>

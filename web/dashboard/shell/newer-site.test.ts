@@ -17,7 +17,7 @@ const donor: Partial<Snapshot> = {
   self: { peer: '', identity: me, name: '' },
 };
 
-/** A tab that gives, and how often it was loaded anew. */
+/** A donating tab, and how often it reloaded. */
 function open(state: Partial<Snapshot> = {}, remembered = new Map<string, string>()) {
   const clock = new VirtualClock();
   const snapshots = createSnapshotStore();
@@ -33,8 +33,8 @@ function open(state: Partial<Snapshot> = {}, remembered = new Map<string, string
   return tab;
 }
 
-describe('a tab whose server hands out a newer site', () => {
-  it('loads it by itself when its time has come, and once only', async () => {
+describe('a tab whose server has a newer site', () => {
+  it('reloads after its delay, and only once', async () => {
     const remembered = new Map<string, string>();
     const tab = open({}, remembered);
     await tab.clock.advance(2 * waitMsMax);
@@ -45,7 +45,7 @@ describe('a tab whose server hands out a newer site', () => {
     await tab.clock.advance(waitMsMax);
     expect(tab.reloads).toBe(1);
 
-    // The site that came is the old one still: it is not loaded for ever.
+    // The reload still got the old site, which must not cause a loop.
     const again = open({ siteOffered: 'new' }, remembered);
     await again.clock.advance(5 * waitMsMax);
     expect(again.reloads).toBe(0);
@@ -55,12 +55,12 @@ describe('a tab whose server hands out a newer site', () => {
   });
 
   it.each<[string, Partial<Snapshot>]>([
-    ['does not give', { resources: resources({ donating: false }) }],
+    ['is not donating', { resources: resources({ donating: false }) }],
     ['waits for a job of its own', { jobs: job(me) }],
-    ['keeps nothing on the disk', { storageProblem: 'No room.' }],
-    ['is a second one, with what it was given in memory', { resources: resources({ reasons: [{ code: 'other-tab', sentence: '' }] }) }],
-    ['has no server just now', { group: group('down') }],
-  ])('stays as it is where it %s', async (_, state) => {
+    ['has no persistent storage', { storageProblem: 'No room.' }],
+    ['is a second tab, with data in memory only', { resources: resources({ reasons: [{ code: 'other-tab', sentence: '' }] }) }],
+    ['cannot reach the server', { group: group('down') }],
+  ])('does not reload if it %s', async (_, state) => {
     const tab = open({ siteOffered: 'new', ...state });
     await tab.clock.advance(3 * waitMsMax);
     expect(tab.reloads).toBe(0);
@@ -69,7 +69,7 @@ describe('a tab whose server hands out a newer site', () => {
     expect(tab.reloads).toBe(1);
   });
 
-  it('waits while somebody uses it, and while a file is on its way', async () => {
+  it('waits while it is in use or uploading', async () => {
     const tab = open({ siteOffered: 'new' });
     tab.held = true;
     await tab.clock.advance(2 * waitMsMax);

@@ -1,20 +1,19 @@
-// A server that was started anew may hand out another site than this page is. The page offers to load it; a tab that only gives, and that nobody uses,
-// does so by itself: one that stays open for weeks would else never be mended, and in the end speak to nobody.
+// Detects that the server has a newer site than this page. The page offers a reload, and an unattended donor tab reloads by itself: one that stays open for weeks would otherwise never get fixes, and would eventually be incompatible with its peers.
 import type { Clock, Random } from '../../kernel/platform.ts';
 import type { Snapshot, SnapshotStore } from '../snapshots.ts';
 
-/** Each tab waits for a time of its own between these: a group must not leave all at once. */
+/** Each tab waits a random time between these, so that a group does not reload all at once. */
 export const waitMsMin = 5 * 60_000;
 export const waitMsMax = 30 * 60_000;
-/** Nobody has touched the page for so long. */
+/** How long the page must have been untouched. */
 export const quietMsMin = 5 * 60_000;
 const key = 'lull-loaded-for';
 
-/** The version that the server hands out, where this page is another. */
+/** The server's site version, if it differs from this page's. */
 export const newerSite = ({ siteVersion, siteOffered }: Snapshot): string | undefined =>
   siteVersion === '' || siteOffered === '' || siteOffered === siteVersion ? undefined : siteOffered;
 
-/** Whether nobody would miss this page. What is in its memory only, as in a browser's second tab, would be lost. */
+/** Whether a reload would disturb nobody. Data held only in memory, as in a browser's second tab, would be lost. */
 export function isIdle({ self, resources, jobs, storageProblem, storageClosed }: Snapshot, nowMs: number): boolean {
   if (resources === null || jobs === null || storageProblem !== '' || storageClosed !== '') return false;
   const { donating, quietMs, reasons } = resources.value;
@@ -26,15 +25,15 @@ export function isIdle({ self, resources, jobs, storageProblem, storageClosed }:
 export interface Tab {
   readonly clock: Clock;
   readonly random: Random;
-  /** What this tab still knows after it was loaded anew; undefined where it may keep nothing. */
+  /** Storage that survives a reload; undefined if the browser allows none. */
   readonly memory: Pick<globalThis.Storage, 'getItem' | 'setItem'> | undefined;
-  /** Something in the page asks not to be left: a file is on its way. */
+  /** Whether something blocks unloading, such as an upload in progress. */
   readonly isHeld: () => boolean;
-  /** Hands back what it has in hand, and loads the page. */
+  /** Releases claimed work and reloads the page. */
   readonly reload: () => void;
 }
 
-/** Loads the page anew once for each version: two servers with one name may hand out two sites by turns. */
+/** Reloads at most once per version, because two servers behind one name may alternate between two sites. */
 export function followSite(snapshots: SnapshotStore, { clock, random, memory, isHeld, reload }: Tab): void {
   let found: { readonly version: string; readonly dueMs: number } | undefined;
   const look = () => {
@@ -51,7 +50,7 @@ export function followSite(snapshots: SnapshotStore, { clock, random, memory, is
 }
 
 function isFirst(memory: Tab['memory'], version: string): boolean {
-  // What cannot be remembered might be done for ever.
+  // Without a record of the attempt, the page might reload for ever.
   if (memory === undefined || memory.getItem(key) === version) return false;
   try {
     memory.setItem(key, version);

@@ -1,4 +1,4 @@
-// What goes wrong while a page is drawn stays in that page. Without this React takes everything away, and the tab is white while it goes on giving.
+// An error boundary around each page. Without it, a render error would blank the whole tab while it continues to donate.
 import { Component, type ReactNode } from 'react';
 import { Heading } from './router.tsx';
 
@@ -16,8 +16,8 @@ const Failed = () => (
   <>
     <Heading>This page cannot be shown</Heading>
     <p role="alert">
-      A part of it could not be loaded, or something in it is wrong. What runs in this tab goes on, and the other pages work. Reload the
-      page when the server can be reached.
+      Part of the page failed to load or has an error. Work in this tab continues, and the other pages work. Reload the page when the server
+      can be reached.
     </p>
     <div>
       <button className="btn ghost" type="button" onClick={() => location.reload()}>

@@ -1,4 +1,4 @@
-// Pages by path over the History API: deep links, the back button, and focus on the new page's heading.
+// A router on the History API: deep links, the back button, and focus on the new page's heading.
 import { useEffect, useRef, useSyncExternalStore, type AnchorHTMLAttributes, type MouseEvent } from 'react';
 import { setPageTitle } from './title.ts';
 
@@ -25,7 +25,7 @@ export function routeOf(path: string): Route {
 }
 
 const listeners = new Set<() => void>();
-/** The last navigation within the page, and whether its heading has not had the focus yet. */
+/** The last in-page navigation, and whether its heading has yet to receive the focus. */
 const navigated = { to: '', fresh: false };
 const changed = () => {
   navigated.to = location.pathname;
@@ -52,7 +52,7 @@ export function navigate(path: string, how: 'push' | 'replace' = 'push'): void {
   changed();
 }
 
-/** A link within the site. Modified clicks stay the browser's: a new tab is a new peer. */
+/** A link within the site. Modified clicks are left to the browser: a new tab is a new peer. */
 export function Link({ to, onClick, ...rest }: { to: string } & Omit<AnchorHTMLAttributes<HTMLAnchorElement>, 'href'>) {
   const follow = (event: MouseEvent<HTMLAnchorElement>) => {
     onClick?.(event);
@@ -63,16 +63,13 @@ export function Link({ to, onClick, ...rest }: { to: string } & Omit<AnchorHTMLA
   return <a href={to} onClick={follow} {...rest} />;
 }
 
-/**
- * A page's heading. It takes the focus when the page was navigated to, so that a screen reader says where one is; the page that was
- * loaded leaves the focus where the browser put it.
- */
+/** A page's heading. It takes the focus after in-page navigation, so that a screen reader announces the page; a full page load leaves the focus alone. */
 export function Heading({ children, title }: { children: string; title?: string }) {
   const ref = useRef<HTMLHeadingElement>(null);
   const path = usePath();
   useEffect(() => {
     if (navigated.to !== path) return;
-    // A page that was loading has another heading than the same page loaded: the focus follows unless somebody moved it.
+    // A page may replace its heading when it finishes loading: the focus follows unless the user has moved it.
     if (navigated.fresh || document.activeElement === document.body) ref.current?.focus({ preventScroll: true });
     navigated.fresh = false;
   }, [path]);

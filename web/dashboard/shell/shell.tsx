@@ -42,7 +42,7 @@ const entries = [
   },
 ] as const;
 
-/** Frame of every page: navigation, who and where one is, and what stands in the way. */
+/** The frame of every page: navigation, the current identity and group, and global notices. */
 export function Shell({ route, children }: { route: Route; children: ReactNode }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const unfinished = useSnapshot(
@@ -52,10 +52,10 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
   return (
     <div className="frame">
       <a className="skip" href="#main">
-        Skip to the page
+        Skip to content
       </a>
       <header className="side">
-        <Link to="/" className="logo" aria-label="Lull, first page">
+        <Link to="/" className="logo" aria-label="Lull, home page">
           <img src="/icons/lull.svg" alt="" width={22} height={22} />
           Lull
         </Link>
@@ -162,8 +162,8 @@ function ClockNotice() {
   const aheadMs = useSnapshot((snapshot) => snapshot.clockAheadMs);
   return aheadMs === 0 ? null : (
     <Notice tone="dusk">
-      The clock of this machine is wrong: it is {durationWords(Math.abs(aheadMs))} {aheadMs > 0 ? 'ahead' : 'behind'}. Lull goes by the
-      right time. Set date and time in the settings of the machine, then reload this page.
+      The clock of this machine is wrong: it is {durationWords(Math.abs(aheadMs))} {aheadMs > 0 ? 'ahead' : 'behind'}. Lull uses the correct
+      time instead. Fix the date and time in your system settings, then reload this page.
     </Notice>
   );
 }
@@ -173,7 +173,7 @@ function RelayNotice() {
   const isCutOff = useSnapshot(({ relay }) => relay !== null && relay.only && !relay.offered);
   return isCutOff ? (
     <Notice tone="dusk">
-      You chose to hide your address, but this site has no relay, so this tab connects to nobody.{' '}
+      You chose to hide your address, but this site has no relay, so this tab cannot connect to others.{' '}
       <button type="button" className="link" onClick={() => chooseRelayOnly(false)}>
         Show my address and connect
       </button>
@@ -188,25 +188,25 @@ function StorageNotice() {
   if (!identityKept)
     return (
       <Notice tone="dusk">
-        This browser keeps no data for this site, so you are somebody new each time you open it. Jobs go on when this tab is closed, but
-        only this tab can change them: keep their links to see the results. To stay who you are, allow cookies and site data here.
+        This browser keeps no data for this site, so you get a new identity each time you open it. Jobs continue when this tab is closed,
+        but only this tab can change them: keep their links to see the results. To keep your identity, allow cookies and site data here.
       </Notice>
     );
   if (closed !== '')
     return (
       <Notice tone="coral">
-        {closed} Reload the page to keep data again. Until then this tab works, but what it holds is gone when it is closed.{' '}
+        {closed} Reload the page to keep data again. Until then this tab works, but its data is lost when it closes.{' '}
         <button type="button" className="link" onClick={() => location.reload()}>
           Reload
         </button>
       </Notice>
     );
   return problem === '' ? null : (
-    <Notice tone="dusk">{problem} This tab works, but it keeps nothing: what it holds is gone when it is closed.</Notice>
+    <Notice tone="dusk">{problem} This tab works, but it keeps nothing: its data is lost when it closes.</Notice>
   );
 }
 
-/** What stands in the way of working with others, in one sentence; nothing while all is well. */
+/** Explains why this tab cannot work with others; renders nothing if it can. */
 function PhaseNotice() {
   const phase = useSnapshot((snapshot) => snapshot.phase);
   const signaling = useSnapshot((snapshot) => snapshot.group?.signaling);
@@ -214,20 +214,20 @@ function PhaseNotice() {
   if (phase.kind === 'refused')
     return (
       <Notice tone="coral">
-        No group could be joined: {phase.sentence || 'the server refused this tab.'} Jobs still run here, in this tab only.
+        Could not join a group: {phase.sentence || 'the server refused this tab.'} Jobs still run here, in this tab only.
       </Notice>
     );
   if (phase.kind === 'alone')
     return (
       <Notice tone="dusk">
-        No other tab can be reached{phase.sentence ? ` (${phase.sentence.replace(/\.$/, '')})` : ''}, so this one works on its own. It joins
-        by itself when it can.
+        No other tab can be reached{phase.sentence ? ` (${phase.sentence.replace(/\.$/, '')})` : ''}, so this one works on its own. It
+        rejoins automatically when it can.
       </Notice>
     );
   if (phase.kind === 'joined' && signaling === 'down')
     return (
       <Notice tone="dusk">
-        The server that introduces tabs cannot be reached just now. Nothing stops: running jobs go on, only new tabs cannot join.
+        The server that introduces tabs cannot be reached right now. Running jobs continue, but new tabs cannot join.
       </Notice>
     );
   return null;

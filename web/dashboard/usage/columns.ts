@@ -1,4 +1,4 @@
-// How a statement is written down, on the pages and in a terminal. Pure.
+// Formats a usage statement, for the dashboard and the command line.
 import { resources } from '../../kernel/lib/used.ts';
 import type { Amounts, Usage } from '../../sdk/usage-types.ts';
 import { csvLine } from '../../text/csv.ts';
@@ -7,42 +7,42 @@ import { bytes, count, duration, figure, plural } from '../view/format.ts';
 interface Column {
   readonly title: string;
   readonly field: keyof Amounts;
-  readonly say: (amount: number) => string;
+  readonly format: (amount: number) => string;
 }
 
 const all: readonly Column[] = [
-  { title: 'Items or calls', field: 'calls', say: count },
-  { title: 'Processor', field: 'cpuMs', say: duration },
-  { title: 'Memory over time', field: 'memoryMiBMs', say: (amount) => `${bytes((amount / 1_000) * 2 ** 20)}·s` },
-  { title: 'Peak memory', field: 'memoryPeakBytes', say: bytes },
-  { title: 'Input', field: 'inputBytes', say: bytes },
-  { title: 'Output', field: 'outputBytes', say: bytes },
-  { title: 'Files opened', field: 'filesOpened', say: count },
-  { title: 'Bytes read', field: 'readBytes', say: bytes },
-  { title: 'Bytes written', field: 'writtenBytes', say: bytes },
-  { title: 'System calls', field: 'systemCalls', say: count },
-  { title: 'Processes', field: 'processes', say: count },
-  { title: 'Users at once', field: 'users', say: count },
+  { title: 'Items or calls', field: 'calls', format: count },
+  { title: 'Processor', field: 'cpuMs', format: duration },
+  { title: 'Memory over time', field: 'memoryMiBMs', format: (amount) => `${bytes((amount / 1_000) * 2 ** 20)}·s` },
+  { title: 'Peak memory', field: 'memoryPeakBytes', format: bytes },
+  { title: 'Input', field: 'inputBytes', format: bytes },
+  { title: 'Output', field: 'outputBytes', format: bytes },
+  { title: 'Files opened', field: 'filesOpened', format: count },
+  { title: 'Bytes read', field: 'readBytes', format: bytes },
+  { title: 'Bytes written', field: 'writtenBytes', format: bytes },
+  { title: 'System calls', field: 'systemCalls', format: count },
+  { title: 'Processes', field: 'processes', format: count },
+  { title: 'Concurrent users', field: 'users', format: count },
 ];
 
 export const rowTitles: Readonly<Record<Usage['by'], string>> = {
   job: 'Job or app',
-  giver: 'Given by',
+  giver: 'Donated by',
   taker: 'Used by',
   team: 'Team',
   month: 'Month',
 };
 
-/** The resources of which anything was measured. The cost comes first, where a narrow screen still shows it. */
+/** The columns of the resources that were measured. The cost comes first, so that a narrow screen still shows it. */
 export function columnsOf({ total, rates }: Usage): Column[] {
-  const say = (cost: number) => figure(cost, Math.min(21, Math.max(3, Math.floor(Math.log10(cost)) + 3)));
-  const cost: Column = { title: `Cost (${rates?.unit})`, field: 'cost', say };
+  const format = (cost: number) => figure(cost, Math.min(21, Math.max(3, Math.floor(Math.log10(cost)) + 3)));
+  const cost: Column = { title: `Cost (${rates?.unit})`, field: 'cost', format };
   return [cost, ...all].filter(({ field }) => total[field] !== null);
 }
 
-export const cellOf = ({ field, say }: Column, { [field]: amount }: Amounts): string => (amount === null ? '–' : say(amount));
+export const cellOf = ({ field, format }: Column, { [field]: amount }: Amounts): string => (amount === null ? '–' : format(amount));
 
-/** What the figures leave out, and the prices. */
+/** Footnotes: what the figures omit, and the rates. */
 export function notesOf(usage: Usage): string[] {
   const { total, rows, rates, complete } = usage;
   const absent = all.filter(({ field }) => total[field] === null).map(({ title }) => title.toLowerCase());
@@ -50,8 +50,8 @@ export function notesOf(usage: Usage): string[] {
   return [
     absent.length > 0 && `Not measured: ${absent.join(', ')}.`,
     hasGaps && 'A dash means not measured.',
-    Boolean(total.unmetered) && `Of ${plural(total.unmetered!, 'item')} only the time is known.`,
-    !complete && 'Some readings could not be fetched.',
+    Boolean(total.unmetered) && `Only the time is known for ${plural(total.unmetered!, 'item')}.`,
+    !complete && 'Some measurements could not be fetched.',
     rates !== null && ratesInWords(rates),
   ].filter((note) => note !== false);
 }
@@ -68,7 +68,7 @@ function ratesInWords({ unit, cpuHour, memoryGiBHour, transferGiB, fileGiB, thou
   return `Rates in ${unit}: ${set.join(', ') || 'none'}.`;
 }
 
-/** With exact figures. What was not measured is an empty cell. */
+/** With exact figures. An unmeasured amount is an empty cell. */
 export function usageCsv({ by, rows, rates }: Usage): string {
   const fields = ['name', ...resources, 'cost'] as const;
   return [[by, ...fields, 'unit'], ...rows.map((row) => [row.id, ...fields.map((field) => row[field]), rates?.unit])]

@@ -21,8 +21,8 @@ const receipt = (changes: Partial<Receipt>): Receipt =>
     ...changes,
   }) as unknown as Receipt;
 
-describe('what was given', () => {
-  it('is summed over jobs, with whose they were and since when', () => {
+describe('a machine’s contribution', () => {
+  it('is totalled over jobs, with their submitters and the start date', () => {
     const receipts = [
       receipt({}),
       receipt({ submitter: 'me' as never }),
@@ -42,7 +42,7 @@ describe('what was given', () => {
     expect(givenOf([], 'me').since).toBeNull();
   });
 
-  it('lies on the days on which it was given, and none of it is lost between them', () => {
+  it('is spread over days without loss', () => {
     const days = byDay(
       [receipt({ firstAt: noon - 24 * hour, lastAt: noon, cpuMs: 1_000 }), receipt({ firstAt: noon, lastAt: noon, cpuMs: 500 })],
       noon,
@@ -54,25 +54,25 @@ describe('what was given', () => {
     expect(days.reduce((sum, { cpuMs }) => sum + cpuMs, 0)).toBeCloseTo(1_500, 5);
   });
 
-  it('is said as one would say it', () => {
+  it('is formatted as natural text', () => {
     expect(sinceWords(noon - hour, noon)).toBe('since today');
     expect(sinceWords(noon - 30 * hour, noon)).toBe('since Friday');
     expect(sinceWords(new Date(2026, 2, 3).getTime(), noon)).toBe('since 3 March');
     expect(sinceWords(new Date(2025, 2, 3).getTime(), noon)).toBe('since 3 March 2025');
     expect(sharedSentence('quiet-otter', givenOf([receipt({})], 'me'))).toBe(
-      'quiet-otter gave 5.0 s of quiet computer time to 1 job of other people: 2 parts computed while nobody was using the machine.',
+      'quiet-otter donated 5.0 s of idle computer time to 1 job of other people: 2 parts computed while nobody was using the machine.',
     );
   });
 
-  it('tells a friend of what went to others, not of one’s own jobs', () => {
+  it('is shared without the user’s own jobs', () => {
     const given = givenOf([receipt({}), receipt({ submitter: 'me' as never })], 'me');
-    expect(sharedSentence('quiet-otter', given)).toContain('gave 5.0 s of quiet computer time to 1 job of other people: 2 parts');
+    expect(sharedSentence('quiet-otter', given)).toContain('donated 5.0 s of idle computer time to 1 job of other people: 2 parts');
     expect(sharedSentence('quiet-otter', givenOf([receipt({ submitter: 'me' as never })], 'me'))).toContain(
-      'gave 5.0 s of quiet computer time to Lull: 2 parts',
+      'donated 5.0 s of idle computer time to Lull: 2 parts',
     );
   });
 
-  it('as a table keeps names from becoming formulas', () => {
+  it('is exported as CSV without names becoming formulas', () => {
     const [, row] = givenCsv([receipt({ name: '=1+1, "x"' })]).split('\r\n');
     expect(row).toContain(`"'=1+1, ""x""",ann,`);
   });

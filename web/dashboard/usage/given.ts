@@ -1,19 +1,19 @@
-// What this machine gave, from its receipts: sums, days, and words for others to see. Pure.
+// Derives this machine's contribution from its receipts: totals, time per day, a shareable summary and a CSV file.
 import type { Receipt } from '../donate/donor-source.ts';
 import { count, duration, plural } from '../view/format.ts';
 
 export interface Given {
   readonly jobs: number;
-  /** Other people's among them. */
+  /** How many of the jobs were other people's. */
   readonly helped: number;
   readonly people: number;
   readonly parts: number;
   readonly items: number;
   readonly cpuMs: number;
-  /** Of that, what went to other people's jobs. */
+  /** The share that went to other people's jobs. */
   readonly forOthers: { readonly parts: number; readonly cpuMs: number };
   readonly bytes: number;
-  /** ms since 1970; null where nothing was given yet. */
+  /** ms since 1970; null if there are no receipts. */
   readonly since: number | null;
 }
 
@@ -36,7 +36,7 @@ export function givenOf(receipts: readonly Receipt[], self: string): Given {
 const dayMs = 86_400_000;
 
 export interface Day {
-  /** Its first moment, ms since 1970, by the machine's own calendar. */
+  /** The start of the day in local time, in ms since 1970. */
   readonly at: number;
   readonly cpuMs: number;
 }
@@ -50,7 +50,7 @@ export function byDay(receipts: readonly Receipt[], now: number, days: number): 
   return starts.slice(0, days).map((at, i) => {
     const end = starts[i + 1]!;
     const cpuMs = receipts.reduce((sum, { firstAt, lastAt, cpuMs: whole }) => {
-      // A job of one moment lies in one day.
+      // A receipt of zero length still falls on one day.
       const length = Math.max(1, lastAt - firstAt);
       const overlap = Math.min(end, firstAt + length) - Math.max(at, firstAt);
       return overlap <= 0 ? sum : sum + (whole * overlap) / length;
@@ -59,7 +59,7 @@ export function byDay(receipts: readonly Receipt[], now: number, days: number): 
   });
 }
 
-/** How many days of the calendar there are from then to now, both with it. */
+/** The number of calendar days from `since` to `now`, inclusive. */
 export function daysSince(since: number, now: number): number {
   const [first, last] = [new Date(since), new Date(now)].map((date) => Date.UTC(date.getFullYear(), date.getMonth(), date.getDate()));
   return Math.max(1, (last! - first!) / dayMs + 1);
@@ -76,13 +76,13 @@ export function sinceWords(since: number, now: number): string {
   return `since ${new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', ...year }).format(date)}`;
 }
 
-/** What one would tell a friend: of other people's jobs where there are any, and of nothing else. */
+/** A sentence to share. It counts only other people's jobs, if there are any. */
 export function sharedSentence(name: string, { cpuMs, parts, helped, forOthers }: Given): string {
   const told = helped === 0 ? { cpuMs, parts } : forOthers;
-  return `${name} gave ${duration(told.cpuMs)} of quiet computer time to ${helped === 0 ? 'Lull' : `${plural(helped, 'job')} of other people`}: ${count(told.parts)} ${told.parts === 1 ? 'part' : 'parts'} computed while nobody was using the machine.`;
+  return `${name} donated ${duration(told.cpuMs)} of idle computer time to ${helped === 0 ? 'Lull' : `${plural(helped, 'job')} of other people`}: ${count(told.parts)} ${told.parts === 1 ? 'part' : 'parts'} computed while nobody was using the machine.`;
 }
 
-/** One row a job, RFC 4180. */
+/** One row per job, RFC 4180. */
 export function givenCsv(receipts: readonly Receipt[]): string {
   const cell = (value: string | number) => {
     const text = String(value);

@@ -1,17 +1,17 @@
-// A picture of what was given, to show to others: nothing in it but the sums and the two-word name.
+// Draws a shareable image of this machine's contribution. It shows only the totals and the two-word name.
 import { duration, plural } from '../view/format.ts';
 import type { Given } from './given.ts';
 
 const [width, height] = [1200, 630];
 
-/** A PNG; null where the browser cannot make one. */
+/** A PNG; null if the browser cannot create one. */
 export function cardOf(given: Given, name: string, host: string): Promise<Blob | null> {
   const canvas = document.createElement('canvas');
   canvas.width = width;
   canvas.height = height;
   const context = canvas.getContext('2d');
   if (context === null) return Promise.resolve(null);
-  // Deep sea, whatever the page's own colours are: it is seen elsewhere.
+  // Always the dark theme, since the image is shown elsewhere.
   context.fillStyle = '#0a1417';
   context.fillRect(0, 0, width, height);
   context.fillStyle = '#0e322e';
@@ -30,7 +30,7 @@ export function cardOf(given: Given, name: string, host: string): Promise<Blob |
   text('Lull', 80, 120, 44, 700, '#e8efec');
   const told = given.helped === 0 ? given : given.forOthers;
   text(duration(told.cpuMs), 80, 290, 120, 650, '#e8efec');
-  text('of quiet computer time', 80, 350, 40, 400, '#8fa5a0');
+  text('of idle computer time', 80, 350, 40, 400, '#8fa5a0');
   text(
     given.helped === 0
       ? `in ${plural(told.parts, 'part')}`

@@ -5,14 +5,14 @@ import { count } from '../view/format.ts';
 
 const shownMax = 5;
 
-/** Nothing, unless something does. */
+/** Lists the findings about a job or app; renders nothing if there are none. */
 export function StandsOut({ of, everyMs = 2_000 }: { of: Pick<Job, 'findings'>; everyMs?: number }) {
   const ask = useCallback(() => of.findings(), [of]);
   const findings = usePolled(ask, everyMs).value ?? [];
   if (findings.length === 0) return null;
   return (
-    <section className="card stack" aria-label="What stands out">
-      <h2>What stands out</h2>
+    <section className="card stack" aria-label="Anomalies">
+      <h2>Anomalies</h2>
       {findings.slice(0, shownMax).map(({ sentence }) => (
         <p key={sentence}>{sentence}</p>
       ))}

@@ -1,4 +1,4 @@
-// Statements to place on a page. They may have to fetch readings from other tabs, so they ask only while they are unfolded.
+// Collapsible usage statements. They may have to fetch measurements from other tabs, so they poll only while expanded.
 import { useCallback, useMemo, useState, type ReactNode } from 'react';
 import type { Usage, UsageOptions } from '../../sdk/usage-types.ts';
 import { usePolled } from '../data/use-polled.ts';
@@ -11,18 +11,18 @@ import { UsageTable } from './usage-table.tsx';
 
 const askEveryMs = 5_000;
 const monthsOffered = 13;
-const scopes = { all: 'The whole network', giver: 'What you gave', taker: 'What you used' } as const;
+const scopes = { all: 'The whole network', giver: 'What you donated', taker: 'What you used' } as const;
 
-/** What one job or app has used. */
+/** The usage of one job or app. */
 export const StatementCard = ({ of }: { of: string }) => (
-  <Folded title="What it used" hint="processor, memory, data and files">
+  <Folded title="Resource usage" hint="processor, memory, data and files">
     <Statement of={of} />
   </Folded>
 );
 
-/** All jobs and apps that this browser has known. */
+/** The usage of all jobs and apps that this browser has seen. */
 export const UsageSums = () => (
-  <Folded title="Who used what" hint="by job, person, team and month">
+  <Folded title="Usage statements" hint="by job, person, team and month">
     <Statement of={undefined} />
   </Folded>
 );
@@ -59,8 +59,8 @@ function Statement({ of }: { of: string | undefined }) {
         <Choice label="Rows" value={by} choices={rowChoices} onChange={setBy} />
         {of === undefined ? (
           <>
-            <Choice label="Of" value={scope} choices={Object.entries(scopes)} onChange={setScope} />
-            <Choice label="In" value={month} choices={[['', 'All months'], ...months]} onChange={setMonth} />
+            <Choice label="Scope" value={scope} choices={Object.entries(scopes)} onChange={setScope} />
+            <Choice label="Month" value={month} choices={[['', 'All months'], ...months]} onChange={setMonth} />
           </>
         ) : null}
       </div>
@@ -70,7 +70,7 @@ function Statement({ of }: { of: string | undefined }) {
   );
 }
 
-type Choices = readonly (readonly [value: string, words: string])[];
+type Choices = readonly (readonly [value: string, label: string])[];
 
 function Choice<T extends string>({
   label,

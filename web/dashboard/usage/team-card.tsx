@@ -15,7 +15,7 @@ import { titleOfTeam } from './team-words.ts';
 
 const membersShown = 12;
 
-/** The team: who is in it, what they gave together, how others come in, and how to leave. */
+/** The team's members and joint contribution, with controls to create, invite and leave. */
 export function TeamCard({ self }: { self: string }) {
   const { team: source } = useDeps();
   const { team, left } = useTeam();
@@ -25,18 +25,18 @@ export function TeamCard({ self }: { self: string }) {
     <section className="card stack" aria-label="Team">
       {team === null ? (
         <>
-          <h2>Give as a team</h2>
+          <h2>Donate as a team</h2>
           {left === null ? null : (
             <Notice tone="tide">
-              You left {titleOfTeam(left)}: what you give from now on is in your own name.{' '}
+              You left {titleOfTeam(left)}: from now on you donate in your own name.{' '}
               <button type="button" className="link" onClick={() => run(async () => source.join(left))}>
                 Undo
               </button>
             </Notice>
           )}
           <p className="sm">
-            A team is a link. Whoever opens it gives in the team’s name, and all who have it see what they gave together. What you give is
-            yours all the same, and you may leave whenever you like.
+            A team is a link. Anyone who opens it can donate in the team’s name and see the team’s total. Your donations still count as
+            yours, and you can leave whenever you like.
           </p>
           <MakeTeam />
         </>
@@ -73,7 +73,7 @@ function MakeTeam() {
   const { team: source } = useDeps();
   return (
     <MakeForm
-      label="Make a team"
+      label="Create a team"
       placeholder="an office, a school, two friends"
       hint="Its name stays in this browser and in the link. Strangers see neither the team nor who is in it."
       maxLength={teamTitleCharsMax}
@@ -95,12 +95,12 @@ function Together({ team, self }: { team: Team; self: string }) {
     <>
       <p>
         {items === 0
-          ? 'Nothing was given in its name yet: whoever is in it appears here with the first part.'
-          : `Together you gave ${plural(items, 'item')} in ${plural(parts, 'part')} to ${plural(jobs, 'job')}.`}
+          ? 'This team has not donated yet. Members appear here after their first part.'
+          : `Together you contributed ${plural(items, 'item')} in ${plural(parts, 'part')} to ${plural(jobs, 'job')}.`}
       </p>
       <div className="scroll">
         <table className="compact">
-          <TableHead columns={['Who', ['Items', 'num'], ['Parts', 'num'], ['Jobs', 'num']]} />
+          <TableHead columns={['Member', ['Items', 'num'], ['Parts', 'num'], ['Jobs', 'num']]} />
           <tbody>
             {(all ? members : members.slice(0, membersShown)).map((member) => (
               <tr key={member.identity}>
@@ -121,8 +121,8 @@ function Together({ team, self }: { team: Team; self: string }) {
         ) : null}
       </div>
       <p className="mute sm">
-        Counted from the results themselves, each signed by who gave it, of the jobs that this network still keeps. The time given is
-        missing here because nobody can check what another machine says of it.
+        Counted from the signed results of the jobs that this network still stores. Time is not shown, because the time that another machine
+        reports cannot be verified.
       </p>
     </>
   );

@@ -7,7 +7,7 @@ import { Notice } from '../shell/shell.tsx';
 import { useTeam } from './team-source.ts';
 import { joiningWords } from './team-words.ts';
 
-/** On whatever page a team's link led to. */
+/** Handles a pending team invite, on whichever page its link opened. */
 export function TeamQuestion() {
   const { team: source } = useDeps();
   const { invite, team } = useTeam();
@@ -15,9 +15,9 @@ export function TeamQuestion() {
   if (invite.kind === 'damaged')
     return (
       <Notice tone="coral">
-        That team link is not complete: ask for it again, or copy all of it.{' '}
+        This team link is incomplete: ask for it again, or copy all of it.{' '}
         <button type="button" className="link" onClick={() => source.refuse()}>
-          All right
+          Dismiss
         </button>
       </Notice>
     );
@@ -30,13 +30,13 @@ function JoinTeam({ invited, here, before }: { invited: Team; here: boolean; bef
   const [name, setName] = useState(invited.name);
   return (
     <Confirm
-      title="You are invited to give as a team"
+      title="You are invited to donate as a team"
       action="Join the team"
       yes={async () => source.join({ ...invited, name: networkTitleOf(name) })}
       onNo={() => source.refuse()}
     >
       <div className="field">
-        <label htmlFor={id}>What you call it</label>
+        <label htmlFor={id}>Team name</label>
         <input
           id={id}
           type="text"

@@ -1,38 +1,38 @@
-// The team that this browser gives for, and what all its members gave.
+// The dashboard's interface to this browser's team and its members' contributions.
 import { useSyncExternalStore } from 'react';
 import type { Team } from '../../kernel/lib/team.ts';
 import type { TeamGift } from '../../kernel/protocol/contracts/ledger.ts';
 import { useDeps } from '../shell/deps.ts';
 
-/** A link that brought the person here and waits for an answer. */
+/** A team link that the user has opened but not yet accepted or declined. */
 export type TeamInvite =
-  /** `here`: it gives in the network this page is in. */
+  /** `here`: the team belongs to the current network. */
   | { readonly kind: 'invite'; readonly team: Team; readonly here: boolean }
-  /** Cut on its way here. */
+  /** The link is truncated. */
   | { readonly kind: 'damaged' };
 
 export interface TeamState {
-  /** In the network this page is in; null: this browser gives in its own name only. */
+  /** The team in the current network; null if this browser has none. */
   readonly team: Team | null;
-  /** The one it left last, while that can be taken back. */
+  /** The team last left, while leaving can be undone. */
   readonly left: Team | null;
   readonly invite: TeamInvite | null;
 }
 
-/** What may fail throws, or rejects, with a sentence for a person. */
+/** Methods that can fail throw or reject with a message for the user. */
 export interface TeamSource {
   /** The same object until something changes. */
   state(): TeamState;
   subscribe(listener: () => void): () => void;
   linkOf(team: Team): string;
-  /** A new team; this browser gives for it from now on. */
+  /** Creates a team and joins it. */
   make(name: string): void;
-  /** In place of the team before. */
+  /** Replaces the current team. */
   join(team: Team): void;
   leave(): void;
-  /** "Not now": the invite goes as it came. */
+  /** Declines the pending invite. */
   refuse(): void;
-  /** What the team's members gave in its name: of jobs that are known here, and only what they signed. */
+  /** The members' signed contributions in the team's name, for the jobs known here. */
   gifts(team: Team): Promise<readonly TeamGift[]>;
 }
 

@@ -5,7 +5,7 @@ import { teamSum } from './team-sums.ts';
 const gift = (identity: string, job: string, items: number, parts: number) =>
   ({ identity, job, items, parts, team: '' }) as unknown as TeamGift;
 
-test('a team gave what its members gave, and a job that two of them helped counts once', () => {
+test('totals the members’ contributions, counting a shared job once', () => {
   expect(teamSum([gift('ann', 'a', 10, 1), gift('bob', 'a', 5, 2), gift('bob', 'b', 20, 4)], 'ann')).toEqual({
     members: [
       { identity: 'bob', items: 25, parts: 6, jobs: 2 },
@@ -17,6 +17,6 @@ test('a team gave what its members gave, and a job that two of them helped count
   });
 });
 
-test('who has given nothing yet is in it all the same', () => {
+test('includes this browser even if it has contributed nothing', () => {
   expect(teamSum([], 'me')).toEqual({ members: [{ identity: 'me', items: 0, parts: 0, jobs: 0 }], items: 0, parts: 0, jobs: 0 });
 });

@@ -1,4 +1,4 @@
-// What a team gave together, from what its members signed. Pure.
+// Totals a team's signed contributions.
 import type { TeamGift } from '../../kernel/protocol/contracts/ledger.ts';
 
 export interface MemberSum {
@@ -9,11 +9,11 @@ export interface MemberSum {
 }
 
 export interface TeamSum extends Omit<MemberSum, 'identity'> {
-  /** Who gave most first; this browser's own identity is among them, also with nothing. */
+  /** Largest contributor first. Always includes this browser's identity. */
   readonly members: readonly MemberSum[];
 }
 
-/** A job that several helped counts once for the team. */
+/** A job that several members helped counts once for the team. */
 export function teamSum(gifts: readonly TeamGift[], self: string): TeamSum {
   const members = new Map<string, { items: number; parts: number; readonly jobs: Set<string> }>();
   const of = (identity: string) => {

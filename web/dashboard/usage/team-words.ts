@@ -1,14 +1,14 @@
 import type { Team } from '../../kernel/lib/team.ts';
 
-/** What somebody calls a team; by its key where nobody called it anything. */
+/** A team's name, or its abbreviated key if it has none. */
 export const titleOfTeam = ({ name, key }: Team): string => (name === '' ? `team ${key.slice(0, 8)}` : name);
 
-/** What it means to join, before one does. */
+/** The consequences of joining, for the confirmation dialog. */
 export function joiningWords({ here, before }: { here: boolean; before: Team | null }): readonly string[] {
   return [
-    'What this browser gives from then on carries the team’s mark. Everybody with the link sees that you gave it, and to which jobs; nobody else can read the mark.',
-    ...(here ? [] : ['The team gives in another network than the one you are in now: only what you give there counts for it.']),
-    ...(here && before !== null ? [`You leave ${titleOfTeam(before)} by that; what you gave in its name stays there.`] : []),
+    'From then on, this browser’s donations carry the team’s mark. Everyone with the link sees what you donated, and to which jobs; nobody else can read the mark.',
+    ...(here ? [] : ['The team belongs to a different network than your current one: only what you donate there counts for it.']),
+    ...(here && before !== null ? [`Joining removes you from ${titleOfTeam(before)}; what you donated in its name stays with it.`] : []),
     'You can leave again on the Thanks page whenever you like.',
   ];
 }

@@ -17,11 +17,11 @@ import { TeamCard } from './team-card.tsx';
 import { UsageSums } from './statement.tsx';
 
 const daysMax = 30;
-/** From the first one on, today with it. */
+/** Days since the first receipt, including today. */
 const daysOf = ({ since }: Given, at: number) => Math.min(daysMax, daysSince(since ?? at, at));
 const dayName = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' });
 
-/** Thanks: what this machine gave, since when, over time, and as something to keep or show. */
+/** The Thanks page: this machine's contribution in total and over time, usage statements, and the team. */
 export function UsagePage() {
   const self = useSnapshot((snapshot) => snapshot.self);
   const kept = useSnapshot((snapshot) => snapshot.kept);
@@ -31,7 +31,7 @@ export function UsagePage() {
     return (
       <>
         <div className="page-head">
-          <Heading title="Thanks">What this machine gave</Heading>
+          <Heading title="Thanks">Your contribution</Heading>
         </div>
         {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
         <div className="card">
@@ -40,29 +40,29 @@ export function UsagePage() {
       </>
     );
   const { receipts, at } = found;
-  const given = givenOf(receipts, self.identity);
+  const contribution = givenOf(receipts, self.identity);
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Thanks">{headingOf(given)}</Heading>
+          <Heading title="Thanks">{headingOf(contribution)}</Heading>
           <p className="mute">
-            {given.since === null
-              ? 'Whatever this machine gives is counted here.'
-              : `Counted in this browser ${sinceWords(given.since, at)}.`}
+            {contribution.since === null
+              ? 'Everything this machine donates is counted here.'
+              : `Counted in this browser ${sinceWords(contribution.since, at)}.`}
           </p>
         </div>
-        {given.jobs === 0 ? null : <Share given={given} name={nameOf(self.identity)} receipts={receipts} />}
+        {contribution.jobs === 0 ? null : <Share contribution={contribution} name={nameOf(self.identity)} receipts={receipts} />}
       </div>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
-      {given.jobs === 0 ? (
+      {contribution.jobs === 0 ? (
         <section className="card">
           {secondTab ? (
-            <Empty title="Another tab of this browser gives, and counts it.">
+            <Empty title="Another tab of this browser donates and keeps the count.">
               <p className="mute sm">Open this page in that tab.</p>
             </Empty>
           ) : (
-            <Empty title="Nothing was given yet.">
+            <Empty title="No donations yet.">
               <p className="mute sm">
                 <Link to="/">Start donating</Link> and leave the machine alone for a while: what it does for others appears here.
               </p>
@@ -72,23 +72,23 @@ export function UsagePage() {
       ) : (
         <>
           <dl className="card sums large">
-            <Tile label="Time given" value={duration(given.cpuMs)} below={`${plural(given.items, 'item')} computed`} />
+            <Tile label="Time donated" value={duration(contribution.cpuMs)} below={`${plural(contribution.items, 'item')} computed`} />
             <Tile
               label="Jobs helped"
-              value={count(given.helped)}
-              below={given.helped === 0 ? 'so far only your own' : `of ${plural(given.people, 'person', 'people')}`}
+              value={count(contribution.helped)}
+              below={contribution.helped === 0 ? 'so far only your own' : `of ${plural(contribution.people, 'person', 'people')}`}
             />
-            <Tile label="Parts done" value={count(given.parts)} below={`${bytes(given.bytes)} of results`} />
+            <Tile label="Parts done" value={count(contribution.parts)} below={`${bytes(contribution.bytes)} of results`} />
             <Tile
-              label="Data kept here"
+              label="Data stored here"
               value={kept === null ? '…' : bytes(kept.usedBytes)}
-              below={kept === null ? 'being read' : `of ${bytes(kept.allowedBytes)} you allow`}
+              below={kept === null ? 'loading' : `of ${bytes(kept.allowedBytes)} you allow`}
             />
           </dl>
-          {daysOf(given, at) < 2 ? null : (
-            <section className="card stack" aria-label="Given over time">
-              <h2>Minutes of one core a day</h2>
-              <Days receipts={receipts} at={at} days={daysOf(given, at)} />
+          {daysOf(contribution, at) < 2 ? null : (
+            <section className="card stack" aria-label="Contribution over time">
+              <h2>Core minutes per day</h2>
+              <Days receipts={receipts} at={at} days={daysOf(contribution, at)} />
             </section>
           )}
           <HistoryCard />
@@ -101,10 +101,10 @@ export function UsagePage() {
 }
 
 function headingOf({ jobs, helped, cpuMs, forOthers }: Given): string {
-  if (jobs === 0) return 'Thank you for looking in';
+  if (jobs === 0) return 'Thank you for stopping by';
   return helped === 0
-    ? `This machine gave ${duration(cpuMs)} to your own jobs`
-    : `Thank you: ${plural(helped, 'job')} of others had ${duration(forOthers.cpuMs)} of this machine`;
+    ? `This machine contributed ${duration(cpuMs)} to your own jobs`
+    : `Thank you for donating ${duration(forOthers.cpuMs)} to ${plural(helped, 'job')} of other people`;
 }
 
 const Tile = ({ label, value, below }: { label: string; value: string; below: string }) => (
@@ -122,7 +122,7 @@ function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number
   const most = Math.max(...all.map(({ cpuMs }) => cpuMs));
   return (
     <Plot
-      label={`Time given by day: ${duration(all.at(-1)!.cpuMs)} today, ${duration(most)} on the best day`}
+      label={`Time donated by day: ${duration(all.at(-1)!.cpuMs)} today, ${duration(most)} on the best day`}
       x={all.map((_, i) => i - days + 1)}
       series={[{ name: 'minutes', y: all.map(({ cpuMs }) => cpuMs / 60_000), colour: '--tide', kind: 'bars' }]}
       xLabel=""
@@ -134,24 +134,24 @@ function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number
   );
 }
 
-/** To keep, and to show. */
-function Share({ given, name, receipts }: { given: Given; name: string; receipts: readonly Receipt[] }) {
+/** Buttons to share or download the contribution. */
+function Share({ contribution, name, receipts }: { contribution: Given; name: string; receipts: readonly Receipt[] }) {
   const [said, setSaid] = useState('');
-  const sentence = sharedSentence(name, given);
+  const sentence = sharedSentence(name, contribution);
   const copy = () =>
     navigator.clipboard.writeText(`${sentence} ${location.origin}`).then(
       () => setSaid('Copied.'),
-      () => setSaid('The browser did not let the page copy.'),
+      () => setSaid('The browser blocked access to the clipboard.'),
     );
   const picture = async () => {
-    const blob = await cardOf(given, name, location.host);
+    const blob = await cardOf(contribution, name, location.host);
     if (blob !== null) save(blob, `lull-${name}.png`);
   };
   return (
     <div className="job-actions">
       <div className="actions">
         <button type="button" className="btn ghost small" onClick={() => void copy()}>
-          Copy a sentence
+          Copy summary
         </button>
         <button type="button" className="btn ghost small" onClick={() => void picture()}>
           Save a picture to share

@@ -1,3 +1,4 @@
+// Renders a usage statement as a table, with CSV and JSON downloads.
 import { useState } from 'react';
 import type { Amounts, Usage } from '../../sdk/usage-types.ts';
 import { PeerName } from '../pieces/pieces.tsx';
@@ -15,7 +16,7 @@ export function UsageTable({ usage }: { usage: Usage }) {
   const [shown, setShown] = useState(rowsAtFirst);
   const { by, rows, total, files = [] } = usage;
   if (rows.length === 0)
-    return <p className="mute sm">{usage.complete ? 'Nothing has been counted here yet.' : 'Nobody who has the figures answers.'}</p>;
+    return <p className="mute sm">{usage.complete ? 'Nothing has been counted here yet.' : 'No peer with these figures is responding.'}</p>;
   const columns = columnsOf(usage);
   const cells = (amounts: Amounts) =>
     columns.map((column) => (
