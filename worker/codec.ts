@@ -1,5 +1,4 @@
-// Handles bulk input that would block the page, in a Worker of our own. No foreign code ever runs here, so it is safe to serve it with
-// comlink.
+// The codec Worker: processes bulk input that would block the page. No untrusted code runs here, so it is safe to expose it with comlink.
 import { expose, transfer } from 'comlink';
 import { ErasureCoder, type CodingAnswer, type CodingMethod, type CodingTask } from './erasure.ts';
 import { packPage } from './item-pages.ts';
@@ -11,13 +10,13 @@ const codec = {
   countLines,
   packPage,
 
-  /** Computes slices from other slices (lib/erasure). Both buffers of the answer then belong to the caller. */
+  /** Computes slices from other slices (lib/erasure). Both buffers of the result are transferred to the caller. */
   codeSlices(task: CodingTask): CodingAnswer {
     const answer = erasure.code(task);
     return transfer(answer, [answer.made, answer.slices]);
   },
 
-  /** How slices have been coded so far. */
+  /** Whether SIMD or the scalar fallback is in use. */
   codingMethod(): CodingMethod {
     return erasure.method;
   },

@@ -1,23 +1,25 @@
 /// <reference types="node" />
-// Makes /engines/: for each runtime but JavaScript a script of its own, and the files that it is made of. Their names carry a hash, so a
-// browser keeps them for as long as they are the same. The page finds their paths in 'virtual:engines'.
+// Vite plugin that builds /engines/: a script and assets for each runtime except JavaScript. File names carry a content hash, so browsers can cache them indefinitely. The page finds their paths in 'virtual:engines'.
 import { createHash } from 'node:crypto';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'vite';
 import { recordPackages } from '../web/build/bundled-packages.ts';
 import type { Runtime } from '../web/kernel/lib/runtimes.ts';
 import { pythonAssets, pythonLockFile } from './engines/python-assets.ts';
 
+const workerFolder = fileURLToPath(new URL('../worker/', import.meta.url));
+
 export interface EngineSource {
-  /** A module whose default export is the Engine. */
+  /** The module whose default export is the Engine, relative to the `worker` folder. */
   readonly entry: string;
-  /** The files that it asks for with `asset(name)`. */
+  /** The files that the engine loads with `asset(name)`. */
   assets(): Promise<Readonly<Record<string, Uint8Array>>>;
-  /** Files under /engines/ that keep their own names. */
+  /** Files under /engines/ whose names get no hash. */
   named?(): Promise<Readonly<Record<string, Uint8Array>>>;
 }
 
-/** 'built-in': the page of the sandbox has the engine in it. */
+/** 'built-in': the engine is part of the sandbox page. */
 const runtimes: Readonly<Record<Runtime, EngineSource | 'built-in'>> = {
   js: 'built-in',
   python: { entry: 'engines/python.ts', assets: pythonAssets, named: pythonLockFile },
@@ -32,7 +34,7 @@ interface Engines {
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Serves them during development and writes them in a build. `more`: engines that only a test's site has. */
+/** Serves the engines during development and writes them in a build. `more`: extra engines for a test site. */
 export function engineFilesOfSite(more: Readonly<Record<string, EngineSource>> = {}): Plugin {
   let made: Promise<Engines> | undefined;
   const make = () => (made ??= makeAll({ ...runtimes, ...more }));
@@ -85,18 +87,18 @@ async function makeAll(sources: Readonly<Record<string, EngineSource | 'built-in
   return { paths, files };
 }
 
-/** An engine gets its .wasm from `asset(name)`. Vite would also put it into the script wherever one looks for it beside itself. */
+/** An engine gets its .wasm from `asset(name)`. Vite would also inline it wherever a library refers to it by a relative URL. */
 const withoutWasmInside: Plugin = {
   name: 'lull:without-wasm-inside',
   enforce: 'pre',
   transform: (code) => code.replaceAll(/new URL\("[^"]+\.wasm", ?import\.meta\.url\)/g, 'new URL("files:none")'),
 };
 
-/** One module without imports: nothing can be fetched where it runs. */
+/** Bundles `entry`, relative to the `worker` folder, into one module without imports: the sandbox cannot fetch anything. */
 export async function scriptOf(entry: string): Promise<Uint8Array> {
   const output = await build({
     configFile: false,
-    root: fileURLToPath(new URL('.', import.meta.url)),
+    root: workerFolder,
     publicDir: false,
     logLevel: 'error',
     plugins: [withoutWasmInside, recordPackages()],
@@ -105,12 +107,12 @@ export async function scriptOf(entry: string): Promise<Uint8Array> {
       target: 'es2022',
       minify: true,
       modulePreload: false,
-      lib: { entry: fileURLToPath(new URL(entry, import.meta.url)), formats: ['es'] },
+      lib: { entry: resolve(workerFolder, entry), formats: ['es'] },
       rollupOptions: { output: { codeSplitting: false } },
     },
   });
   const bundle = (Array.isArray(output) ? output : [output])[0];
   const chunk = bundle !== undefined && 'output' in bundle ? bundle.output.find((part) => part.type === 'chunk') : undefined;
-  if (chunk?.type !== 'chunk') throw new Error(`${entry} gave no script`);
+  if (chunk?.type !== 'chunk') throw new Error(`Bundling ${entry} produced no script.`);
   return new TextEncoder().encode(chunk.code);
 }

@@ -20,7 +20,7 @@ function chained(slices: readonly Uint8Array[]): ArrayBuffer {
   return whole.buffer;
 }
 
-/** Codes `wanted` from `present` and says which of them are not as they should be. */
+/** Computes `wanted` from `present`, and returns the slices that are wrong. */
 function wrongSlices(coder: ErasureCoder, k: number, n: number, slices: readonly Uint8Array[], present: readonly number[]): number[] {
   const wanted = upTo(n).filter((index) => !present.includes(index));
   if (wanted.length === 0) return [];
@@ -30,7 +30,7 @@ function wrongSlices(coder: ErasureCoder, k: number, n: number, slices: readonly
   return wanted.filter((index, at) => !equalBytes(new Uint8Array(made, at * length, length), slices[index]!));
 }
 
-/** There are 8 008 of 10 of 16, and each is compiled: `npm run soak` tries them all, `npm test` each seventh of so many. */
+/** 10 of 16 has 8 008 combinations, each compiled: `npm run soak` tries all, `npm test` every seventh of such large sets. */
 const everyChoice = process.env['SOAK'] !== undefined;
 
 describe.each([
@@ -42,7 +42,7 @@ describe.each([
   [8, 12],
   [10, 16],
 ])('%i of %i', (k, n) => {
-  test('any k slices give all others, as plain arithmetic makes them', { timeout: 300_000 }, () => {
+  test('any k slices give all others, matching scalar arithmetic', { timeout: 300_000 }, () => {
     const coder = new ErasureCoder();
     const slices = encodeScalar(seededRandom(`${k} of ${n}`).bytes(k * 64 - 5), k, n);
     const choices = [...subsets(n, k)];
@@ -59,7 +59,7 @@ test.each([
   [20, 30],
   [3, 40],
   [128, 255],
-])('%i of %i holds at every size around the blocks that are coded at once', (k, n) => {
+])('%i of %i is correct at every size around the block boundaries', (k, n) => {
   const coder = new ErasureCoder();
   const sizes = [1, k - 1, k, k + 1, ...[64, 1_024, 16_384, 2 * 16_384].flatMap((length) => [-1, 0, 1].map((off) => k * length + off))];
   for (const size of k > 20 ? sizes.slice(0, 7) : [...sizes, 2 ** 20 - 1, 2 ** 20, 2 ** 20 + 1]) {
@@ -71,7 +71,7 @@ test.each([
   expect(coder.method).toBe('simd');
 });
 
-describe('where there is no SIMD', () => {
+describe('without SIMD', () => {
   afterEach(() => void vi.unstubAllGlobals());
 
   test.each([
@@ -101,7 +101,7 @@ describe('where there is no SIMD', () => {
   });
 });
 
-test('kernels are forgotten, oldest first, and made again', () => {
+test('kernels are evicted oldest first, and compiled again', () => {
   const coder = new ErasureCoder();
   const slices = encodeScalar(seededRandom('many').bytes(640), 10, 16);
   const first = coder.runnable(10, 16, upTo(10), [15]);

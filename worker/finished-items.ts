@@ -1,4 +1,4 @@
-// Results that wait to be sent together: a message for each item would cost more than most items.
+// Batches results, because a message per item would cost more than most items do.
 import type { SandboxError, SandboxResults } from '../web/kernel/protocol/sandbox.ts';
 
 export class FinishedItems {
@@ -6,7 +6,7 @@ export class FinishedItems {
   readonly #tookMs: number[] = [];
   #errors: SandboxError[] = [];
   #first = 0;
-  /** Of their values and errors. */
+  /** The total size of the values and errors. */
   bytes = 0;
 
   get count(): number {
@@ -23,7 +23,7 @@ export class FinishedItems {
     this.bytes += error.message.length + error.stack.length;
   }
 
-  /** All of them, packed; none are left. */
+  /** Packs and removes all results. */
   take(): SandboxResults {
     const ends = new Uint32Array(this.count);
     let size = 0;

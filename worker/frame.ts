@@ -1,6 +1,4 @@
-// The relay in the sandbox's frame. It is the only script that the frame's policy allows, pinned by hash, and it never runs foreign code.
-// It starts the Worker, gives it credits, checks the shape of every message, and passes plain bytes on to the page. It makes no decisions
-// by timers, because timers stand still in hidden frames. Instead the page asks ('ping') and decides.
+// The relay in the sandbox's frame. It is the only script that the frame's policy allows, pinned by hash, and it never runs untrusted code. It starts the Worker, grants it credits, validates every message, and forwards plain bytes to the page. It makes no decisions by timer, because timers stop in hidden frames. Instead the page sends 'ping' and decides.
 import { taskRuntime } from 'virtual:task-runtime';
 import {
   chatterBurstMax,
@@ -20,7 +18,7 @@ import {
 import type { SandboxEvent, SandboxJob } from '../web/kernel/protocol/sandbox.ts';
 import { LatestState } from './latest-state.ts';
 
-/** A question for less counts as one for so much. */
+/** A smaller read counts as this many bytes. */
 const awaitedBytesMin = 64 * 1024;
 
 function relay(host: MessagePort): void {
@@ -33,14 +31,11 @@ function relay(host: MessagePort): void {
   /** The earliest time at which the current item can have begun: at the last result, or at the end of the last wait for credits. */
   let sinceMs = 0;
   let creditsOut = 0;
-  /** States that the page has asked for and has no answer to yet. */
+  /** Save requests from the page that have no response yet. */
   let savesAsked = 0;
-  /** Questions without an answer. */
+  /** The Worker's pending read requests. */
   const asked = new Set<number>();
-  /**
-   * Those whose time is not the Worker's own, and since when there are some. It may wait for each byte of the job's files once; else code that
-   * always asks for something would never run out of time.
-   */
+  /** The pending reads whose wait does not count as the Worker's time, and since when there have been any. Each byte of the job's files may be awaited once; otherwise code that keeps reading would never time out. */
   const awaited = new Set<number>();
   let awaitedSince = 0;
   let unreadBytes = 0;
@@ -76,13 +71,13 @@ function relay(host: MessagePort): void {
   const fromWorker = (data: unknown) => {
     if (dead) return;
     const question = parseQuestion(data, job);
-    if (question === 'wrong') return die('garbled', 'The code asked for what its job does not have.');
+    if (question === 'wrong') return die('garbled', 'The code sent a request that is not valid for its job.');
     if (question?.t === 'keep') {
       if (!latest.offer(question)) command({ t: 'answer', id: question.id, message: '' });
       return undefined;
     }
     if (question !== undefined) {
-      if (asked.size >= questionsMax || asked.has(question.id)) return die('flood', 'The code asked more at once than it may.');
+      if (asked.size >= questionsMax || asked.has(question.id)) return die('flood', 'The code made too many requests at once.');
       asked.add(question.id);
       if (unreadBytes > 0) {
         if (awaited.size === 0) awaitedSince = performance.now();
@@ -93,24 +88,24 @@ function relay(host: MessagePort): void {
     }
     if (savesAsked > 0 && isStill(data, job)) return host.postMessage({ t: 'still' } satisfies Still);
     const saved = parseSaved(data, running, savesAsked > 0);
-    if (saved === 'wrong') return die('garbled', 'The code sent a state that nobody had asked for.');
+    if (saved === 'wrong') return die('garbled', 'The code sent a saved state that was not requested.');
     if (saved !== undefined) {
       savesAsked--;
       return tell(saved);
     }
     const expected = running && job && { next: running.next, end: running.end, resultItemBytesMax: job.resultItemBytesMax };
     const message = parseWorkerMessage(data, expected);
-    if (message === undefined) return die('garbled', 'The code sent messages of its own making.');
+    if (message === undefined) return die('garbled', 'The code sent an invalid message.');
     switch (message.t) {
       case 'ready':
       case 'failed':
-        if (!loading) return die('garbled', 'The code sent messages of its own making.');
+        if (!loading) return die('garbled', 'The code sent an invalid message.');
         loading = false;
         for (const url of urls) URL.revokeObjectURL(url);
         urls = [];
         return emit(message.t === 'ready' ? { type: 'ready' } : { type: 'failed', error: message.error });
       case 'results': {
-        if (++creditsOut > sandboxCreditsMax) return die('flood', 'The code sent more messages than it may.');
+        if (++creditsOut > sandboxCreditsMax) return die('flood', 'The code sent too many messages.');
         const { results } = message;
         running!.next += results.ends.length;
         sinceMs = performance.now();
@@ -127,22 +122,22 @@ function relay(host: MessagePort): void {
         return undefined;
       }
       case 'progress':
-        if (tooMuchChatter()) return die('flood', 'The code reported more than it may.');
+        if (tooMuchChatter()) return die('flood', 'The code sent too many reports.');
         return emit({ type: 'progress', index: message.index, fraction: message.fraction });
       case 'log':
-        if (tooMuchChatter()) return die('flood', 'The code wrote more to its log than it may.');
+        if (tooMuchChatter()) return die('flood', 'The code wrote to its log too often.');
         return emit({ type: 'log', lines: message.lines });
       case 'probe':
-        if (tooMuchChatter()) return die('flood', 'The code reported more than it may.');
+        if (tooMuchChatter()) return die('flood', 'The code sent too many reports.');
         return tell(message);
     }
   };
   worker.addEventListener('message', (event) => fromWorker(event.data));
-  worker.addEventListener('messageerror', () => die('garbled', 'The code sent messages of its own making.'));
+  worker.addEventListener('messageerror', () => die('garbled', 'The code sent an invalid message.'));
   worker.addEventListener('error', (event) => {
     event.preventDefault();
     if (dead) return;
-    if (tooMuchChatter()) return die('flood', 'The code throws errors without end.');
+    if (tooMuchChatter()) return die('flood', 'The code threw too many uncaught errors.');
     const text = `An error outside of any item: ${String(event.message).slice(0, 500)}`;
     emit({ type: 'log', lines: [{ index: running?.next ?? 0, text }] });
   });
@@ -199,7 +194,7 @@ function relay(host: MessagePort): void {
 
 const blobUrl = (parts: BlobPart[]) => URL.createObjectURL(new Blob(parts, { type: 'text/javascript' }));
 
-// Accepts one port, once, and only from the page that made this frame.
+// Accepts one port, once, and only from the page that created this frame.
 function takePort(event: MessageEvent): void {
   const port = event.ports[0];
   if (event.source !== window.parent || window.parent === window || port === undefined) return;

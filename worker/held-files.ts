@@ -1,5 +1,4 @@
-// Blob and File as a job sees them. A browser keeps the bytes of its own Blobs outside the Worker, where nobody counts them. The bytes of
-// these stay in the Worker and are freed with it. They have no streams and no object URLs.
+// Replacements for Blob and File inside the sandbox. Native Blobs store their bytes outside the Worker, where they are not accounted for. These store them in the Worker, and are freed with it. They have no streams and no object URLs.
 import { fileBytes, holdBytes, type FileLike } from '../web/kernel/lib/files.ts';
 import { bytesIn } from '../web/kernel/lib/bytes-in.ts';
 import { concatBytes } from '../web/kernel/lib/bytes.ts';

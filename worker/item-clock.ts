@@ -88,7 +88,7 @@ export class ItemClock {
     return name === 'cpu' ? this.#skew - slept : (this.#state[name] ??= this.origin - running - slept);
   }
 
-  /** Returns at once, with the clocks moved forward: nothing outside an item can change while it waits. */
+  /** Advances the clocks and returns immediately: nothing outside an item can change while it waits. */
   sleep(duration: bigint): void {
     // File timestamps must show the sleep even if the program has never read the wall clock.
     this.offset('wall');

@@ -1,4 +1,4 @@
-// Describes in plain strings what went wrong with an item. The thrown value is foreign: it can be anything, and even reading it may throw.
+// Describes an item's error in plain strings. The thrown value is untrusted: it can be anything, and even reading it may throw.
 import { errorMessageCharsMax, errorNameCharsMax, errorStackCharsMax } from '../web/kernel/protocol/sandbox-frame.ts';
 import type { SandboxError } from '../web/kernel/protocol/sandbox.ts';
 

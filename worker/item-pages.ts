@@ -1,3 +1,4 @@
+// Packs a list of values into pages of items.
 import { pack } from '../web/kernel/lib/packed.ts';
 import { encodeWithFiles } from '../web/kernel/lib/value-codec.ts';
 
@@ -20,8 +21,7 @@ export async function packPage(values: readonly unknown[], bytesMax: number, ite
     } catch (error) {
       return { ok: false, index, message: `cannot be sent: ${error instanceof Error ? error.message : String(error)}` };
     }
-    if (bytes.length > itemBytesMax)
-      return { ok: false, index, message: `has ${bytes.length} bytes; the largest may have ${itemBytesMax}` };
+    if (bytes.length > itemBytesMax) return { ok: false, index, message: `has ${bytes.length} bytes; the limit is ${itemBytesMax}` };
     if (parts.length > 0 && size + 4 + bytes.length > bytesMax) break;
     parts.push(bytes);
     size += 4 + bytes.length;

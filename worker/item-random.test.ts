@@ -4,7 +4,7 @@ import { itemRandom } from './item-random.ts';
 const seed = '0123456789abcdef'.repeat(4);
 const draw = (random: () => number, count: number) => Array.from({ length: count }, random);
 
-test('the same job and item give the same numbers, another item others', () => {
+test('the numbers depend only on the job and the item', () => {
   expect(draw(itemRandom(seed, 5), 20)).toEqual(draw(itemRandom(seed, 5), 20));
   expect(draw(itemRandom(seed, 6), 20)).not.toEqual(draw(itemRandom(seed, 5), 20));
   expect(draw(itemRandom('f'.repeat(64), 5), 20)).not.toEqual(draw(itemRandom(seed, 5), 20));

@@ -4,14 +4,14 @@ export type ChanceState = readonly [a: number, b: number, c: number, counter: nu
 
 export interface ItemRandom {
   (): number;
-  /** Where it is now. */
+  /** The generator's current state. */
   state(): ChanceState;
 }
 
 /** Independent streams of one item: drawing from one never shifts another. */
 type Stream = 'task' | 'clock' | 'globals';
 
-/** sfc32, seeded with the job's id (64 hex digits) and the item's index. Uniform in [0, 1). Goes on `from` where it was. */
+/** sfc32, seeded with the job's id (64 hex digits) and the item's index. Uniform in [0, 1). `from` resumes a saved state. */
 export function itemRandom(seed: string, index: number, from?: ChanceState, stream: Stream = 'task'): ItemRandom {
   // Self-contained, because the SDK copies this function's text into a Worker.
   const streams = { task: 0, clock: 1, globals: 2 };

@@ -1,9 +1,9 @@
-// The value that an item is, and the bytes that its result travels as.
+// Decodes an item's input and encodes its result.
 import { encodeValue, decodeValue } from '../web/kernel/lib/value-codec.ts';
 import type { SandboxSpan } from '../web/kernel/protocol/sandbox.ts';
 import { describeThrown, ResultError } from './item-errors.ts';
 
-// Taken before foreign code can change it.
+// Captured before untrusted code can replace it.
 const text = new TextDecoder();
 const decodeText = text.decode.bind(text);
 
@@ -17,14 +17,14 @@ export function inputOf(
   const from = place === 0 ? 0 : inputs.ends[place - 1]!;
   const to = inputs.ends[place]!;
   if (inputs.encoding === 'text') return decodeText(inputs.bytes.subarray(from, to));
-  // A copy: whatever the code does to its item, it cannot reach the next one.
+  // Copied, so that the code cannot reach the next item through this one.
   const bytes = inputs.bytes.slice(from, to);
   return inputs.encoding === 'bytes' ? bytes : decode(bytes);
 }
 
-/** Also the state that an item saves. @throws ResultError in words that a person understands */
+/** Also encodes checkpoint state. @throws ResultError if the value is too large or cannot be encoded */
 export function encodeResult(value: unknown, bytesMax: number, what: 'result' | 'state' = 'result'): Uint8Array<ArrayBuffer> {
-  // Checked before it is copied: the copy of something enormous would take the Worker down.
+  // Checked before encoding, because copying a huge value would crash the Worker.
   const size = typeof value === 'string' ? value.length : ArrayBuffer.isView(value) || value instanceof ArrayBuffer ? value.byteLength : 0;
   if (size > bytesMax) throw tooLarge(what, size, bytesMax);
   let bytes: Uint8Array<ArrayBuffer>;

@@ -15,7 +15,7 @@ function relay() {
   return { clock, sent, latest };
 }
 
-test('of states that come fast only the latest is passed on, and the last of all always is', async () => {
+test('rapid checkpoints are coalesced, and the last one is always sent', async () => {
   const { clock, sent, latest } = relay();
   expect(latest.offer(keep(1))).toBe(true);
   for (let id = 2; id <= 9; id++) expect(latest.offer(keep(id))).toBe(false);
@@ -26,7 +26,7 @@ test('of states that come fast only the latest is passed on, and the last of all
   expect(sent).toEqual([1, 9]);
 });
 
-test('after a large state the page has time for it', async () => {
+test('a large checkpoint delays the next one', async () => {
   const { clock, sent, latest } = relay();
   latest.offer(keep(1, 16 * 1024 * 1024));
   latest.answered(1);

@@ -1,5 +1,4 @@
-// What an item saves, on its way to the page: one state at a time, and not more bytes than the page takes without effort. A state that has
-// to wait gives way to the next one, and the Worker does not wait with it.
+// Throttles checkpoints on their way to the page: one in flight at a time, at a limited byte rate. A queued checkpoint is replaced by the next, and the Worker does not wait for it.
 import type { Question } from '../web/kernel/protocol/sandbox-frame.ts';
 
 export type Keep = Extract<Question, { t: 'keep' }>;
@@ -9,7 +8,7 @@ const bytesPerMs = 16 * 1024;
 
 export class LatestState {
   #waiting: Keep | undefined;
-  /** The one that the page has not answered yet. */
+  /** The id of the checkpoint that the page has not acknowledged yet. */
   #underWay: number | undefined;
   #freeAt = -Infinity;
 
@@ -19,7 +18,7 @@ export class LatestState {
     private readonly send: (state: Keep) => void,
   ) {}
 
-  /** Sends it at once if possible. False: it waits, and whoever asked need not. */
+  /** Sends the checkpoint immediately if possible. Returns false if it was queued; the caller need not wait then. */
   offer(state: Keep): boolean {
     if (this.#underWay === undefined && this.now() >= this.#freeAt) {
       this.#send(state);
@@ -30,7 +29,7 @@ export class LatestState {
     return false;
   }
 
-  /** Whether the answer is to a state. */
+  /** Returns whether the response acknowledges the checkpoint in flight. */
   answered(id: number): boolean {
     if (id !== this.#underWay) return false;
     this.#underWay = undefined;

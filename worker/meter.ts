@@ -1,4 +1,4 @@
-// Counts what items use, between two messages with results.
+// Measures the resources that items use between two batches of results.
 import { FileUses, type Metered } from '../web/kernel/lib/metered.ts';
 import type { Used } from '../web/kernel/lib/used.ts';
 
@@ -9,7 +9,7 @@ export class Meter {
   #memoryMiBMs = 0;
   #memoryPeakBytes = 0;
 
-  /** `sees`: what the engine can measure. The rest is left out of the readings. */
+  /** `sees`: what the engine can measure. The rest is omitted from the measurements. */
   constructor(private readonly sees: { readonly files?: true; readonly memory?: true; readonly system?: true }) {}
 
   held(bytes: number, ms: number): void {
@@ -17,7 +17,7 @@ export class Meter {
     this.#memoryPeakBytes = Math.max(this.#memoryPeakBytes, bytes);
   }
 
-  /** Reads the meter and sets it back. */
+  /** Returns the totals and resets them. */
   take(): Metered {
     const { sees, systemCalls, processes } = this;
     const files = this.files.take();

@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// Writes x.js.br beside each file that the first page names. Brotli's best is a tenth smaller than what the server has time for.
+// Vite plugin that writes x.js.br beside each asset of the first page. Brotli's highest level is a tenth smaller than what the server has time for.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

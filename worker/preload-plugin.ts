@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// Names in the HTML what every page requests as soon as its script runs. With a distant server this saves a round trip or two.
+// Vite plugin that adds preload links for what every page requests at start-up. With a distant server this saves a round trip or two.
 import type { Plugin } from 'vite';
 
 /** web/adapters/site-config.ts reads these. */
@@ -18,7 +18,7 @@ export function preload(libraries: readonly string[]): Plugin {
             (output) =>
               output.type === 'chunk' && output.isDynamicEntry && output.moduleIds.some((id) => id.includes(`/node_modules/${library}/`)),
           );
-          if (found === undefined) throw new Error(`No part of the site has ${library} in it.`);
+          if (found === undefined) throw new Error(`Cannot preload ${library}: no dynamically imported chunk contains it.`);
           return `/${found.fileName}`;
         });
         const link = (attrs: Record<string, string | boolean>) => ({

@@ -1,7 +1,4 @@
-// Finds out whether other programs want the processor, seen from inside a thread that computes. A probe computes in steps of a tenth of a
-// millisecond and reads the clock between them. A step that takes many times as long was interrupted, because the system ran another
-// program. Counting such gaps, rather than speed, ignores what is not another program: a processor that slows down with heat, or slow cores
-// next to fast ones.
+// Detects CPU contention from inside a computing thread. A probe computes in steps of 0.1 ms and reads the clock between them. A step that takes many times as long was preempted by another program. Counting such gaps, rather than measuring speed, ignores thermal throttling and slow cores next to fast ones.
 //
 //   step step step ........gap........ step step      ranMs is all of it, lostMs the gap
 
@@ -26,7 +23,7 @@ const calibrationMs = 1;
 
 export type Clock = () => number;
 
-/** What a probe has to know about its processor and clock. */
+/** A probe's calibration for this processor and clock. */
 export interface Step {
   readonly rounds: number;
   /** A step that took longer than this was interrupted. */
@@ -128,7 +125,7 @@ export class Prober {
     private step?: Step,
   ) {}
 
-  /** A reading, if it was time for one. */
+  /** Returns a measurement, if one was due. */
   between(): Reading | undefined {
     const at = this.now();
     if (this.step === undefined) {

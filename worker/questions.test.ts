@@ -5,7 +5,7 @@ import { Questions } from './questions.ts';
 
 const bytesOf = (file: FileLike) => file.arrayBuffer();
 
-test('a large file is asked for in pieces, never more at once than the relay lets through, and put together in order', async () => {
+test('reads a large file in chunks, within the limit of the relay, and joins them in order', async () => {
   const pieces = questionsMax + 3;
   const size = pieces * answerBytesMax - 5;
   const open: Extract<Question, { t: 'ask' }>[] = [];
@@ -17,7 +17,7 @@ test('a large file is asked for in pieces, never more at once than the relay let
   const reading = questions.read(0, 0, size);
   let answered = 0;
   while (answered < pieces) {
-    // The last one first: answers come in any order.
+    // The last one first: responses may arrive in any order.
     const { id, range } = open.pop()!;
     expect(range.end - range.from).toBeLessThanOrEqual(answerBytesMax);
     const bytes = new Uint8Array(range.end - range.from).fill(range.from / answerBytesMax);
@@ -32,7 +32,7 @@ test('a large file is asked for in pieces, never more at once than the relay let
   expect(Array.from({ length: pieces }, (_, i) => whole[i * answerBytesMax])).toEqual(Array.from({ length: pieces }, (_, i) => i));
 });
 
-test('what cannot be had is told in the words of the page', async () => {
+test('a failed read throws the message from the page', async () => {
   const questions: Questions = new Questions(
     ({ id }) => queueMicrotask(() => questions.answered({ t: 'answer', id, message: 'Nobody has it.' })),
     bytesOf,

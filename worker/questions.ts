@@ -1,4 +1,4 @@
-// What the Worker asks of the page: pieces of the job's shared files, never more at once than the relay lets it, and to keep an item's state.
+// The Worker's requests to the page: reading chunks of shared files, within the relay's concurrency limit, and storing checkpoints.
 import { concatBytes } from '../web/kernel/lib/bytes.ts';
 import type { FileLike } from '../web/kernel/lib/files.ts';
 import { answerBytesMax, questionsMax, type Answer, type Question } from '../web/kernel/protocol/sandbox-frame.ts';
@@ -13,14 +13,14 @@ export class Questions {
     private readonly bytesOf: (file: FileLike) => Promise<ArrayBuffer>,
   ) {}
 
-  /** Bytes [from, end) of a shared file. @throws Error with the page's sentence where they cannot be had */
+  /** Bytes [from, end) of a shared file. @throws Error with the page's message if they are unavailable */
   async read(file: number, from: number, end: number): Promise<Uint8Array<ArrayBuffer>> {
     const pieces: Promise<Uint8Array>[] = [];
     for (let at = from; at < end; at += answerBytesMax) pieces.push(this.#piece(file, at, Math.min(end, at + answerBytesMax)));
     return concatBytes(await Promise.all(pieces));
   }
 
-  /** Sent before it returns, so that code which never waits is heard too. Resolves when the page has it in hand. */
+  /** Posts synchronously, so that code which never awaits can checkpoint too. Resolves when the page has received the state. */
   async keep(index: number, state: Uint8Array<ArrayBuffer>): Promise<void> {
     const id = this.#nextId++;
     const answer = new Promise<Answer>((resolve) => this.#open.set(id, resolve));

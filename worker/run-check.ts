@@ -1,4 +1,4 @@
-// Runs a check in place of an item (`SpanCheck`), and answers whether it holds.
+// Runs a check (`SpanCheck`) instead of an item, and returns whether it passes.
 import type { SpanCheck } from '../web/kernel/protocol/sandbox.ts';
 import type { Program } from './engines/engine.ts';
 
@@ -13,6 +13,6 @@ export async function runCheck(
   if (typeof input === 'boolean') return input;
   const [a, b] = input as [unknown, unknown];
   const same: unknown = await Reflect.apply(program.run, undefined, [a, b, task]);
-  if (typeof same !== 'boolean') throw new TypeError(`It has to return true or false, not ${typeof same}.`);
+  if (typeof same !== 'boolean') throw new TypeError(`The comparison function must return true or false, not ${typeof same}.`);
   return same;
 }

@@ -1,11 +1,13 @@
 /// <reference types="node" />
-// Makes /sandbox.html: one inline script, and a policy that allows exactly that script and its blobs.
+// Vite plugin that builds /sandbox.html: one inline script, and a content security policy that allows only that script and its blobs.
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'vite';
 import { recordPackages } from '../web/build/bundled-packages.ts';
 
 const runtimeId = 'virtual:task-runtime';
+const runtimeEntry = fileURLToPath(new URL('./task-runtime.ts', import.meta.url));
+const frameEntry = fileURLToPath(new URL('./frame.ts', import.meta.url));
 
 /** Serves the page during development and writes it in a build. */
 export function sandboxPage(): Plugin {
@@ -32,7 +34,7 @@ export function sandboxPage(): Plugin {
 
 export interface SandboxPageOptions {
   readonly mode?: string;
-  /** false leaves the Worker's global scope as the browser made it. Only for tests of what the frame's policy stops by itself. */
+  /** False leaves the Worker's global scope untouched. Only for testing what the frame's policy blocks by itself. */
   readonly scrub?: boolean;
 }
 
@@ -41,12 +43,12 @@ export async function sandboxHtml({ mode = 'production', scrub = true }: Sandbox
   const withoutScrub: Plugin = {
     name: 'lull:without-scrub',
     transform(_code, id) {
-      if (id.endsWith('/worker/scrub.ts')) return 'export const scrub = () => [];';
-      return id.endsWith('/worker/held-files.ts') ? 'export const heldFiles = {};' : undefined;
+      if (id.endsWith('worker/scrub.ts')) return 'export const scrub = () => [];';
+      return id.endsWith('worker/held-files.ts') ? 'export const heldFiles = {};' : undefined;
     },
   };
-  const runtime = await classicScript('task-runtime.ts', mode, scrub ? [] : [withoutScrub]);
-  const frame = await classicScript('frame.ts', mode, [
+  const runtime = await classicScript(runtimeEntry, mode, scrub ? [] : [withoutScrub]);
+  const frame = await classicScript(frameEntry, mode, [
     {
       name: 'lull:task-runtime',
       resolveId: (id) => (id === runtimeId ? `\0${runtimeId}` : undefined),
@@ -67,10 +69,10 @@ export async function sandboxHtml({ mode = 'production', scrub = true }: Sandbox
   return `<!doctype html><html lang="en"><head><meta charset="utf-8"><meta http-equiv="Content-Security-Policy" content="${policy}"><title>Lull sandbox</title></head><body><script>${script}</script></body></html>\n`;
 }
 
-async function classicScript(file: string, mode: string, plugins: Plugin[]): Promise<string> {
+async function classicScript(entry: string, mode: string, plugins: Plugin[]): Promise<string> {
   const output = await build({
     configFile: false,
-    root: fileURLToPath(new URL('.', import.meta.url)),
+    root: fileURLToPath(new URL('../worker/', import.meta.url)),
     publicDir: false,
     logLevel: 'error',
     mode,
@@ -80,11 +82,11 @@ async function classicScript(file: string, mode: string, plugins: Plugin[]): Pro
       target: 'es2022',
       minify: true,
       modulePreload: false,
-      lib: { entry: fileURLToPath(new URL(file, import.meta.url)), formats: ['iife'], name: 'sandbox' },
+      lib: { entry, formats: ['iife'], name: 'sandbox' },
     },
   });
   const bundle = (Array.isArray(output) ? output : [output])[0];
   const chunk = bundle !== undefined && 'output' in bundle ? bundle.output.find((part) => part.type === 'chunk') : undefined;
-  if (chunk === undefined || chunk.type !== 'chunk') throw new Error(`${file} gave no script`);
+  if (chunk === undefined || chunk.type !== 'chunk') throw new Error(`Bundling ${entry} produced no script.`);
   return chunk.code.trim();
 }

@@ -1,9 +1,8 @@
-// What `task.checkpoint` hands over: the code's own state, and how far the item's clock and chance were. So an item that goes on elsewhere
-// gives what it would have given here.
+// Encodes a `task.checkpoint`: the code's own state, plus the item's clock and random generators, so that a resumed item gives the same result.
 import { decodeValue, encodeValue } from '../web/kernel/lib/value-codec.ts';
 import type { ChanceState } from './item-random.ts';
 
-/** More than what is saved beside the state takes. */
+/** An upper bound on the encoding's overhead. */
 export const savedHeadBytes = 100;
 
 export interface SavedState {
@@ -18,7 +17,7 @@ export interface SavedState {
 export const sealState = ({ ticks, chance, state, globals }: SavedState): Uint8Array<ArrayBuffer> =>
   encodeValue([ticks, chance, state, ...(globals ? [globals] : [])]);
 
-/** @throws where it is none */
+/** @throws if the bytes are not a checkpoint */
 export function openState(bytes: Uint8Array): Omit<SavedState, 'state'> & { readonly state: unknown } {
   const [ticks, chance, state, globals] = decodeValue(bytes) as [number, ChanceState, Uint8Array, ChanceState?];
   return { ticks, chance, globals, state: decodeValue(state) };

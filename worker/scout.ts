@@ -1,4 +1,4 @@
-// A thread of our own that computes for a moment when asked, to find out how much processor time one more worker would get.
+// A trusted Worker that computes briefly on request, to measure how much CPU time one more worker would get.
 import { calibrated, probe, type Reading, type Step } from './probe.ts';
 
 /** How many milliseconds to compute. */
@@ -6,7 +6,7 @@ export type ScoutOrder = number;
 export type ScoutReport = Reading;
 
 const now = () => performance.now();
-/** By the clock, a probe may take at most this many times longer. */
+/** A probe's wall time is capped at this multiple of the requested time. */
 const stretchedMax = 8;
 let step: Step | undefined;
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { scrub } from './scrub.ts';
 
-test('what is not on the list goes, from the scope and from its prototypes, whatever the browser adds later', () => {
+test('removes every unlisted name from the scope and its prototypes', () => {
   const prototype = Object.create(EventTarget.prototype, {
     fetch: { value: () => 1, configurable: true },
     setTimeout: { value: () => 2, configurable: true },
@@ -21,7 +21,7 @@ test('what is not on the list goes, from the scope and from its prototypes, what
   expect(scope.constructor).toBe(EventTarget);
 });
 
-test('what cannot be taken away is told', () => {
+test('reports names that cannot be removed', () => {
   const scope = Object.create(EventTarget.prototype, { fetch: { value: () => 1, configurable: false, writable: false } }) as object;
   expect(scrub(scope)).toEqual(['fetch']);
 });

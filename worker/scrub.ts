@@ -14,13 +14,13 @@ export const kept: ReadonlySet<PropertyKey> = new Set(
   ).split(' '),
 );
 
-/** For kept classes that also reach outside, or hold memory where nobody counts it: the members to keep. */
+/** For allowed classes that can also reach outside, or hold unaccounted memory: the members to keep. */
 const keptOf: Readonly<Record<string, readonly string[]>> = {
   Performance: ['now', 'timeOrigin', 'toJSON'],
   Crypto: ['getRandomValues', 'randomUUID'],
 };
 
-/** Returns the names that could be neither deleted nor emptied. In the browsers we know there are none. */
+/** Returns the names that could be neither deleted nor overwritten. In known browsers there are none. */
 export function scrub(scope: object): string[] {
   const stubborn: string[] = [];
   const outside = scope as Record<string, unknown>;

@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// Makes /sw.js, which contains the names of all parts of the site that were built with it.
+// Vite plugin that builds /sw.js, which lists the assets of the same build.
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'vite';
@@ -14,10 +14,10 @@ export function serviceWorker(): Plugin {
     apply: 'build',
     enforce: 'post',
     async generateBundle(_options, bundle) {
-      // Source maps and the files that other sites import are not part of the page. Of the rewriter few people need its 14 MB.
+      // Source maps and the files that other sites import are not part of the page. Few users need the rewriter's 14 MB.
       const names = Object.keys(bundle).filter((name) => /^assets\/(?!rewrite)/.test(name) && !name.endsWith('.map'));
       const sandbox = bundle['sandbox.html'];
-      if (sandbox?.type !== 'asset') throw new Error('The page of the sandbox must be built before the service worker.');
+      if (sandbox?.type !== 'asset') throw new Error('The sandbox page must be built before the service worker.');
       this.emitFile({ type: 'asset', fileName: 'sw.js', source: await serviceWorkerScript(names.toSorted(), String(sandbox.source)) });
     },
   };
@@ -30,7 +30,7 @@ export async function serviceWorkerScript(names: readonly string[], sandbox: str
   const entry = fileURLToPath(new URL('service-worker.ts', import.meta.url));
   const output = await build({
     configFile: false,
-    root: fileURLToPath(new URL('.', import.meta.url)),
+    root: fileURLToPath(new URL('../worker/', import.meta.url)),
     publicDir: false,
     logLevel: 'error',
     plugins: [

@@ -8,7 +8,7 @@ type Handler = (event: {
   waitUntil: (work: Promise<unknown>) => void;
 }) => void;
 
-/** The built script in a scope of its own: what it keeps, what it fetches, what it answers. */
+/** Runs the built script in a fake scope that records what it caches, fetches and returns. */
 async function running(names: readonly string[], fetched: (url: string) => Promise<Response>) {
   const handlers = new Map<string, Handler>();
   const stores = new Map<string, Map<string, Response>>();
@@ -52,7 +52,7 @@ async function running(names: readonly string[], fetched: (url: string) => Promi
 }
 
 describe('the service worker', () => {
-  it('keeps the whole site at once, and drops the versions before', async () => {
+  it('caches the whole site on install, and deletes older versions', async () => {
     const site = await running(['assets/main-1.js'], (url) => Promise.resolve(new Response(`of ${url}`)));
     site.stores.set('lull-site-older', new Map());
     site.stores.set('somebody-elses', new Map());
@@ -63,7 +63,7 @@ describe('the service worker', () => {
     expect([...site.stores.get(own!)!.keys()]).toEqual(expect.arrayContaining(['/', '/boot.xml', '/assets/main-1.js']));
   });
 
-  it('asks the server first for a page, and shows the kept one where it does not answer or is broken', async () => {
+  it('loads a page from the server first, and from the cache if the server is down or failing', async () => {
     let server: 'up' | 'broken' | 'gone' = 'up';
     const site = await running(['assets/main-1.js'], (url) =>
       server === 'gone'
@@ -80,7 +80,7 @@ describe('the service worker', () => {
     expect(await (await site.ask('/boot.xml'))!.text()).toBe('up /boot.xml');
   });
 
-  it('has the page of the sandbox as it was sent, policy and all, where the server is gone', async () => {
+  it('serves the cached sandbox page with its policy headers when offline', async () => {
     let gone = false;
     const headers = { 'Content-Security-Policy': 'sandbox allow-scripts' };
     const site = await running([], (url) =>
@@ -92,7 +92,7 @@ describe('the service worker', () => {
     expect(answer?.headers.get('Content-Security-Policy')).toBe('sandbox allow-scripts');
   });
 
-  it('keeps what runs Python once it was needed, and no packages', async () => {
+  it('caches the Python engine on first use, but no packages', async () => {
     let gone = false;
     const site = await running([], (url) => (gone ? Promise.reject(new TypeError('gone')) : Promise.resolve(new Response(url))));
     await site.send('install');
@@ -103,13 +103,13 @@ describe('the service worker', () => {
     expect(site.ask('/engines/packages/numpy.whl')).toBeUndefined();
   });
 
-  it('leaves alone what is not the page', async () => {
+  it('ignores requests that are not part of the site', async () => {
     const site = await running([], () => Promise.resolve(new Response('')));
     for (const path of ['/directory', '/metrics', '/samples/penguins.csv', '/sdk.js']) expect(site.ask(path)).toBeUndefined();
     expect(site.ask('/embed', 'navigate')).toBeUndefined();
   });
 
-  it('is another one when a part of the site is', async () => {
+  it('changes its version when an asset changes', async () => {
     const made = await serviceWorkerScript(['assets/a-1.js'], 'a sandbox');
     expect(made).not.toBe(await serviceWorkerScript(['assets/a-2.js'], 'a sandbox'));
     expect(made).not.toBe(await serviceWorkerScript(['assets/a-1.js'], 'another sandbox'));

@@ -1,25 +1,24 @@
-// Keeps a copy of the site itself, so that it opens without the server and shows what this browser holds. It does not handle data, jobs or
-// their code.
+// Caches the site itself, so that it opens without the server and shows what this browser stores. It does not handle data, jobs or their code.
 import { files, version } from 'virtual:site-files';
 
 const scope = globalThis as unknown as ServiceWorkerGlobalScope;
 const cacheName = `lull-site-${version}`;
 /** The page, and what it requests before it can draw. These names contain no hash. */
 const shell = ['/', '/config.json', '/boot.xml', '/icons/lull.svg', '/manifest.webmanifest'];
-/** The page in which foreign code runs. It is kept together with the headers that make it a sandbox. */
+/** The page in which untrusted code runs. It is cached with the headers that make it a sandbox. */
 const sandbox = '/sandbox.html';
-/** If the server has not answered after this long, the kept page opens at once and joins when it can. */
+/** If the server has not responded after this long, the cached page opens and joins when it can. */
 const navigateMsMax = 4_000;
 
 scope.addEventListener('install', (event) => {
-  // Keep one complete version, because a page must find every part that it requests later.
+  // Cache one complete version, because a page must find every asset that it requests later.
   event.waitUntil(caches.open(cacheName).then((cache) => cache.addAll([...shell, sandbox, ...files])));
 });
 
 scope.addEventListener('activate', (event) => {
   const old = caches.keys().then((names) => names.filter((name) => name.startsWith('lull-site-') && name !== cacheName));
   event.waitUntil(old.then((names) => Promise.all(names.map((name) => caches.delete(name)))));
-  // A page that was open before this service worker can then use the kept files too.
+  // Lets pages that were opened before this service worker use the cache too.
   event.waitUntil(scope.clients.claim());
 });
 
@@ -30,10 +29,10 @@ scope.addEventListener('fetch', (event) => {
   const path = url.pathname;
   // The sandbox page is requested here only if the server did not send it (web/adapters/worker-sandbox.ts).
   if (path.startsWith('/assets/') || path === sandbox) event.respondWith(kept(request).then((found) => found ?? fetch(request)));
-  // What runs other code than JavaScript is large, and many donors never need it. Packages for it belong to the jobs.
+  // Engines are large and many donors never need them, so they are cached on first use. Packages belong to the jobs.
   else if (path.startsWith('/engines/') && !path.startsWith('/engines/packages/'))
     event.respondWith(kept(request).then((found) => found ?? fetchedAndKept(request)));
-  // All pages of the site are the same file. What other sites may open or frame is not kept here.
+  // All pages of the site are the same file. What other sites may open or frame is not cached.
   else if (request.mode === 'navigate' && !path.includes('.') && path !== '/embed') event.respondWith(page(request));
   else if (shell.includes(path) && path !== '/')
     event.respondWith(fetch(request).catch(async () => (await kept(request)) ?? Response.error()));
@@ -63,7 +62,7 @@ async function fetchedAndKept(request: Request): Promise<Response> {
   return answer;
 }
 
-/** The page from the server, which may have a newer one, or the kept page if the server does not answer. */
+/** Network first, because the server may have a newer page. Falls back to the cache. */
 async function page(request: Request): Promise<Response> {
   const away = new AbortController();
   const timer = setTimeout(() => away.abort(), navigateMsMax);

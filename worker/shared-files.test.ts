@@ -17,7 +17,7 @@ function shared() {
   return { asked, reader };
 }
 
-test('a file is fetched once for all items, and what one item does to its bytes the next does not see', async () => {
+test('a file is fetched once, and each item gets its own copy', async () => {
   const { asked, reader } = shared();
   expect(await reader.text('in/table.csv')).toBe(text);
   (await reader.read('in/table.csv')).fill(0);
@@ -26,13 +26,13 @@ test('a file is fetched once for all items, and what one item does to its bytes 
   expect(asked).toEqual([[1, 0, text.length]]);
 });
 
-test('a part of a large file is fetched alone', async () => {
+test('a range of a large file is fetched without the rest', async () => {
   const { asked, reader } = shared();
   expect(new TextDecoder().decode(await reader.read('in/table.csv', 4, 7))).toBe('1,2');
   expect(asked).toEqual([[1, 4, 7]]);
 });
 
-test('a path that is not there is answered with those that are; programs are not among them', async () => {
+test('the error for an unknown path lists the shared files, but not the programs', async () => {
   const { reader } = shared();
   await expect(reader.read('tool')).rejects.toThrow('The job has no shared file "tool": it has "in/table.csv", "empty".');
 });

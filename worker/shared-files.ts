@@ -1,4 +1,4 @@
-// `task.read` and `task.text`: the job's shared files by their path. What was read whole is kept for the next items.
+// Implements `task.read` and `task.text`. A file that was read completely is cached for later items.
 import type { ListedFile } from '../web/kernel/protocol/sandbox.ts';
 import { FileUses } from '../web/kernel/lib/metered.ts';
 
@@ -47,7 +47,7 @@ export class SharedFiles {
     return known;
   }
 
-  /** @throws Error that names what there is */
+  /** @throws Error that lists the available files */
   #place(path: unknown): number {
     const place = this.files.findIndex((file) => file.role === 'data' && file.path === path);
     if (place >= 0) return place;

@@ -56,7 +56,7 @@ const tables = fc.integer({ min: 1, max: 5 }).chain((width) =>
   ),
 );
 
-test('a generated table is read as csv-parse reads it, or asked about, and comes back as written', async () => {
+test('a generated table matches csv-parse or is reported as ambiguous, and is written back unchanged', async () => {
   const numRuns = 1_000;
   let asked = 0;
   const property = fc.asyncProperty(tables, async ({ columns, names, rows, delimiter, lineEnd, quoteAll }) => {

@@ -1,4 +1,4 @@
-// The rows of a table as pages of items.
+// Packs the rows of a table into pages of items.
 import { pack } from '../web/kernel/lib/packed.ts';
 import { encodeRow } from '../web/kernel/lib/table-row.ts';
 import type { TableOptions } from '../web/text/table-options.ts';
@@ -14,7 +14,7 @@ export type PackedTable =
   | { readonly columns: readonly string[]; readonly notes: readonly string[]; readonly pages: readonly Page[] }
   | { readonly sentence: string };
 
-/** A sentence for what is no table, or may mean two things. */
+/** Returns an error message if the source is not a table, or is ambiguous. */
 export async function packTable(
   source: Uint8Array | string,
   options: TableOptions,
@@ -40,7 +40,8 @@ function* pagesOf({ lines, cellsAt }: Table, bytesMax: number, itemBytesMax: num
   let size = 4;
   for (const line of lines) {
     const bytes = encodeRow(cellsAt(line));
-    if (bytes.length > itemBytesMax) throw new TableError(`Row ${line} has ${bytes.length} bytes; an item may have ${itemBytesMax}.`);
+    if (bytes.length > itemBytesMax)
+      throw new TableError(`Row ${line} has ${bytes.length} bytes; the limit for an item is ${itemBytesMax}.`);
     if (rows.length > 0 && size + 4 + bytes.length > bytesMax) {
       yield { page: pack(rows), items: rows.length };
       [rows, size] = [[], 4];

@@ -30,7 +30,7 @@ test('lines are sent a few times a second, or with the results, and none is lost
   expect(rest()).toEqual([]);
 });
 
-test('a span may write so much and no more, the next one again, and what is left out is counted', () => {
+test('each span has its own log quota, and dropped lines are counted', () => {
   const { sent, rest, time, log } = setUp();
   const write = () => {
     for (let i = 0; i < 200; i++) {
@@ -64,7 +64,7 @@ test.each([5, 1_500])('verbose items keep their last lines, and leave room for l
   expect(lines.length).toBeLessThanOrEqual(logLinesMax);
 });
 
-test('whatever is logged can be shown', () => {
+test('any value can be logged', () => {
   const { sent, log } = setUp();
   const cyclic: Record<string, unknown> = {};
   cyclic['self'] = cyclic;
@@ -72,7 +72,7 @@ test('whatever is logged can be shown', () => {
   expect(sent.flat()).toEqual(['0: a 1 {"b":[2]} RangeError: no undefined (something that cannot be shown) Symbol(s) 10']);
 });
 
-test('the console writes to the log, and its decorations are silent', () => {
+test('the console writes to the log, and its formatting methods do nothing', () => {
   const { sent, rest, log } = setUp();
   const console = quietConsole(log);
   console['warn']!('careful', 1);
@@ -82,7 +82,7 @@ test('the console writes to the log, and its decorations are silent', () => {
   expect([...sent.flat(), ...rest()]).toEqual(['0: careful 1', '0: Assertion failed: broken']);
 });
 
-test('progress is told ten times a second at most', () => {
+test('progress is reported at most ten times a second', () => {
   const { time, log } = setUp();
   let told = 0;
   for (time.now = 0; time.now < 1_000; time.now++) if (log.mayReport()) told++;

@@ -1,4 +1,4 @@
-// Handles task.log, console and task.progress. Lines travel together, a few times a second, so that they never delay results.
+// Handles task.log, console and task.progress. Lines are sent in batches, a few times a second, so that they never delay results.
 import { logBytesPerPartMax } from '../web/kernel/limits.ts';
 import { logCharsMax, logEveryMs, logLinesMax, progressEveryMs } from '../web/kernel/protocol/sandbox-frame.ts';
 import type { LogLine } from '../web/kernel/protocol/sandbox.ts';
@@ -20,7 +20,7 @@ export class TaskLog {
 
   constructor(
     private readonly now: () => number,
-    /** Which item runs. */
+    /** Returns the running item's index. */
     private readonly item: () => number,
     private readonly send: (lines: readonly LogLine[]) => void,
   ) {}
@@ -69,12 +69,12 @@ export class TaskLog {
     if (this.#left.lines > 0.75 * logLinesMax && this.#left.chars > 0.75 * logBytesPerPartMax) this.line([text]);
   }
 
-  /** Sends what waits, unless the last lines have only just gone. */
+  /** Sends the queued lines, unless the last batch was sent too recently. */
   sendDue(): void {
     if (this.#waiting.length > 0 && this.now() - this.#sentAt >= logEveryMs) this.send(this.take());
   }
 
-  /** What waits, to go with the results of these items. */
+  /** Removes the queued lines, to be sent with the results. */
   take(): readonly LogLine[] {
     if (this.#dropped > 0) this.#waiting.push({ index: this.item(), text: `(${this.#dropped} more lines: too many to keep)` });
     this.#dropped = 0;

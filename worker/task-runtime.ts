@@ -1,6 +1,4 @@
-// Runs inside the Worker, before and around foreign code. It takes its own copies of what it needs, scrubs the scope, has the job's engine load
-// the code, and runs items one after the other. Foreign code shares this realm and may break whatever it reaches here: then it breaks its
-// own results, and the relay (frame.ts) refuses what does not fit.
+// The entry point of the sandbox's Worker. It captures the built-ins that it needs, scrubs the global scope, has the job's engine load the code, and runs items in sequence. Untrusted code shares this realm and may break whatever it reaches here. That only breaks its own results, because the relay (frame.ts) refuses invalid messages.
 import { isIsolated } from '../web/kernel/lib/runtimes.ts';
 import { sameEverywhere } from '../web/kernel/lib/same-everywhere.ts';
 import type { FileLike } from '../web/kernel/lib/files.ts';
@@ -54,7 +52,7 @@ passing.port1.start();
 const nothing = new Uint8Array(0);
 const nothingToWaitFor = Promise.resolve();
 const prober = new Prober(clockNow);
-/** It rests so long at once at least: shorter waits cost more than they spare. */
+/** The shortest rest. Shorter waits cost more than they save. */
 const restMsMin = 20;
 /** An item that reads `task.now()` this often is probably trying to measure time. */
 const pollingReadings = 100;
@@ -62,13 +60,13 @@ const randomAtLoadRefusal =
   'The module draws random numbers while it loads. With a seed, a generator created there would repeat in every worker: create it inside ' +
   "the function. If they are only constants or a library's id, add `export const allowRandomAtLoad = true`.";
 
-/** Stands in stacks as the name of a random blob: else the same error would read differently everywhere. */
+/** The code's random blob URL. It is replaced in stacks, so that the same error reads the same on every donor. */
 let codeUrl = '';
 let task:
   | { readonly program: Program; readonly args: unknown; readonly files: SharedFiles; readonly job: SandboxJob; readonly meter: Meter }
   | undefined;
 
-/** The engine that was started before its job came. */
+/** The engine that was started before its job arrived. */
 let prestarted: Promise<Engine> | undefined;
 /** Only for JavaScript: the engines of other runtimes set no timers between items. */
 let timers: TimerGate | undefined;
@@ -77,11 +75,11 @@ let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
 /** Behind `Math.random` and `crypto` in a JavaScript job with a seed: one stream while the module loads, then one per item. */
 let globalRandom: ItemRandom | undefined;
-/** One state after the other, in the order in which they were asked for. */
+/** Serialises save requests. */
 let saving = Promise.resolve();
-/** What the next span's first item goes on from. */
+/** The saved state from which the next span's first item resumes. */
 let restoring: readonly Promise<ArrayBuffer>[] = [];
-/** Nothing is begun any more. */
+/** Once set, no further item starts. */
 let staying = false;
 const taskLog = new TaskLog(
   clockNow,
@@ -95,7 +93,7 @@ const BrowserBlob = Blob;
 const createObjectURL = URL.createObjectURL.bind(URL);
 const revokeObjectURL = URL.revokeObjectURL.bind(URL);
 const readBlob = Blob.prototype.arrayBuffer;
-/** What comes from the page is a Blob of the browser, which is read without a copy in the page. */
+/** The page sends native Blobs, which can be read without a copy in the page. */
 const bytesOf = (file: FileLike) => readBlob.call(file as Blob);
 const questions = new Questions(post, bytesOf);
 const decodeText = TextDecoder.prototype.decode.bind(new TextDecoder());
@@ -124,7 +122,7 @@ scope.addEventListener('message', (event: MessageEvent<FrameToWorker>) => {
   }
 });
 scope.addEventListener('unhandledrejection', (event) => {
-  // Its submitter reads of it; the console is the donor's, and reporting 100 000 of them there takes the page's time.
+  // Log it for the submitter. The console is the donor's, and reporting 100 000 rejections there would slow the page.
   event.preventDefault();
   taskLog.line(['A promise was rejected and nobody handled it:', event.reason]);
 });
@@ -136,7 +134,7 @@ Object.defineProperty(scope, 'console', { value: quietConsole(taskLog), configur
 
 /** Once per Worker: the memory limit cannot be lifted again. */
 async function loadEngine({ memoryMiB = wasmMiBDefault }: EngineKind, engine: ImportableEngine | undefined): Promise<Engine> {
-  if (stubborn.length > 0) throw new LoadError(`This browser does not let Lull take away: ${stubborn.join(', ')}.`);
+  if (stubborn.length > 0) throw new LoadError(`The sandbox cannot remove these globals in this browser: ${stubborn.join(', ')}.`);
   if (typeof WebAssembly !== 'undefined') capWebAssembly(WebAssembly, memoryMiB);
   return engine === undefined ? js : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
 }
@@ -200,7 +198,7 @@ async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t
   }
 }
 
-/** Faster than a timer, which browsers hold back. */
+/** Yields through a MessageChannel, because browsers throttle timers. */
 const pause = () =>
   new Promise<void>((resolve) => {
     turns.push(resolve);
@@ -209,7 +207,7 @@ const pause = () =>
 
 const assetsOf = (assets: EngineFiles['assets']) => (name: string) => bytesOf(assets[name]!);
 
-/** Answers the page with the state of the item that runs. */
+/** Sends the running item's state to the page. */
 async function save(stay: boolean): Promise<void> {
   staying ||= stay;
   if (stay && task !== undefined && isIsolated(task.job)) post({ t: 'still' });
@@ -223,7 +221,7 @@ async function save(stay: boolean): Promise<void> {
   } catch (thrown) {
     taskLog.line(['The state of this item could not be saved:', thrown]);
   }
-  // An item that has just ended hands in its result first.
+  // Let an item that has just ended send its result first.
   if (state === null) await pause();
   post({ t: 'saved', index, follows, state });
 }
@@ -242,7 +240,7 @@ async function runSpan(span: SentSpan): Promise<void> {
     post({ t: 'results', results, lines }, [results.bytes.buffer, results.ends.buffer, results.tookMs.buffer]);
     flushedAt = clockNow();
   };
-  // While an item awaits something, what was finished before it need not wait for it.
+  // Flush finished results while a later item is awaiting.
   const idle = every(() => {
     taskLog.sendDue();
     if (finished.count > 0 && credits > 0) flush();
@@ -259,7 +257,7 @@ async function runSpan(span: SentSpan): Promise<void> {
     let timer: ReturnType<typeof later> | undefined;
     try {
       const from = index === span.first && saved.length > 0 ? saved : undefined;
-      // What a program saves by itself is one value; the rest is its engine's business.
+      // A `task.checkpoint` state is one value. An engine with `save` restores its own snapshots.
       const context = itemContext(index, job, program.save ? undefined : from?.at(-1));
       const input = inputOf(span, index, program.decode);
       let result = span.check
@@ -289,7 +287,7 @@ async function runSpan(span: SentSpan): Promise<void> {
       if (finished.count > 0) flush();
       startedAt = flushedAt;
     } else startedAt = endedAt;
-    // Neither counts as the next item's time.
+    // Neither probing nor resting counts as the next item's time.
     if (span.pace?.probe === true) {
       const reading = prober.between();
       if (reading !== undefined) post({ t: 'probe', reading });
@@ -319,7 +317,7 @@ const credited = () =>
     whenCredited = resolve;
   });
 
-/** What the code gets as its second argument. Closures, so that `({ random }) => ...` works. */
+/** Builds the code's second argument. Its members are closures, so that `({ random }) => ...` works. */
 function itemContext(
   index: number,
   job: SandboxJob,

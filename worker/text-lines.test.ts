@@ -3,7 +3,7 @@ import { textStart, type TextSoFar } from '../web/kernel/lib/line-count.ts';
 import { countLines } from './text-lines.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
-/** All of it in parts of `size`: lines in all, whether all donors split and read them alike, and whether a character is cut off at the end. */
+/** Counts in chunks of `size`. Returns the total, whether all donors decode the lines alike, and whether the last character is truncated. */
 function inParts(bytes: Uint8Array, size: number) {
   let before: TextSoFar = textStart;
   let lines = 0;
@@ -17,10 +17,10 @@ function inParts(bytes: Uint8Array, size: number) {
   return { lines, plain, cutOff: before.unfinished.length > 0 };
 }
 
-describe('the lines of a text', () => {
+describe('counting lines', () => {
   const text = 'plain\nzwölf Boxkämpfer\n\n日本語\n🦢🦢\nlast';
 
-  it('are as many however it is cut into parts', () => {
+  it('gives the same count for any chunk size', () => {
     for (let size = 1; size <= bytesOf(text).length; size++)
       expect(inParts(bytesOf(text), size)).toEqual({ lines: 6, plain: true, cutOff: false });
     expect(inParts(bytesOf('a\nb\n'), 3)).toEqual({ lines: 2, plain: true, cutOff: false });
@@ -34,14 +34,14 @@ describe('the lines of a text', () => {
     ['a byte that UTF-8 never has', [0xff]],
     ['a NUL byte', [0]],
     ['a line end of CR alone', [0x0d]],
-  ])('are not plain where there is %s', (_, odd) => {
+  ])('marks a text as not plain if it has %s', (_, odd) => {
     const bytes = Uint8Array.from([...bytesOf('one\r\nzwö\r\n\r\nfour '), ...odd, ...bytesOf('more\r\nfive\r')]);
     for (let size = 1; size <= bytes.length; size++) expect(inParts(bytes, size)).toMatchObject({ plain: false });
     const without = bytesOf('one\r\nzwö\r\n\r\nfour more\r\nfive\r');
     for (let size = 1; size <= without.length; size++) expect(inParts(without, size)).toMatchObject({ plain: true, lines: 5 });
   });
 
-  it('end with a character that is cut off, which only who knows that nothing follows can tell', () => {
+  it('returns a truncated last character for the caller to judge', () => {
     expect(inParts(bytesOf('a\nb🦢').subarray(0, -1), 4)).toEqual({ lines: 2, plain: true, cutOff: true });
   });
 });

@@ -1,4 +1,4 @@
-// Counts the lines of a text piece by piece as it arrives, and checks whether donors would split and read it as intended.
+// Counts the lines of a text chunk by chunk, and checks whether donors would split and decode it as intended.
 import { concatBytes } from '../web/kernel/lib/bytes.ts';
 import type { LineCount, TextSoFar } from '../web/kernel/lib/line-count.ts';
 

@@ -1,5 +1,4 @@
-// Wakes up a page on time: a Worker's timers are not throttled when the tab is hidden. There is one wake-up at a time, and the latest order
-// replaces the one before.
+// A Worker that wakes a page on time, because a Worker's timers are not throttled in a hidden tab. Each request replaces the previous one.
 
 /** Milliseconds until the wake-up. */
 export type TickerOrder = number;

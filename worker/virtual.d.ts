@@ -4,9 +4,9 @@ declare module 'virtual:task-runtime' {
 }
 
 declare module 'virtual:site-files' {
-  /** Paths of the built site's parts whose names carry a hash. */
+  /** Paths of the built site's assets whose names carry a hash. */
   export const files: readonly string[];
-  /** Another one whenever a part changes. */
+  /** Changes whenever an asset does. */
   export const version: string;
 }
 

@@ -7,7 +7,7 @@ const withMemory = (...limits: number[]) => Uint8Array.from([...magic, 5, 1 + li
 const memoryOf = (bytes: Uint8Array) =>
   new WebAssembly.Instance(new WebAssembly.Module(Uint8Array.from(bytes))).exports['m'] as WebAssembly.Memory;
 
-/** The browser's own names over again, so that the test's own stay as they are. */
+/** A copy of the WebAssembly namespace, so that the test's own stays unpatched. */
 function capped(mebibytes: number) {
   const wasm = Object.create(null) as typeof WebAssembly;
   for (const name of ['compile', 'instantiate', 'validate', 'Instance'] as const) Object.assign(wasm, { [name]: WebAssembly[name] });
@@ -16,7 +16,7 @@ function capped(mebibytes: number) {
   return wasm;
 }
 
-test('a memory without a maximum gets one, a larger one a smaller one, a smaller one is left', () => {
+test('adds a missing maximum, lowers a larger one, and keeps a smaller one', () => {
   const pages = pagesOf(1);
   expect(pages).toBe(16);
   for (const limits of [
@@ -32,18 +32,18 @@ test('a memory without a maximum gets one, a larger one a smaller one, a smaller
   expect(() => small.grow(1)).toThrow(RangeError);
 });
 
-test('a memory that begins too large is refused in words', () => {
+test('a memory whose initial size is too large is refused with a message', () => {
   expect(() => cappedModule(withMemory(0, 17), 16)).toThrow('The job may use 1 MiB of memory');
 });
 
-test('modules without a memory, and what is no module, stay as they are', () => {
+test('modules without a memory, and bytes that are not a module, are unchanged', () => {
   const none = Uint8Array.from([...magic, 1, 4, 1, 96, 0, 0]);
   expect(cappedModule(none, 16)).toEqual(none);
   const noise = Uint8Array.from([1, 2, 3, 4, 5, 6, 7, 8, 5, 200, 1]);
   expect(cappedModule(noise, 16)).toEqual(noise);
 });
 
-test('every way to a memory heeds the limit, also from bytes that pretend to be a module', async () => {
+test('every way to create a memory respects the limit, even with disguised bytes', async () => {
   const wasm = capped(1);
   const bytes = withMemory(0, 1);
   const grows = (memory: WebAssembly.Memory) => {
@@ -63,10 +63,10 @@ test('every way to a memory heeds the limit, also from bytes that pretend to be 
   expect(grows(new wasm.Instance(await wasm.compile(bytes)).exports['m'] as WebAssembly.Memory)).toBe(false);
   expect(grows((await wasm.instantiate(bytes)).instance.exports['m'] as WebAssembly.Memory)).toBe(false);
   expect(grows((await wasm.instantiate(bytes.buffer)).instance.exports['m'] as WebAssembly.Memory)).toBe(false);
-  // With another prototype a view hides its length from us, and what we hand on is our copy of nothing.
+  // With another prototype a view hides its length, so the copy that is passed on is empty.
   const pretender = Object.setPrototypeOf(withMemory(0, 1), wasm.Module.prototype) as Uint8Array<ArrayBuffer>;
   await expect(wasm.instantiate(pretender)).rejects.toThrow(WebAssembly.CompileError);
-  // Nothing leads back to the constructors that know no limit.
+  // Nothing leads back to the unlimited constructors.
   expect(Object.getPrototypeOf(made).constructor).toBe(wasm.Module);
   expect(Reflect.construct(wasm.Memory, [{ initial: 1 }], Object)).toBeDefined();
 });

@@ -1,6 +1,4 @@
-// A hard limit on WebAssembly memory: every way to make a memory is changed so that the memory has a maximum. JavaScript's own heap has no
-// such limit; there the page watches for jobs that fill it. Foreign code shares this realm and could replace methods. So this code calls
-// only functions that it saved beforehand, and otherwise reads and writes by index.
+// Enforces a hard limit on WebAssembly memory, by patching every way to create a memory so that it has a maximum. JavaScript's heap has no such limit; the page watches for jobs that fill it. Untrusted code shares this realm and could replace methods, so this code calls only functions that it captured beforehand, and otherwise reads and writes by index.
 
 const pageBytes = 65_536;
 const { apply, construct, defineProperty } = Reflect;
@@ -89,7 +87,7 @@ function put(to: { readonly bytes: Uint8Array; length: number }, value: number):
 
 const tooMuch = (pages: number) => new RangeFault(`The job may use ${pages / 16} MiB of memory for WebAssembly, and asks for more.`);
 
-/** Makes every way to get a memory from `wasm` respect the limit. Call it once, before foreign code is loaded. */
+/** Makes every way to get a memory from `wasm` respect the limit. Call it once, before untrusted code is loaded. */
 export function capWebAssembly(wasm: typeof WebAssembly, mebibytes: number): void {
   const pages = pagesOf(mebibytes);
   const { Module, Memory, compile, instantiate } = wasm;

@@ -26,7 +26,7 @@ export async function sdkTypes(): Promise<string> {
   return types;
 }
 
-/** dist/terminal/index.d.ts, which takes all that is not specific to Node from sdk.d.ts. */
+/** dist/terminal/index.d.ts, which imports everything that is not specific to Node from sdk.d.ts. */
 export async function nodeTypes(): Promise<string> {
   const sources = (await readdir(join(root, 'web/node'))).filter((name) => /^[\w-]+\.ts$/.test(name)).map((name) => `web/node/${name}`);
   // Following the imports would compile the whole kernel, for seconds.

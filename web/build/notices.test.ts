@@ -19,7 +19,7 @@ test("a notice has the package's own licence files", () => {
   });
 });
 
-test('a package without one gets the standard text, or stops the build', () => {
+test('a package without a licence file gets the standard text, or fails the build', () => {
   expect(noticeOf('MPL-2.0').text).toContain('Mozilla Public License Version 2.0');
   expect(() => noticeOf('Unheard-1.0')).toThrow('thing has no licence file');
 });

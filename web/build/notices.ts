@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// Writes third-party-notices.txt: the licences of all that a build bundles or copies.
+// Writes third-party-notices.txt: the licences of everything that a build bundles or copies.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,4 @@
-// Numbers and bytes of a WebAssembly file.
+// Reads and writes the primitives of the WebAssembly binary format: bytes, LEB128 integers and strings.
 
 export class Reader {
   constructor(
@@ -8,7 +8,7 @@ export class Reader {
   byte(): number {
     return this.bytes[this.at++] ?? 0;
   }
-  /** An unsigned number of variable length. */
+  /** Unsigned LEB128. */
   leb(): number {
     let value = 0;
     for (let factor = 1; factor < 2 ** 70; factor *= 128) {
@@ -52,7 +52,7 @@ export class Writer {
     this.leb(bytes.length);
     this.copy(bytes);
   }
-  /** What `write` writes, with its size before it. */
+  /** Prefixes the output of `write` with its size. */
   sized(write: () => void): void {
     this.put(128, 128, 128, 128, 0);
     const from = this.length;
@@ -74,7 +74,7 @@ export function unsignedLeb(value: number): number[] {
   return [...bytes, value];
 }
 
-/** A whole number as a constant of the program has it. */
+/** Signed LEB128, as in `i32.const`. */
 export function signedLeb(value: number): number[] {
   const bytes: number[] = [];
   for (; ; value >>= 7) {

@@ -1,12 +1,12 @@
-// Goes through a program's instructions one by one. What cannot be made stoppable is refused here, by name: asyncify would stop without a word.
+// Decodes a program's instructions. Unsupported features are refused here, by name, because asyncify would abort without a message.
 import { Reader } from './bytes.ts';
 
-/** Why a program cannot be made stoppable, in words that go on after its name. */
+/** Why a program cannot be made stoppable. The message continues a sentence that starts with the program's name. */
 export class NotStoppable extends Error {
   override readonly name = 'NotStoppable';
 }
 
-/** Those that the rewriter does something with. Beyond a byte: the prefix, then the number behind it. */
+/** The opcodes that the rewriter handles. A prefixed opcode is the prefix followed by its number. */
 export const op = {
   ...{ block: 0x02, loop: 0x03, if: 0x04, end: 0x0b, call: 0x10, callIndirect: 0x11, returnCall: 0x12, drop: 0x1a, select: 0x1b },
   ...{ br: 0x0c, brIf: 0x0d, brTable: 0x0e },
@@ -19,10 +19,10 @@ export const op = {
 export const needs = {
   tailCalls: 'uses tail calls. Build it without them: for clang, without -mtail-call.',
   exceptions: 'catches exceptions. Build it without them: for clang, with -fno-exceptions; for Rust, with panic=abort.',
-  references: 'keeps references to functions or to objects of the browser.',
-  collected: 'leaves its memory to the garbage collector of the browser, as Kotlin, Dart and Java do.',
-  tables: 'changes its table of functions while it runs.',
-  relaxed: 'uses relaxed SIMD, which computes something else on another machine. Build it without -mrelaxed-simd.',
+  references: 'uses reference types (funcref or externref).',
+  collected: "uses the browser's garbage collector (WasmGC), as Kotlin, Dart and Java do.",
+  tables: 'changes its function table at run time.',
+  relaxed: 'uses relaxed SIMD, whose results differ between machines. Build it without -mrelaxed-simd.',
   memories: 'has several memories.',
 } as const;
 
@@ -39,17 +39,17 @@ const refused: readonly (readonly [from: number, to: number, why: string])[] = [
   [0xfd100, 0xfdfff, needs.relaxed],
 ];
 
-/** Of a memory access: the flag that another memory follows. */
+/** The memarg flag that announces a memory index. */
 const otherMemory = 64;
 
 export class Instructions extends Reader {
-  /** Of the instruction that was read last: where it begins, what it is, and its first number. */
+  /** The last instruction's offset, opcode and first immediate. */
   from = 0;
   code = 0;
   index = 0;
-  /** Added to the address, where it reads or writes memory. */
+  /** The static offset of a load or store. */
   offset = 0;
-  /** In what a global or a table begins with, a reference to a function changes nothing. */
+  /** True in a constant expression, where a function reference is harmless. */
   initial = false;
 
   next(): void {
@@ -97,7 +97,7 @@ export class Instructions extends Reader {
       case op.callIndirect:
         this.number();
         return this.skipLeb();
-      // A select that names its type: other than numbers there would be references, which are refused where they are made.
+      // A typed select. Reference operands are refused where they are created.
       case 0x1c:
         for (let left = this.leb(); left > 0; left--) this.skipLeb();
         return;
@@ -148,6 +148,6 @@ export class Instructions extends Reader {
     const { code } = this;
     if (code === 0xfb) throw new NotStoppable(needs.collected);
     const why = refused.find(([from, to]) => code >= from && code <= to)?.[2];
-    throw new NotStoppable(why ?? `has an instruction that the rewriter does not know (0x${code.toString(16)}).`);
+    throw new NotStoppable(why ?? `uses an unsupported instruction (0x${code.toString(16)}).`);
   }
 }

@@ -1,4 +1,4 @@
-// What the rewriter needs to know of a module before it goes through the code: its lists, by index as the code counts.
+// Reads the sections and index spaces of a WebAssembly module, without decoding function bodies.
 import { Reader } from './bytes.ts';
 import { Instructions, needs, NotStoppable, op } from './instructions.ts';
 
@@ -25,12 +25,12 @@ export interface Module {
   /** The signature of each function, the imported ones first. */
   readonly functions: readonly number[];
   readonly importedFunctions: number;
-  /** Whether each global can change. */
+  /** Whether each global is mutable. */
   readonly globals: readonly boolean[];
   readonly exports: ReadonlyMap<string, number>;
   /** Functions that can be called through a table. */
   readonly inTables: readonly number[];
-  /** The code of each function that is not imported, with its locals before it. */
+  /** The body of each defined function, starting with its locals. */
   readonly bodies: readonly Omit<Section, 'id'>[];
 }
 
@@ -102,10 +102,10 @@ function imported(read: Reader, functions: number[], globals: boolean[]): void {
   if (kind === 0) functions.push(read.leb());
   else if (kind === 2) skipLimits(read);
   else if (kind === 3) globals.push(globalCanChange(read));
-  else throw new NotStoppable('expects a table or an exception from outside.');
+  else throw new NotStoppable('imports a table or an exception tag.');
 }
 
-/** Asyncify keeps numbers and vectors, and no references. */
+/** Asyncify can save numbers and vectors, but not references. */
 export function numberType(read: Reader): number {
   const type = read.byte();
   if (type < vector) throw new NotStoppable(needs.references);
@@ -122,12 +122,12 @@ const vector = 0x7b;
 function globalCanChange(read: Reader): boolean {
   const type = numberType(read);
   const changes = read.byte() === 1;
-  // From outside a vector cannot be read or written.
+  // JavaScript cannot read or write a vector global.
   if (changes && type === vector) throw new NotStoppable(needs.references);
   return changes;
 }
 
-/** Tells of each function that the expression refers to. */
+/** Reads a constant expression, and reports each function that it refers to. */
 export function initialValue(read: Reader, refersTo: (index: number, from: number, to: number) => void = () => undefined): void {
   const code = new Instructions(read.bytes, read.at);
   code.initial = true;
@@ -138,7 +138,7 @@ export function initialValue(read: Reader, refersTo: (index: number, from: numbe
   read.at = code.at;
 }
 
-/** One segment of a table. Tells of each function in it, and where its number is written. */
+/** Reads an element segment, and reports each function index with its byte range. */
 export function elements(read: Reader, holds: (index: number, from: number, to: number) => void): void {
   const kind = read.leb();
   const isActive = (kind & 1) === 0;

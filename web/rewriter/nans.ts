@@ -1,5 +1,4 @@
-// "Not a number" has many forms, and which one a computation gives depends on the processor. A program can see it, in memory or by its sign. So there is one
-// form only: where the result of a computation goes anywhere but into the next computation, it is compared with itself.
+// NaN canonicalisation. The bit pattern of a NaN depends on the processor, and a program can observe it in memory or by its sign. So a floating-point result is canonicalised wherever it goes anywhere but into the next floating-point operation.
 import { op } from './instructions.ts';
 import type { Writer } from './bytes.ts';
 
@@ -7,7 +6,7 @@ export type Floats = 'f32' | 'f64' | 'f32x4' | 'f64x2';
 
 const f32 = { first: 0x8b, last: 0x98 };
 const f64 = { first: 0x99, last: 0xa6 };
-/** By their place among a type's operations: abs and neg only change the sign, and copysign is no computation. */
+/** Offsets within a type's opcodes. abs and neg only change the sign, and copysign is not arithmetic. */
 const unary = 7;
 const copysign = 13;
 
@@ -18,11 +17,11 @@ const vectors = new Map<number, readonly [operands: number, Floats]>([
   ...[0xf0, 0xf1, 0xf2, 0xf3, 0xf4, 0xf5].map((code) => [0xfd00 + code, [2, 'f64x2']] as const),
 ]);
 
-/** Follows the values on the stack through straight code. */
+/** Tracks the operand stack through straight-line code, to find the values that need canonicalising. */
 export class NanFinder {
-  /** By the end of the instruction that made the value. */
+  /** Keyed by the end offset of the instruction that produced the value. */
   readonly found = new Map<number, Floats>();
-  /** Results of which it is not known yet where they go; undefined for what is certain to have one form. */
+  /** Results whose use is not known yet; undefined for values that are certainly canonical. */
   private stack: (readonly [at: number, Floats] | undefined)[] = [];
 
   see(code: number, end: number): void {
@@ -30,11 +29,11 @@ export class NanFinder {
     const [operands, type] = computation(code);
     if (type !== undefined) {
       const given = operands === 0 ? [] : stack.splice(-operands);
-      // Lanes of another width would show the form.
+      // Lanes of another width would expose the bit pattern.
       for (const value of given) if (value !== undefined && value[1] !== type && code >= 0xfd00) this.found.set(...value);
       stack.push(isSign(code) && given.every((value) => value === undefined) ? undefined : [end, type]);
     } else if (code === op.localGet || code === op.globalGet || (code >= op.i32Const && code <= op.f64Const)) stack.push(undefined);
-    // Comparisons, whole numbers made from others, and those made from floating-point ones: none shows the form.
+    // Comparisons, integer operations and conversions do not expose the bit pattern.
     else if (isUnaryOfWhole(code)) this.drop(1, true);
     else if (isBinaryOfWhole(code)) this.drop(2, true);
     else if (code >= 0x28 && code <= 0x35) this.drop(1, true);
@@ -70,7 +69,7 @@ const isSign = (code: number) => [0x8b, 0x8c, 0x99, 0x9a, 0xfde0, 0xfde1, 0xfdec
 
 const isUnaryOfWhole = (code: number) =>
   code === 0x45 || code === 0x50 || (code >= 0x67 && code <= 0x69) || (code >= 0x79 && code <= 0x7b) || isConversion(code);
-/** Not those that show the bits of a number. */
+/** Excludes the reinterpret instructions. */
 const isConversion = (code: number) =>
   (code >= 0xa7 && code <= 0xba && code !== 0xb6) || (code >= 0xc0 && code <= 0xc4) || (code >= 0xfc00 && code <= 0xfc07);
 const isBinaryOfWhole = (code: number) =>
@@ -89,7 +88,7 @@ const isEqual: Readonly<Record<Floats, readonly number[]>> = {
   f64x2: [0xfd, 0x47, 0xfd, 0x52],
 };
 
-/** Leaves the value on the stack as it is, or in its one form if it is no number. `local`: of its type, for nothing else. */
+/** Replaces the top of the stack with the canonical NaN if it is a NaN. `local` is a scratch local of the same type. */
 export function writeCanonical(write: Writer, type: Floats, local: number): void {
   write.put(op.localTee);
   write.leb(local);

@@ -1,5 +1,4 @@
-// Loop peeling for the body that puts a stack back. Only the iteration in which a loop resumes needs the slow code; later ones run a fast
-// copy. Otherwise a function that was running at a pause would stay slow until it returns.
+// Loop peeling for the slow body, which rewinds the stack. Only the iteration in which a loop resumes needs the slow code; later ones run a fast copy. Otherwise a function that was running at a pause would stay slow until it returns.
 //
 //   loop { slow }   becomes   block $exit { block $next { slow; br $exit } loop { fast } }
 import type { Writer } from './bytes.ts';

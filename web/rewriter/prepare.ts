@@ -1,4 +1,4 @@
-// The program before asyncify: memory with hidden pages at its end, private even where threads share it, and questions to the machine in its loops.
+// Instruments a program before asyncify: adds hidden pages at the end of its memory, makes shared memory private, and inserts polls into loops and recursive functions.
 import { hiddenPages, machineModule, type StoppableFacts } from '../kernel/lib/stoppable.ts';
 import { Reader, signedLeb, unsignedLeb, Writer } from './bytes.ts';
 import { Instructions, NotStoppable, op } from './instructions.ts';
@@ -16,7 +16,7 @@ const i64 = 0x7e;
 const none = 0x40;
 const signature = (params: readonly number[], results: readonly number[]) => [0x60, params.length, ...params, results.length, ...results];
 
-/** What the program asks the machine for. */
+/** The functions that the program imports from the machine. */
 const questions = [
   { name: 'poll', type: signature([], []) },
   { name: 'wait32', type: signature([i32, i32, i64], [i32]) },
@@ -24,19 +24,19 @@ const questions = [
   { name: 'notify', type: signature([i32, i32], [i32]) },
 ] as const;
 
-/** Instructions add a constant to the address that they are given; a question has the whole address. */
+/** An atomic instruction adds a static offset to its address, but the import takes the effective address. */
 const withOffset = (question: number, more: number): number[] => [
   ...[op.localGet, 0, op.localGet, more + 1, op.i32Add],
   ...Array.from({ length: more }, (_, at) => [op.localGet, at + 1]).flat(),
   ...[op.call, ...unsignedLeb(question)],
 ];
-/** Functions that stand in for instructions. `code` is given the number of the first question. */
+/** Functions that replace instructions. `code` receives the index of the first machine import. */
 const helpers = [
   { type: signature([i32, i32, i64, i32], [i32]), locals: [], code: (first: number) => withOffset(first + 1, 2) },
   { type: signature([i32, i64, i64, i32], [i32]), locals: [], code: (first: number) => withOffset(first + 2, 2) },
   { type: signature([i32, i32, i32], [i32]), locals: [], code: (first: number) => withOffset(first + 3, 1) },
   {
-    // memory.grow: the size before, without the hidden pages; -1 if there is no room.
+    // memory.grow: the previous size without the hidden pages, or -1 on failure.
     type: signature([i32], [i32]),
     locals: [1, i32],
     code: () => [
@@ -70,7 +70,7 @@ export function prepare(program: Uint8Array): Prepared {
     write.copy(program.subarray(read.at, to));
     read.at = to;
   };
-  /** A list that is longer by `more` entries; `old` writes those that were there, which may be none. */
+  /** Writes a vector's length plus `more`, then calls `old` for each existing entry. */
   const list = (more: number, old: () => void) => {
     const count = read.at === 0 ? 0 : read.leb();
     write.leb(count + more);
@@ -86,7 +86,7 @@ export function prepare(program: Uint8Array): Prepared {
     write.copy(program.subarray(copied, to));
     copied = to;
   };
-  /** Copies what `pass` reads, with the numbers of functions as they are now. */
+  /** Copies what `pass` reads, with function indexes renumbered. */
   const copying = (pass: () => void) => {
     copied = read.at;
     pass();
@@ -97,7 +97,7 @@ export function prepare(program: Uint8Array): Prepared {
     if ((flags & ~3) !== 0) throw new NotStoppable('has a memory with 64-bit addresses. Build it for wasm32.');
     const min = read.leb() + hiddenPages;
     const max = (flags & 1) === 1 ? Math.min(read.leb() + hiddenPages, 65_536) : 65_536;
-    if (min > max) throw new NotStoppable('wants all memory there can be, and some is needed to stop it.');
+    if (min > max) throw new NotStoppable('reserves all addressable memory, which leaves none to save its stack.');
     write.put(1);
     write.leb(min);
     write.leb(max);
@@ -140,7 +140,7 @@ export function prepare(program: Uint8Array): Prepared {
           initialValue(read, withMoved);
         }),
       );
-      // Full, because a module may run code while it is made, before the machine can answer.
+      // The counter starts at its maximum, because a module may run code during instantiation, before the machine can respond.
       write.put(i32, 1, op.i32Const, ...signedLeb(0x7f_ff_ff_ff), op.end);
     },
     [section.export]: () => {
@@ -179,18 +179,18 @@ export function prepare(program: Uint8Array): Prepared {
   return { program: write.done(), facts: { globals: names.map(({ name }) => name), counter: names.at(-1)!.name, memory } };
 }
 
-/** As they must follow each other. Sections with other numbers are for people and their tools. */
+/** The required section order. Custom sections are dropped. */
 const order = [1, 2, 3, 4, 5, 13, 6, 7, 8, 9, 12, 10, 11];
 const added = new Set<number>([section.import, section.global]);
 
 interface Site {
-  /** It may be called again before it has ended. */
+  /** The function is recursive, directly or indirectly. */
   readonly recurs: boolean;
   readonly nans: ReadonlyMap<number, Floats>;
 }
 
 function findSites({ bytes, bodies, functions, signatures, importedFunctions, inTables }: Module): Site[] {
-  // What is called through a table may be each function there with the wanted signature: a place in the list stands for all of them.
+  // An indirect call may reach any table entry with its signature, so one extra node in the call graph stands for all of them.
   const groups = new Map<string, number>();
   const calls: number[][] = bodies.map(() => []);
   const group = (type: number) => {
@@ -225,7 +225,7 @@ interface Numbers {
   readonly write: Writer;
   readonly moved: (index: number) => number;
   readonly helper: (place: number) => number;
-  /** The first question. */
+  /** The index of the first machine import. */
   readonly first: number;
   readonly counter: number;
 }

@@ -1,8 +1,8 @@
-// Which functions may run again before they have ended: with loops, they are the places where a program can run on and on.
+// Finds recursive functions. Like loops, they can run indefinitely and so need a poll.
 
 /**
  * @param calls for each function, what it may call
- * @returns those on a circle of calls: Tarjan's strongly connected components, without recursion of its own
+ * @returns the functions on a cycle, by an iterative form of Tarjan's strongly connected components
  */
 export function onCircles(calls: readonly (readonly number[])[]): Set<number> {
   const found = new Set<number>();

@@ -16,7 +16,7 @@ const fromText = (text: string): Uint8Array<ArrayBuffer> => {
 const factsOf = (bytes: Uint8Array<ArrayBuffer>) =>
   factsIn(WebAssembly.Module.customSections(new WebAssembly.Module(bytes), stoppableSection))!;
 
-test('a program goes on in a new instance after every stop, as if nothing had been', async () => {
+test('a program resumes in a new instance after every stop, with the same result', async () => {
   const program = rewrite(
     await compiled(
       `for (let round = 0; round < 20; round++) {
@@ -65,8 +65,8 @@ test('nested loops resume at every poll, and branch to the right labels afterwar
   for (const every of [1, 2, 3, 5, 11, 50]) expect(hashOf(every)).toEqual(hashOf());
 });
 
-test('what is no number has one form on every processor', async () => {
-  // What the processor of this machine gives is seen where the program runs as it was.
+test('NaNs are canonical on every processor', async () => {
+  // The unmodified program shows the NaN that this processor produces.
   const program = await compiled(
     `const zero = f64(memory.size() * 0);
      const none = zero / zero;
@@ -119,16 +119,19 @@ test('threads share a private memory, and wait for each other in the machine', (
 const start = (code: string, more = '') => `(module (memory (export "memory") 1) ${more} (func $start (export "_start") ${code}))`;
 test.each([
   ['uses tail calls', start('(return_call $start)')],
-  ['changes its table', start('(table.set $t (i32.const 0) (table.get $t (i32.const 1)))', '(table $t 2 funcref)')],
-  ['keeps references', start('(local funcref) (drop (ref.is_null (local.get 0)))')],
-  ['keeps references', start('(drop (ref.is_null (ref.null extern)))')],
+  ['changes its function table', start('(table.set $t (i32.const 0) (table.get $t (i32.const 1)))', '(table $t 2 funcref)')],
+  ['uses reference types', start('(local funcref) (drop (ref.is_null (local.get 0)))')],
+  ['uses reference types', start('(drop (ref.is_null (ref.null extern)))')],
   ['garbage collector', start('(drop (struct.new $s (i32.const 1)))', '(type $s (struct (field i32)))')],
   ['catches exceptions', start('(block $b (try_table (catch_all $b) (call $start)))')],
   ['relaxed SIMD', start('(drop (i8x16.relaxed_swizzle (v128.const i64x2 1 1) (v128.const i64x2 0 0)))')],
   ['several memories', start('(drop (i32.load $m (i32.const 0)))', '(memory $m 1)')],
   ['64-bit addresses', '(module (memory (export "memory") i64 1) (func (export "_start")))'],
-  ['does not know (0xfc13)', start('(drop (tuple.extract 2 0 (i64.add128 (i64.const 1) (i64.const 1) (i64.const 1) (i64.const 1))))')],
-])('what cannot be made stoppable is refused by name: %s', (why, text) => {
+  [
+    'unsupported instruction (0xfc13)',
+    start('(drop (tuple.extract 2 0 (i64.add128 (i64.const 1) (i64.const 1) (i64.const 1) (i64.const 1))))'),
+  ],
+])('names the unsupported feature: %s', (why, text) => {
   const problem = (() => {
     try {
       return rewrite(fromText(text));

@@ -1,9 +1,9 @@
-// The rewriter with Binaryen's JavaScript build. Run it in a Worker of its own: after an error Binaryen may not be usable any more.
+// Runs the rewriter with Binaryen's JavaScript build. Use a dedicated Worker, because Binaryen may be unusable after an error.
 import binaryen from 'binaryen';
 import { rewriteWith, type Passes } from './stages.ts';
 
 const { Features } = binaryen;
-/** Not all there are: with some of them Binaryen writes what browsers do not read yet. */
+/** A subset: with some features Binaryen emits code that browsers do not support yet. */
 const features =
   Features.Atomics |
   Features.MutableGlobals |

@@ -1,4 +1,4 @@
-// The rewriter as a Worker. It is loaded only where a program is to be rewritten, rewrites one, and is ended.
+// The rewriter's Worker. It is loaded on demand, rewrites one program, and is then terminated.
 import { expose, transfer } from 'comlink';
 import { tryRewrite, type Rewritten } from './rewritten.ts';
 

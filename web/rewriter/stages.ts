@@ -12,8 +12,8 @@ export interface Passes {
 }
 
 /**
- * `told`: which share of the work is done.
- * @throws NotStoppable for what cannot be made stoppable, with the reason
+ * `onProgress` receives the completed fraction.
+ * @throws NotStoppable if the program uses an unsupported feature
  */
 export function rewriteWith(passes: Passes, program: Uint8Array, told?: (share: number) => void): Uint8Array<ArrayBuffer> {
   const { program: prepared, facts } = prepare(program);

@@ -1,11 +1,10 @@
-// After asyncify every function asks again and again whether the stack is being put back. So each gets a second body: the fast one does not ask, and hands over
-// to the one that asks where the stack is being put back. It does so by a tail call: a stack as deep as it may be then fits when it comes back, too.
+// After asyncify, every function repeatedly checks whether the stack is rewinding. So each gets two bodies: the fast one omits the checks, and delegates to the slow one during a rewind. It uses a tail call, so that a stack of maximum depth still fits when it is rewound.
 import { Reader, unsignedLeb, Writer } from './bytes.ts';
 import { Instructions, op } from './instructions.ts';
 import { readModule, section, type Module } from './module.ts';
 import { writePeeled } from './peeling.ts';
 
-/** What asyncify's variable says: 0 while the program runs as usual. */
+/** Values of asyncify's state; 0 is normal execution. */
 const unwinding = 1;
 const rewinding = 2;
 const none = 0x40;
@@ -47,12 +46,12 @@ export function withTwoBodies(program: Uint8Array): Uint8Array {
   return write.done();
 }
 
-/** The global in which asyncify keeps its state: a function that it adds returns it. */
+/** The index of asyncify's state global, found in the getter that asyncify adds. */
 function stateOf({ bytes, exports, bodies, importedFunctions }: Module): number {
   const read = new Instructions(bytes, bodies[exports.get('asyncify_get_state')! - importedFunctions]!.from);
   read.skipLeb();
   read.next();
-  if (read.code !== op.globalGet) throw new Error('Asyncify has changed: its state is not where it was.');
+  if (read.code !== op.globalGet) throw new Error('Unexpected asyncify output: asyncify_get_state does not read a global.');
   return read.index;
 }
 
@@ -61,7 +60,7 @@ interface Read {
   readonly to: number;
 }
 
-/** Where the code asks for the state, but for "is the stack being taken away?": that both bodies must know. */
+/** Where the code reads the state, except for unwind checks, which both bodies need. */
 function readsOf({ bytes, bodies }: Module, place: number, state: number): Read[] {
   const { from, to } = bodies[place]!;
   const read = new Instructions(bytes, from);

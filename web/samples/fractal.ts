@@ -1,7 +1,7 @@
 // A picture of the Mandelbrot set, one item a tile. The job page paints tiles as they arrive.
 import type { Sample } from './sample.ts';
 
-/** `task.args`: pixels, but for `centre` and `span` (width of the view) on the complex plane. */
+/** `task.args`. Sizes are in pixels; `centre` and `span` (the view's width) are on the complex plane. */
 export interface FractalArgs {
   readonly width: number;
   readonly height: number;
@@ -11,7 +11,7 @@ export interface FractalArgs {
   readonly iterations: number;
 }
 
-/** What one tile answers with: `rgba` has 4 x width x height bytes, row by row. */
+/** One item's result. `rgba` has 4 x width x height bytes, row by row. */
 export interface Tile {
   readonly x: number;
   readonly y: number;

@@ -1,4 +1,4 @@
-// Whole jobs, in the order in which a newcomer should see them: a picture at once, then what most people come with.
+// Complete sample jobs, in the order shown to a newcomer: a quick picture first, then the most common uses.
 import { fractal } from './fractal.ts';
 import { penguins } from './penguins.ts';
 import type { Sample } from './sample.ts';

@@ -1,4 +1,4 @@
-// Estimates pi from random darts, and how sure one may be of it.
+// Estimates pi from random darts, with a confidence interval.
 import type { Sample } from './sample.ts';
 
 const dartsPerItem = 200_000;

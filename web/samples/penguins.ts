@@ -1,4 +1,4 @@
-// A small learning task: many small networks, each trained on its own draw of the data, vote on a map.
+// Bagging: many small neural networks, each trained on a bootstrap sample, vote on a decision map.
 import type { Sample } from './sample.ts';
 
 export interface PenguinArgs {
@@ -136,8 +136,8 @@ function dot(rgba, width, height, x, y, colour) {
 export const penguins: Sample = {
   id: 'penguins',
   name: 'Learning',
-  about: '120 small networks learn to tell penguins by their beaks',
-  picture: 'A map of what they learned, drawn under the birds',
+  about: '120 small neural networks classify penguins by their beaks',
+  picture: 'A decision map, with the data points on top',
   source: 'Palmer penguins: Gorman, Williams and Fraser 2014, Palmer Station LTER (CC0)',
   code,
   reduce,

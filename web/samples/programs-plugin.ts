@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// The programs that samples run, under /samples: our own, compiled for WASI preview 1, and SQLite.
+// Vite plugin for the programs that samples run, under /samples: our own, compiled for WASI preview 1, and SQLite.
 import { fileURLToPath } from 'node:url';
 import asc from 'assemblyscript/asc';
 import type { Plugin } from 'vite';
@@ -40,6 +40,6 @@ export async function compiledProgram(name: string): Promise<Uint8Array<ArrayBuf
       },
     },
   );
-  if (error !== null || wasm === undefined) throw new Error(`${name}.ts was not compiled: ${stderr.toString()}`);
+  if (error !== null || wasm === undefined) throw new Error(`Could not compile ${name}.ts: ${stderr.toString()}`);
   return wasm;
 }

@@ -1,31 +1,31 @@
-/** A job that anybody can try: what the New job page fills its form with, and what the demo submits. */
+/** A sample job. The New job page fills its form from one, and the demo submits one. */
 export interface Sample {
   readonly id: string;
   readonly name: string;
   /** One sentence for the button. */
   readonly about: string;
-  /** What one looks at when it is done; absent for bare templates. */
+  /** Describes the finished result; absent for templates. */
   readonly picture?: string;
-  /** Whose data it is. */
+  /** Attribution for the data. */
   readonly source?: string;
-  /** JavaScript where it is left out. */
+  /** Default: JavaScript. */
   readonly runtime?: 'python' | 'wasi';
   /** An ES module, Python, or a command line; runs in the sandbox, so it sees nothing but its arguments and `shared`. */
   readonly code: string;
   readonly reduce: string | null;
   readonly args: unknown;
-  /** A shipped text that becomes one of the arguments. */
+  /** A text file of the site that becomes one of the arguments. */
   readonly argsFile?: { readonly path: string; readonly key: string };
-  /** Shipped files that every item reads: the path that the code reads, and where the site has it. */
+  /** Shared files: maps the path that the code reads to its URL on the site. */
   readonly shared?: Readonly<Record<string, string>>;
-  /** Programs of the command line: the name it calls, and where the site has the .wasm. */
+  /** Maps each program name in the command line to the URL of its .wasm. */
   readonly programs?: Readonly<Record<string, string>>;
   readonly input:
     | {
         readonly kind: 'file';
         readonly path: string;
         readonly fileName: string;
-        /** Its rows are the items, by column; without this or `chunkBytes` they are its lines. */
+        /** The items are table rows, keyed by column. Without this or `chunkBytes` they are lines. */
         readonly table?: true;
         readonly chunkBytes?: number;
       }

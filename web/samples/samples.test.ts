@@ -18,7 +18,7 @@ describe('the word count', () => {
     expect(text.trimEnd().split('\n').length).toBeGreaterThan(20_000);
   });
 
-  it('counts what a plain count of the whole text counts', async () => {
+  it('matches a direct count of the whole text', async () => {
     const map = await load<(line: string) => unknown>(wordCount.code);
     const reduce = await load<(lines: unknown[]) => WordCounts>(wordCount.reduce!);
     const lines = text.trimEnd().split('\n');
@@ -71,7 +71,7 @@ describe('the fractal', () => {
   });
 });
 
-/** What a sample's code gets beside its item. */
+/** The `task` argument of a sample's code. */
 const taskOf = (args: unknown, index: number) => {
   let state = index + 1;
   return {
@@ -84,7 +84,7 @@ const taskOf = (args: unknown, index: number) => {
 };
 const shipped = (path: string) => readFileSync(new URL(`../../public${path}`, import.meta.url), 'utf8');
 
-/** Runs the sample over `items` and reduces what came. */
+/** Runs the sample over `items` and reduces the results. */
 async function run(sample: Sample, items: readonly unknown[], changed: object = {}): Promise<Record<string, unknown>> {
   const args = {
     ...(sample.args as object),
@@ -101,12 +101,12 @@ async function run(sample: Sample, items: readonly unknown[], changed: object = 
 const upTo = (n: number) => Array.from({ length: n }, (_, i) => i);
 
 describe('the gallery', () => {
-  it('has a sample for each of its names, every one with a picture to wait for', () => {
+  it('lists the expected samples, each with a description of its result', () => {
     expect(new Set(gallery.map(({ id }) => id)).size).toBe(gallery.length);
     expect(gallery.filter(({ picture }) => !picture)).toEqual([]);
   });
 
-  it('ships a small picture of what each ends in', () => {
+  it('ships a thumbnail of each result', () => {
     for (const { id } of gallery) {
       const picture = readFileSync(new URL(`../../public/samples/${id}.webp`, import.meta.url));
       expect(picture.subarray(8, 12).toString()).toBe('WEBP');
@@ -127,7 +127,7 @@ describe('the gallery', () => {
 });
 
 describe('the Monte Carlo estimate', () => {
-  it('nears pi, and its band shrinks as the root of the darts', async () => {
+  it('converges on pi, and its error band shrinks with the square root of the darts', async () => {
     const { estimate, lines } = (await run(monteCarlo, upTo(64), { darts: 5_000 })) as {
       estimate: number;
       lines: { series: [{ low: number[]; high: number[] }] };
@@ -161,14 +161,14 @@ describe('the table', () => {
 
   const header = 'date,precipitation,temp_max,temp_min,wind,weather';
   const days = ['2024-01-01,10.9,10.6,2.8,4.5,rain', '2024-01-02,0.9,11.6,3.8,4.5,rain'];
-  it('is the same where the decimal point is a comma', async () => {
+  it('gives the same result with decimal commas', async () => {
     const lines = [header, ...days];
     const clean = await byMonth(lines.join('\n'));
     expect(clean.byMonth).toMatchObject([{ month: 'January', 'rain, mm': 12 }]);
     expect(await byMonth(lines.map((line) => line.replaceAll(',', ';').replaceAll('.', ',')).join('\r\n'))).toEqual(clean);
   });
 
-  it.each(['02/01/2024,0.9,11.6,3.8,,', '2024-01-03,,11.6,3.8,,'])('refuses the row %j, and says what it wants', async (row) => {
+  it.each(['02/01/2024,0.9,11.6,3.8,,', '2024-01-03,,11.6,3.8,,'])('refuses the row %j, and names the expected columns', async (row) => {
     await expect(byMonth([header, ...days, row].join('\n'))).rejects.toThrow(
       'Not a day with date, precipitation, temp_max and temp_min: {"date"',
     );
@@ -176,7 +176,7 @@ describe('the table', () => {
 });
 
 describe('the learning task', () => {
-  it('tells penguins that it has not seen, and paints what it learned', async () => {
+  it('classifies unseen penguins, and draws the decision map', async () => {
     const { accuracyOfUnseenBirds, image } = (await run(penguins, upTo(3), { grid: [8, 6], epochs: 60 })) as {
       accuracyOfUnseenBirds: number;
       image: { width: number; height: number; rgba: Uint8Array };

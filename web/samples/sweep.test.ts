@@ -23,7 +23,7 @@ afterAll(() => python.end());
 const rows = [0, 30, 60, 90].flatMap((vaccinated) => [1.5, 2, 4, 6].map((R0) => ({ R0, vaccinated })));
 
 describe('the sweep', () => {
-  it('ends each epidemic where theory says that it ends, and draws them all', async () => {
+  it('matches the theoretical final size of each epidemic, and draws them all', async () => {
     await open(sweep.code);
     const answers: Answer[] = [];
     for (const row of rows) answers.push((await python.run(row)) as Answer);
@@ -32,7 +32,7 @@ describe('the sweep', () => {
       const open = 1 - vaccinated / 100;
       const ill = fell_ill / 100;
       expect(ill).toBeCloseTo(open * (1 - Math.exp(-R0 * ill)), 2);
-      // Where each of them infects less than one other, it dies out.
+      // Where each case infects fewer than one other, the epidemic dies out.
       expect(ill > 0.01).toBe(R0 * open > 1);
     }
 

@@ -1,4 +1,4 @@
-// An epidemic for every row of a table of settings, in Python, as a heat map.
+// A parameter sweep in Python: simulates an epidemic for each table row, and draws a heat map.
 import type { Sample } from './sample.ts';
 
 const code = `# One item is one row of the table: how infectious a disease is, and how many are vaccinated.
@@ -74,7 +74,7 @@ def text(x, y, words, turned=0):
 export const sweep: Sample = {
   id: 'sweep',
   name: 'Parameter sweep',
-  about: 'An epidemic for each of 520 settings: how infectious, how many vaccinated',
+  about: 'An epidemic for 520 combinations of infectiousness and vaccination rate',
   picture: 'A heat map in which herd immunity shows as an edge',
   runtime: 'python',
   code,

@@ -1,4 +1,4 @@
-// Beginnings for one's own jobs: the shapes that most work has, as little code as shows them.
+// Job templates: minimal code for the most common kinds of work.
 import { monteCarlo } from './monte-carlo.ts';
 import type { Sample } from './sample.ts';
 
@@ -20,7 +20,7 @@ export default function run(line, task) {
 const range: Sample = {
   id: 'range',
   name: 'Map over a range',
-  about: 'Your code is called once for each whole number of a range',
+  about: 'Your code is called once for each integer in a range',
   code: `// Called once for each number.
 export default function run(n, task) {
   let divisors = 0;
@@ -35,8 +35,8 @@ export default function run(n, task) {
 
 const chunks: Sample = {
   id: 'chunks',
-  name: 'Map over file pieces',
-  about: 'Your code is called once for each piece of a file, with its bytes',
+  name: 'Map over file chunks',
+  about: 'Your code is called once for each chunk of a file, with its bytes',
   code: `// Called once for each piece, with its bytes.
 export default function run(bytes, task) {
   const times = new Uint32Array(256);
@@ -53,7 +53,7 @@ export default function run(bytes, task) {
 const random: Sample = {
   id: 'random',
   name: 'Random trials',
-  about: 'Many random trials an item, put together at the end with their error',
+  about: 'Many random trials per item, combined into a mean and its standard error',
   code: `// One item is a batch of trials. task.random() is seeded: run again, the item gives the same.
 export default function run(batch, task) {
   const { trials } = task.args;
@@ -87,7 +87,7 @@ function trial(random) {
 const grid: Sample = {
   id: 'grid',
   name: 'Sweep of settings',
-  about: 'Your code is called for every pair of two settings; the answers make a heat map',
+  about: 'Your code is called for every pair of two settings; the results form a heat map',
   code: `// One item is one pair of settings.
 export default function run(item, task) {
   const { a, b } = task.args;
@@ -141,7 +141,7 @@ function colourAt(x, y) {
 const mapReduce: Sample = {
   id: 'map-reduce',
   name: 'Map and reduce',
-  about: 'Each line gives pairs of key and number; the last step adds them up by key',
+  about: 'Each line yields key-value pairs; the reduce step sums them by key',
   code: `// Called once for each line: answer with pairs of key and number.
 export default function map(line, task) {
   return line.normalize().toLowerCase().match(/[\\p{L}\\p{M}]+/gu)?.map((word) => [word, 1]) ?? [];

@@ -8,10 +8,10 @@ import { load } from './testing/load.ts';
 import { runWasi } from './testing/run-wasi.ts';
 import { trees } from './trees.ts';
 
-/** What dnadist (Jukes-Cantor) and neighbor of PHYLIP 3.697 make of the same alignment. */
+/** The output of dnadist (Jukes-Cantor) and neighbor of PHYLIP 3.697 for the same alignment. */
 const ofPhylip =
   '(Lemur:0.13584,(Squirrel_monkey:0.17104,((((Japanese_macaque:0.01703,Rhesus_macaque:0.01957):0.01990,Crab-eating_macaque:0.05562):0.02203,Barbary_macaque:0.06447):0.08704,(Gibbon:0.10316,(Orangutan:0.09330,((Human:0.04420,Chimpanzee:0.05086):0.00959,Gorilla:0.05589):0.03777):0.01738):0.03808):0.02767):0.06351,Tarsier:0.17121);';
-/** In percent, of a thousand replicates by its seqboot; the branches not named here are in every one of them. */
+/** Support in percent over a thousand seqboot replicates; branches not listed have 100. */
 const supportOfPhylip = [
   [/\(Human:[\d.]+,Chimpanzee:[\d.]+\)(\d+)/, 84.1],
   [/Orangutan:[\d.]+\)(\d+)/, 96.7],
@@ -48,7 +48,7 @@ function branchesOf(newick: string): Record<string, number> {
   return branches;
 }
 
-describe('the program that makes trees', () => {
+describe('the neighbour-joining program', () => {
   it('makes the tree that PHYLIP makes, branch by branch', async () => {
     const { exitCode, stdout } = await runWasi(program, ['nj', 'primates.fasta'], shipped);
     expect(exitCode).toBe(0);
@@ -59,7 +59,7 @@ describe('the program that makes trees', () => {
     for (const [side, length] of Object.entries(expected)) expect(made[side]).toBeCloseTo(length, 4);
   });
 
-  it('draws other columns with another seed, and the same with the same', async () => {
+  it('resamples columns deterministically by seed', async () => {
     const [first, again, second] = [await replicate(1), await replicate(1), await replicate(2)];
     expect(again).toEqual(first);
     expect(second.stdout).not.toBe(first.stdout);
@@ -69,12 +69,12 @@ describe('the program that makes trees', () => {
     ['no FASTA', 'Human ACGT', 'nj: this is no FASTA of three sequences or more\n'],
     ['sequences of several lengths', '>a\nACGT\n>b\nACG\n>c\nACGT', 'nj: not aligned: a has 4 columns, b has 3\n'],
     ['sequences that have nothing in common', '>a\nAAAA\n>b\nCCCC\n>c\nACGT', 'nj: b and a are no more alike than chance\n'],
-  ])('says what is wrong with %s', async (_, text, stderr) => {
+  ])('reports what is wrong with %s', async (_, text, stderr) => {
     writeFileSync(join(own, 'wrong.fasta'), text);
     expect(await runWasi(program, ['nj', 'wrong.fasta'], own)).toEqual({ exitCode: 1, stdout: '', stderr });
   });
 
-  it('reads what Windows saved, in small letters, as RNA', async () => {
+  it('reads Windows line endings, lower case and RNA', async () => {
     writeFileSync(join(own, 'dna.fasta'), '>a\nACGTACGTAC\n>b\nACGTACGTAA\n>c\nACGTACCTTC\n');
     writeFileSync(join(own, 'rna.fasta'), '>a first\r\nacguacg\r\nuac\r\n>b\r\nacguacguaa\r\n>c\r\nacguaccuuc\r\n');
     const [dna, rna] = [await runWasi(program, ['nj', 'dna.fasta'], own), await runWasi(program, ['nj', '/rna.fasta'], own)];

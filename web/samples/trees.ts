@@ -1,4 +1,4 @@
-// A compiled program over resampled data: a thousand trees of twelve primates, and how sure each of their branches is.
+// Bootstrapping with a compiled program: a thousand phylogenetic trees of twelve primates, and the support for each branch.
 import type { Sample } from './sample.ts';
 
 const reduce = `// Given the trees of all items: keeps the branches that more than half of them have, and draws the tree they make.
@@ -75,8 +75,8 @@ function draw(root) {
 export const trees: Sample = {
   id: 'trees',
   name: 'Family tree',
-  about: 'A compiled program joins twelve primates by their DNA, a thousand times over',
-  picture: 'The tree, with how sure each of its branches is',
+  about: 'A compiled program builds 1 000 trees from the DNA of twelve primates',
+  picture: 'The consensus tree, with the support for each branch',
   source: 'Mitochondrial DNA of twelve primates: Hayasaka, Gojobori and Horai 1988',
   runtime: 'wasi',
   code: 'nj --bootstrap {} primates.fasta',

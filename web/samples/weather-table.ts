@@ -1,4 +1,4 @@
-// A table summed up: days in, one row a month out.
+// Aggregates a table of daily weather by month.
 import type { Sample } from './sample.ts';
 
 const code = `// One item is one row of the table: a day, by the names of its columns.

@@ -1,10 +1,10 @@
-// Counts words and two-word phrases of a text, one item a line. A phrase does not cross a line end.
+// Counts the words and two-word phrases of a text, one line per item. A phrase does not span lines.
 import type { Sample } from './sample.ts';
 
 /** One item of the reduced result: a word (or phrase) and how often it occurs. */
 export type Count = readonly [text: string, times: number];
 
-/** What the reduce step answers with; lists are sorted by count, most first, then by the text's code units. */
+/** The reduce step's result. Lists are sorted by descending count, then by the text's code units. */
 export interface WordCounts {
   readonly lines: number;
   readonly totalWords: number;

@@ -68,7 +68,7 @@ function hasMethods(value: object): boolean {
 }
 
 export interface Inspection {
-  /** What would not survive saving; undefined if all would. */
+  /** Describes a value that would not survive saving, if there is one. */
   readonly problem: string | undefined;
   readonly isTree: boolean;
   /** How many values were visited. */
@@ -143,7 +143,7 @@ export function flattened(state: unknown, { binary }: Inspection, asText = false
   return new ExtData(graphExtension, encodeValue([asText ? 'graph with text' : 'graph', nodes]));
 }
 
-/** `revives`: the app's own `restore` gets it. */
+/** `revives`: the state is passed to the app's own `restore`. */
 export function decodeState(bytes: Uint8Array, revives: boolean): unknown {
   const extension = extensionHeads.includes(bytes[0]!) ? decode(bytes) : undefined;
   if (extension instanceof ExtData && extension.type === graphExtension) {

@@ -28,14 +28,14 @@ function opened(line: string) {
   };
 }
 
-test('an answer is what is printed until the program reads again, by the clock of the call', async () => {
+test('replies with the output up to the next read, using the time of the call', async () => {
   const { call } = opened('notes');
   expect([await call('a'), await call('b\nc')]).toEqual(['1', '2\n3']);
   expect(await call('chance', 5)).toMatch(/^5000 \d+$/);
   await expect(call(7)).rejects.toThrow(/a line of text/);
 });
 
-test('a program that fails says why, and begins again with its files', async () => {
+test('a failed program reports why, and restarts with its files', async () => {
   const { call } = opened('notes');
   await call('a');
   await expect(call('crash')).rejects.toMatchObject({ name: 'Exit code 3', message: 'As you wish.' });

@@ -1,5 +1,4 @@
-// A command line as an app. It runs as on a terminal: a call is typed into the first program, and the answer is all that is printed until it
-// waits for input again. Between calls the machine stands still, so its state follows from the calls alone.
+// Runs a command line as an app, as on a terminal: a call is written to the first program's standard input, and the reply is everything printed until it waits for input again. The machine is paused between calls, so its state depends only on the calls.
 import { concatBytes } from '../../web/kernel/lib/bytes.ts';
 import type { CommandLine } from '../../web/kernel/lib/command-line.ts';
 import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
@@ -32,10 +31,10 @@ import { SharedBytes } from './shared-bytes.ts';
 /** By path; null is a folder. */
 type Files = readonly (readonly [path: string, content: Uint8Array | null])[];
 
-/** The pipe that calls are typed into has a name, so that it is part of every snapshot. */
+/** The input pipe is a named pipe, so that it is part of every snapshot. */
 const inputPath = '/dev/calls';
 const millisecond = 1_000_000n;
-/** If nothing is printed, threads that sleep get so much of the machine's time to answer. */
+/** If nothing has been printed, sleeping threads get this much machine time to reply. */
 const quietNs = 1_000n * millisecond;
 /** How long a program may compute after the end of its input, to write its files before an upgrade. */
 const retirePollsMax = 50_000_000;
@@ -46,7 +45,7 @@ export class CommandApp implements Program {
   readonly #bytes: SharedBytes;
   readonly #outside: Outside;
   #scheduler: Scheduler | undefined;
-  /** Milliseconds, without those that the machine has slept. */
+  /** Milliseconds, excluding the time that the machine has slept. */
   #clock = 0;
   #random: () => number = () => 0;
 
@@ -95,7 +94,7 @@ export class CommandApp implements Program {
     return this.#scheduler!.machine;
   }
 
-  /** Undefined unless the programs run and can be typed to. */
+  /** Undefined unless the programs are running and accept input. */
   get #input(): Pipe | undefined {
     if (this.#scheduler === undefined || this.#machine.processes.some(hasFailed)) return undefined;
     const input = entryAt(this.#machine.root, inputPath);
@@ -113,13 +112,13 @@ export class CommandApp implements Program {
 
   async #call(text: unknown): Promise<string> {
     if (typeof text !== 'string') throw new ProgramError('TypeError', 'A compiled app is called with a line of text.');
-    // A program that has ended begins again, with its files.
+    // A program that has exited restarts, with its files.
     if (this.#input === undefined) await this.#boot(this.#files());
     const [machine, input] = [this.#machine, this.#input];
     if (input !== undefined) {
       const now = BigInt(this.#clock) * millisecond + machine.slept;
       for (const thread of machine.threads.values()) if (thread.until !== undefined && thread.until <= now) goOn(machine, thread, 'late');
-      // A greeting at its start is no answer.
+      // A start-up banner is not part of the reply.
       machine.output.size = 0;
       writePipe(machine.room, input, encoder.encode(text.endsWith('\n') ? text : `${text}\n`));
       wake(machine, pipeKey(input));
@@ -132,7 +131,7 @@ export class CommandApp implements Program {
     const options = { outputMax, filesMax: this.around.memoryMiB * 2 ** 20, sideBySide: true };
     const machine = machineFor(this.line, await givenTo(this.line, ''), this.shared, options);
     for (const [path, content] of files) {
-      // What the new version brings goes first.
+      // The new version's own files take precedence.
       if (typeof entryAt(machine.root, path) === 'object') continue;
       if (content === null) addFolder(machine, path);
       else addEntry(machine, path, newFile(machine, content.slice()));
@@ -154,7 +153,7 @@ export class CommandApp implements Program {
     this.#scheduler = new Scheduler({ ...machine, room }, this.programs, this.#outside, memories);
   }
 
-  /** Ends the input, as Ctrl-D does. Whatever the programs make of that, their files are what is left. */
+  /** Closes the input, as Ctrl-D does, and returns the files that remain, however the programs react. */
   async #retire(): Promise<Files> {
     const input = this.#input;
     if (input !== undefined) {
@@ -170,7 +169,7 @@ export class CommandApp implements Program {
     return this.#scheduler === undefined ? [] : filesIn(this.#machine.root, '');
   }
 
-  /** @throws ProgramError where a program fails */
+  /** @throws ProgramError if a program fails */
   async #untilIdle(input: Pipe): Promise<void> {
     const machine = this.#machine;
     const quietAt = machine.slept + quietNs;
@@ -180,7 +179,7 @@ export class CommandApp implements Program {
     const failed = machine.processes.find(hasFailed);
     if (failed !== undefined) throw errorOf(machine, failed, new ErrorText(() => undefined), this.around.memoryMiB);
     if (machine.threads.size === 0 || waitsForInput()) return;
-    // So that the next call begins anew.
+    // Makes the next call restart the programs.
     input.readers = 0;
     throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
   }

@@ -1,4 +1,4 @@
-// What the programs of a command line get of one item: their arguments, the standard input of the first, and the files that stand in their folder.
+// Turns an item into a command line's input: arguments, standard input, and files in the working directory.
 import { bytesIn } from '../../web/kernel/lib/bytes-in.ts';
 import { equalBytes } from '../../web/kernel/lib/bytes.ts';
 import { noColumn } from '../../web/kernel/lib/command-check.ts';
@@ -9,7 +9,7 @@ import { cellsOf } from '../../web/kernel/lib/table-row.ts';
 
 export interface Given {
   readonly commands: readonly { readonly args: readonly string[]; readonly environment: readonly string[] }[];
-  /** Names of files, as the command line has them. */
+  /** Redirection targets, as written in the command line. */
   readonly from: string | undefined;
   readonly to: { readonly file: string; readonly append: boolean } | undefined;
   readonly stdin: Uint8Array;
@@ -17,10 +17,10 @@ export interface Given {
 }
 
 const encoder = new TextEncoder();
-/** Of bytes without a name. */
+/** The file name for unnamed bytes. */
 const unnamed = 'item';
 
-/** @throws Error in a sentence, where the item does not have what the command asks for */
+/** @throws Error if the item lacks what the command line refers to */
 export async function givenTo(line: CommandLine, item: unknown, version?: number): Promise<Given> {
   const { commands, from, to, takesItem } = line;
   const files = new Map<string, Uint8Array>();
@@ -55,7 +55,7 @@ function valueIn(item: unknown, column: string | null): unknown {
 /** As written, except for numbers in a local notation: programs run in the C locale, where "0,5" silently parses as 0. */
 const argumentOf = ({ value, text }: TableCell): string => (Number.isFinite(value) && Number(text) !== value ? String(value) : text);
 
-/** A file stands in the working folder, and its text is its name. */
+/** A file is added to the working directory, and substituted by its name. */
 async function textOf(value: unknown, files: Map<string, Uint8Array>, version?: number): Promise<string> {
   const bytes = await contentOf(value);
   if (bytes !== undefined) {
@@ -68,7 +68,7 @@ async function textOf(value: unknown, files: Map<string, Uint8Array>, version?: 
     return name.startsWith('-') ? `./${name}` : name;
   }
   const text = value === undefined || value === null ? '' : typeof value === 'object' ? json(value) : String(value);
-  if (text.includes('\0')) throw new Error('The item has a zero character, which no argument of a program can have.');
+  if (text.includes('\0')) throw new Error('The item contains a NUL character, which is not allowed in a program argument.');
   return text;
 }
 
@@ -88,5 +88,5 @@ const json = (value: object): string =>
     return part instanceof Set ? [...part] : part;
   });
 
-/** As `echo` gives it: programs that read lines expect an end of the last. */
+/** Ends with a newline, like `echo`, because line-based programs expect one. */
 const lines = (text: string) => encoder.encode(text.endsWith('\n') ? text : `${text}\n`);

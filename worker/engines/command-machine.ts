@@ -1,4 +1,4 @@
-// Makes the machine in which a command line runs over one item: its files, and its programs with what each reads and where it prints.
+// Builds the machine that runs a command line on one item: its files, processes, pipes and redirections.
 import type { CommandLine } from '../../web/kernel/lib/command-line.ts';
 import { errors } from '../machine/calls.ts';
 import { entryAt, fromRoot } from '../machine/files.ts';
@@ -19,18 +19,18 @@ import {
 import type { Given } from './command-item.ts';
 import { ProgramError, resultFolder } from './command-result.ts';
 
-/** What the job shares with all items. */
+/** A shared file of the job. */
 export interface SharedData {
   readonly path: string;
-  /** Its place in the job's list. */
+  /** Index in the job's list of shared files. */
   readonly file: number;
   readonly bytes: number;
 }
 
-/** As much as one program may print ahead of the next one, where they run side by side. */
+/** The capacity of a pipe between programs that run concurrently. */
 const pipeBytes = 64 * 1024;
 
-/** @throws ProgramError where a file that the command line names cannot be opened */
+/** @throws ProgramError if a file that the command line names cannot be opened */
 export function machineFor(
   line: CommandLine,
   { commands, stdin, files, from, to }: Given,
@@ -67,7 +67,7 @@ export function machineFor(
   return machine;
 }
 
-/** The file behind `<`, or with `to` that behind `>` or `>>`. @throws ProgramError */
+/** Opens the target of `<`, or with `to` that of `>` or `>>`. @throws ProgramError */
 function openedAt(machine: Machine, name: string, to: { readonly append: boolean } | null): Open {
   const [write, append] = [to !== null, to?.append === true];
   const how = { folder: false, exclusive: false, create: write, write, truncate: write && !append, append };

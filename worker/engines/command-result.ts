@@ -1,4 +1,4 @@
-// What a command line gives back of one item, and how it fails.
+// Builds an item's result or error from a finished command line.
 import { resultItemBytesMax } from '../../web/kernel/limits.ts';
 import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox-frame.ts';
 import { contentOf, entryAt, type Folder, type HeldFile } from '../machine/files.ts';
@@ -8,14 +8,14 @@ import { resolveIn } from '../machine/paths.ts';
 import type { ErrorText } from './error-text.ts';
 
 export interface CommandResult {
-  /** Bytes where it is no UTF-8. */
+  /** Bytes if the output is not valid UTF-8. */
   readonly stdout: string | Uint8Array;
-  /** What the program wrote into the folder `out`, by path from there. */
+  /** The files that the program wrote to `out`, by relative path. */
   readonly files: Readonly<Record<string, File>>;
   readonly exitCode: 0;
 }
 
-/** How an item fails whose program does not end well. Where in this engine that was seen says nothing. */
+/** The error of an item whose program failed. It has no stack, because the engine's frames would not help. */
 export class ProgramError extends Error {
   override readonly stack = '';
   constructor(
@@ -27,14 +27,13 @@ export class ProgramError extends Error {
 }
 
 export const resultFolder = '/out';
-/** What the layer `record` has made is there as a file of this name. */
+/** The result file that holds the output of the `record` layer. */
 const recordingName = 'recording';
-/** Some bytes less: a result also has names in it. */
+/** Leaves headroom for the file names in a result. */
 export const outputMax = resultItemBytesMax - 64 * 1024;
 const decoder = new TextDecoder();
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** `said`: what the program wrote to standard error. */
 export function errorOf(machine: Machine, process: Process, said: ErrorText, memoryMiB: number): ProgramError {
   const { exitCode, reason, memoryBytes } = process.ended!;
   const { length } = machine.processes;
@@ -48,11 +47,11 @@ export function errorOf(machine: Machine, process: Process, said: ErrorText, mem
   return new ProgramError(exitCode === null ? 'Stopped' : `Exit code ${exitCode}`, name + `${words}\n${end}`.trim());
 }
 
-/** A program that says nothing of its failure on standard error may have printed it. */
+/** A program that wrote nothing to standard error may have reported its failure on standard output. */
 const endOf = (output: HeldFile) =>
   decoder.decode(contentOf(output).slice(-errorMessageCharsMax / 4)).trim() || 'The program said nothing about it.';
 
-/** @throws ProgramError if it is more than one item may give */
+/** @throws ProgramError if the output exceeds the size limit of a result */
 export function resultOf({ root, output, posix, memory: { recording } }: Machine): CommandResult {
   const files = posix ? outputFiles(root, resultFolder) : filesBelow(entryAt(root, resultFolder) as Folder);
   const bytes = files.reduce((sum, [, { size }]) => sum + size, output.size);

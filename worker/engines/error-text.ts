@@ -1,4 +1,4 @@
-// What a program writes to its standard error: line by line for the log, and its end for the message of an item that fails.
+// Collects a program's standard error: logs it line by line, and retains the tail for a failed item's message.
 import { logCharsMax } from '../../web/kernel/protocol/sandbox-frame.ts';
 
 const keptCharsMax = 4_000;
@@ -12,7 +12,7 @@ export class ErrorText {
 
   add(bytes: Uint8Array): void {
     const text = this.#decoder.decode(bytes, { stream: true });
-    // Programs write this letter by letter, so it is not cut each time.
+    // Programs often write one character at a time, so trim in batches.
     this.#kept += text;
     if (this.#kept.length > 2 * keptCharsMax) this.#kept = this.#kept.slice(-keptCharsMax);
     this.#line += text;
@@ -22,12 +22,12 @@ export class ErrorText {
     for (const line of lines) if (line.trim() !== '') this.log(line);
   }
 
-  /** What it wrote last, as far as it matters to anybody. */
+  /** The retained tail. */
   get kept(): string {
     return this.#kept;
   }
 
-  /** The last lines, at most `charsMax` long. Nothing more is written. */
+  /** Flushes the last line, and returns the final lines, at most `charsMax` long. */
   end(charsMax: number): string {
     if (this.#line !== '') this.log(this.#line);
     this.#line = '';

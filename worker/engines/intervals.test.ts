@@ -1,4 +1,4 @@
-// Repeating the interval between two saved states of a pipeline, as whoever checks a donor does.
+// Replays the interval between two saved states of a pipeline, as a checker does.
 import { expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';

@@ -1,4 +1,4 @@
-// One item on its way through its machine. The machine never waits; this lets the page's messages in between its turns, and fetches what its programs read.
+// Drives one item's machine. The machine is synchronous, so between time slices this handles the page's messages and fetches shared files.
 import { ItemClock, type ClockState } from '../item-clock.ts';
 import { itemRandom, type ChanceState, type ItemRandom } from '../item-random.ts';
 import { canonicalBytes } from '../machine/canonical.ts';
@@ -12,7 +12,7 @@ import { ErrorText } from './error-text.ts';
 import type { SharedBytes } from './shared-bytes.ts';
 import type { Meter } from '../meter.ts';
 
-/** So long the page waits for an answer at most, and so long a machine goes on after it was told to stop. */
+/** Bounds how long the page waits for a response, and how long a machine continues after a stop request. */
 const turnMs = 40;
 
 export interface ItemTask {
@@ -20,19 +20,19 @@ export interface ItemTask {
 }
 
 export interface RunNeeds {
-  readonly around: Surroundings;
+  readonly context: Surroundings;
   readonly programs: ReadonlyMap<string, Program>;
   readonly bytes: SharedBytes;
   readonly task: ItemTask;
   readonly meter: Meter;
   readonly interceptors: Interceptors;
-  /** The machine of an item that begins. */
+  /** Builds the machine for an item that starts from scratch. */
   fresh(): Promise<Machine>;
-  /** What the item goes on from. */
+  /** The saved state to resume from. */
   readonly from: readonly Uint8Array[] | undefined;
 }
 
-/** What is saved beside the machine. */
+/** State that is saved along with the machine. */
 interface Beside {
   readonly ticks: number;
   readonly clock?: ClockState;
@@ -66,13 +66,13 @@ export class ItemRun {
     snapshots = new Snapshots(),
   ) {
     this.#snapshots = snapshots;
-    const { around, programs, bytes, task } = needs;
+    const { context, programs, bytes, task } = needs;
     this.#ticks = beside?.ticks ?? 0;
-    this.#chance = itemRandom(around.seed, task.index, beside?.chance);
-    this.#clock = around.version && new ItemClock(around, task.index, beside?.clock);
+    this.#chance = itemRandom(context.seed, task.index, beside?.chance);
+    this.#clock = context.version && new ItemClock(context, task.index, beside?.clock);
     const outside = {
       clock: this.#clock,
-      now: () => around.epochMs + this.#ticks++,
+      now: () => context.epochMs + this.#ticks++,
       random: this.#chance,
       told: ({ id }: Process, said: Uint8Array) => this.#textOf(id).add(said),
       shared: (file: number, from: number, end: number) => bytes.get(file, from, end),
@@ -81,31 +81,31 @@ export class ItemRun {
     };
     needs.meter.processes += machine.processes.length;
     this.#scheduler = new Scheduler(machine, programs, outside, memories);
-    // Its log goes with its result, so it is written again here.
+    // The log travels with the result, so replay it here.
     for (const [id, text] of beside?.said ?? []) this.#textOf(id).add(encoder.encode(text));
   }
 
-  /** The program that has not ended well; undefined if all have, or the machine has reached `polls`. */
+  /** Returns the process that failed; undefined if all succeeded, or the machine has reached `polls`. */
   async toItsEnd(polls = Infinity): Promise<Process | undefined> {
-    const { around, bytes } = this.needs;
+    const { context, bytes } = this.needs;
     for (;;) {
       const end = this.#turn(polls);
       if (end === 'done' || (end === 'paused' && this.machine.polls >= polls)) return undefined;
       if (end === 'failed') return this.machine.processes.find(({ ended }) => ended !== undefined && ended.exitCode !== 0);
       if (end === 'stuck') throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
-      await (end === 'outside' ? bytes.bring() : around.pause());
-      // Whoever has taken its state ends this Worker.
+      await (end === 'outside' ? bytes.bring() : context.pause());
+      // The page has taken the state, and will terminate this Worker.
       if (this.#stays) await new Promise(() => undefined);
     }
   }
 
-  /** Runs until `polls`, and answers with everything that decides what the machine does next: equal states have equal bytes. */
+  /** Runs until `polls`, and returns everything that determines what the machine does next. Equal states have equal bytes. */
   async stateAt(polls: number): Promise<Uint8Array> {
     await this.toItsEnd(polls);
     return canonicalBytes(this.machine, this.#scheduler.memories(), [this.#clock?.state() ?? this.#ticks, this.#chance.state()]);
   }
 
-  /** Called while the machine rests, as everything is that comes from the page. */
+  /** The machine is paused here, because the page's messages are only handled between time slices. */
   save(stay: boolean): SavedPiece {
     this.#stays ||= stay;
     const beside: Beside = {
@@ -124,18 +124,18 @@ export class ItemRun {
   }
 
   #turn(polls: number): RunEnd {
-    const { around, meter } = this.needs;
+    const { context, meter } = this.needs;
     const { processes, room, sideBySide } = this.machine;
     const live = processes.filter(({ ended }) => ended === undefined);
-    const began = around.elapsed();
-    const end = this.#scheduler.run({ polls, mayGoOn: () => around.elapsed() < began + turnMs });
+    const began = context.elapsed();
+    const end = this.#scheduler.run({ polls, mayGoOn: () => context.elapsed() < began + turnMs });
     const sizes = live.map((process) => this.#scheduler.memoryBytes(process));
-    meter.held(room.held + sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0), around.elapsed() - began);
+    meter.held(room.held + sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0), context.elapsed() - began);
     return end;
   }
 
   #textOf(process: number): ErrorText {
-    const text = this.#said.get(process) ?? new ErrorText(this.needs.around.log);
+    const text = this.#said.get(process) ?? new ErrorText(this.needs.context.log);
     this.#said.set(process, text);
     return text;
   }

@@ -81,7 +81,7 @@ test('a plain state is saved as older releases read it', async () => {
   expect(await app.save()).toEqual(encodeValue({ rows: [{ a: 1 }] }));
 });
 
-test('an array of 66 MiB and an object of 1.1 million keys wake', { timeout: 60_000 }, async () => {
+test('restores an array of 66 MiB and an object of 1.1 million keys', { timeout: 60_000 }, async () => {
   const state = await afterSleep((s) => {
     const table: Record<number, number> = (s['table'] = {});
     for (let i = 0; i < 1.1e6; i++) table[i] = i;
@@ -149,7 +149,7 @@ test.each([
   expect(await program.run({ kind: 'variables' }, {})).toEqual(verdict);
 });
 
-test('a large state that cannot be saved is reported by the snapshot, and a later call can mend it', async () => {
+test('a large state that cannot be saved is reported by the snapshot, and a later call can repair it', async () => {
   const app = await started();
   await app.call((state) => (state['rows'] = Array.from({ length: 30_000 }, (_, i) => i)));
   await app.call((state) => (state['board'] = new Board()));
@@ -158,7 +158,7 @@ test('a large state that cannot be saved is reported by the snapshot, and a late
   expect((await app.save()).length).toBeGreaterThan(30_000);
 });
 
-test('a state that cannot be saved is mended by an upgrade to a version that exports restore', async () => {
+test('a state that cannot be saved is repaired by an upgrade to a version that exports restore', async () => {
   const old = await started();
   await old.call((state) => Object.assign(state, { rows: [1, /a/g], symbol: Symbol('s') }), false);
   const retired = await old.retire();

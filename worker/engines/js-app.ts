@@ -1,4 +1,4 @@
-// An app in JavaScript: a module with `onCall(call, state, task)`, whose state is there again at the next call.
+// Runs a JavaScript app: a module with `onCall(call, state, task)`, whose state persists between calls.
 import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
 import { unsaveableStateError, variableNameCharsMax, type AppItem, type Moment, type Variables } from '../../web/kernel/protocol/app.ts';
 import { LoadError } from '../item-errors.ts';
@@ -10,7 +10,7 @@ import { ModuleVariables } from './module-variables.ts';
 
 export interface AppModule {
   readonly onCall?: (call: unknown, state: unknown, task: object) => unknown;
-  /** For state that is no plain data. */
+  /** For state that is not plain data. */
   readonly save?: (state: unknown) => unknown;
   readonly restore?: (saved: unknown, task: object) => unknown;
 }
@@ -31,10 +31,10 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
     throw new LoadError('The code has no function onCall: it must have `export function onCall(call, state) { ... }`.');
   let state: unknown = {};
   const inspect = (revives = false) => inspectState(state, revives || restore !== undefined);
-  /** Of the state as it is now, if known. One that is too large to inspect again stands until the next save. */
+  /** The latest inspection, if still valid. For a state too large to inspect again, it is reused until the next save. */
   let inspection: Inspection | undefined;
 
-  // An app with `save` says itself what a snapshot needs.
+  // An app with `save` decides what its snapshot contains.
   const watched = save === undefined ? recorded : undefined;
   watched?.reset();
   const variables = (): Variables => {
@@ -42,7 +42,7 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
     return name === undefined ? { kind: watched ? 'unchanged' : 'custom' } : { kind: 'changed', name: name.slice(0, variableNameCharsMax) };
   };
 
-  /** Only the call that spoils the state is refused, so that an app whose state is spoilt already can mend it. */
+  /** Refuses only the call that makes the state unsaveable, so that a call can still repair a state that already is. */
   const guarded = async (isNew: boolean, call: () => unknown) => {
     const before = isNew && save === undefined ? (inspection ??= inspect()) : undefined;
     if (before !== undefined && before.count > inspectedValuesMax) return call();
@@ -100,7 +100,7 @@ function sourcesOf({ at, chance }: Moment, place: number): Sources {
   return { now: () => at + ticks++, random: itemRandom(chance, place) };
 }
 
-/** Libraries know nothing of `task`, and must still come to the same state on every member. */
+/** Libraries do not use `task`, but must still reach the same state on every replica. */
 function replaceGlobals({ now, random }: Sources): void {
   seedGlobals(globalThis, random);
   Date.now = () => Math.floor(now());

@@ -1,4 +1,4 @@
-// Finds a generator with a fixed seed that a module keeps. Each worker loads the module anew, so items would share numbers.
+// Detects a module-level generator with a fixed seed. Each worker loads the module again, so items would share numbers.
 // A closure's state cannot be observed, so this is a heuristic over the source, and only ever leads to a warning.
 
 const generatorName = /rand|rng|seed|mulberry|xo(?:r|ro)?shi|alea|mersenne|twister|lcg|splitmix|sfc32|jsf32|pcg|chance/i;

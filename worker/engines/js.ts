@@ -1,4 +1,4 @@
-// JavaScript: an ES module whose default function is called for each item; of an app, `onCall` for each call.
+// The JavaScript engine. Calls an ES module's default export for each item, or an app's `onCall` for each call.
 import { LoadError } from '../item-errors.ts';
 import { appOf, type AppModule } from './js-app.ts';
 import { fixedSeedLine } from './js-fixed-seed.ts';

@@ -42,7 +42,7 @@ test('a module changes what a program reads, and its state starts over with each
   for (let item = 0; item < 2; item++) expect(await program.run('abc', task)).toMatchObject({ stdout: '1234' });
 });
 
-test('its state goes on in another sandbox, and the interval can be repeated', async () => {
+test('module state resumes in another sandbox, and the interval can be replayed', async () => {
   let [now, turns] = [0, 0];
   let paused: () => void;
   const pause = async () => (++turns < 3 ? undefined : new Promise<void>(() => paused()));

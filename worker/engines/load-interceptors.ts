@@ -1,4 +1,4 @@
-// Preloads a job's layer modules. They are foreign code, and load into the scrubbed realm like the code of a JavaScript job.
+// Preloads a job's layer modules. They are untrusted, and load into the scrubbed realm like the code of a JavaScript job.
 import { LoadError } from '../item-errors.ts';
 import { messageOf, type Interceptor, type Interceptors } from '../machine/module-layer.ts';
 

@@ -32,7 +32,7 @@ export class ModuleVariables {
     }
   }
 
-  /** Takes the present values as unchanged. */
+  /** Takes the current values as the baseline. */
   reset(): void {
     this.#baseline = this.#hashes();
   }
@@ -97,7 +97,7 @@ function bytesOf(value: object): Uint8Array | undefined {
   return value instanceof ArrayBuffer ? new Uint8Array(value) : undefined;
 }
 
-/** Runs no getter of the app's. */
+/** Does not invoke the app's getters. */
 function childrenOf(value: object): Iterable<unknown> {
   if (value instanceof Map) return [...(value as Map<unknown, unknown>).keys(), ...value.values()];
   if (value instanceof Set || Array.isArray(value)) return value as Iterable<unknown>;

@@ -1,6 +1,5 @@
 /// <reference types="node" />
-// The files that Python is made of. To start it from nothing takes four seconds of a donor's machine; from a snapshot of its memory, less than
-// one. The snapshot is made here, and kept for the next build with the same version of Pyodide and the same modules.
+// Builds the Python engine's assets. A cold start takes four seconds on a donor, and a start from a memory snapshot less than one. The snapshot is made here, and cached for builds with the same Pyodide version and modules.
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -29,12 +28,12 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
   return { 'python.wasm.gz': wasm, 'python-library.zip': library, 'python.snapshot.gz': snapshot };
 }
 
-/** Which packages there are for this Python. Their wheels are not part of the site (docs/operating.md). */
+/** Lists the packages available for this Python. Their wheels are not part of the site (docs/operating.md). */
 export const pythonLockFile = async (): Promise<Record<string, Uint8Array>> => ({
   'packages/pyodide-lock.json': await readFile(resolve('pyodide/pyodide-lock.json')),
 });
 
-/** What an earlier build has made of the same. */
+/** Caches the output of `make` on disk, keyed by `from`. */
 async function kept(from: string, make: () => Promise<Uint8Array>): Promise<Uint8Array> {
   const path = `${cache}${createHash('sha256').update(from).digest('hex').slice(0, 20)}.gz`;
   try {
@@ -51,7 +50,7 @@ async function kept(from: string, make: () => Promise<Uint8Array>): Promise<Uint
 
 /** `modules`: their sources by name, as JSON. */
 async function snapshotWith(modules: string): Promise<Uint8Array> {
-  // It would look for its files where a stack trace says that its script is, and test runners write other names there.
+  // Without `indexURL`, Pyodide infers its location from a stack trace, which test runners rewrite.
   const python = await loadPyodide({ ...pythonOptions, indexURL: dirname(resolve('pyodide/pyodide.mjs')), _makeSnapshot: true });
   python.globals.set('modules', modules);
   python.runPython(`

@@ -1,4 +1,4 @@
-// The engine's own script in a Worker of Node: the same Pyodide, snapshot and stand-ins as in a browser.
+// Runs the engine's script in a Node Worker, with the same Pyodide, snapshot and shims as in a browser.
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pythonAssets } from './python-assets.ts';
@@ -28,7 +28,7 @@ async function valuesOf(expressions: readonly string[], before = ''): Promise<un
 }
 
 describe('values', () => {
-  test('whatever JavaScript sends comes back as it was', async () => {
+  test('JavaScript values survive a round trip', async () => {
     await open('def run(item, task):\n    return item');
     const key = fc.string().filter((name) => name !== '__proto__');
     const typed = [
@@ -65,7 +65,7 @@ describe('values', () => {
     );
   });
 
-  test('whatever Python has arrives as the same in JavaScript', async () => {
+  test('Python values arrive as their JavaScript equivalents', async () => {
     const given: readonly (readonly [python: string, value: unknown])[] = [
       ['None', null],
       ['2**53 + 1', 2n ** 53n + 1n],
@@ -134,7 +134,7 @@ loop.append(loop)
 });
 
 describe('a job', () => {
-  test('has its task, its files and its log, and async functions too', async () => {
+  test('provides task, files and log, and supports async functions', async () => {
     const code = `
 import asyncio, helper
 async def run(item, task):
@@ -162,7 +162,7 @@ async def run(item, task):
     expect(await python.run(10_000)).toEqual([expect.closeTo(2 * Math.PI, 3), []]);
   });
 
-  test('draws with a backend that needs no page, and starts anew after `plt.show()`', async () => {
+  test('draws with a headless backend, and starts a new figure after `plt.show()`', async () => {
     // What the backend uses of Matplotlib, whose wheel needs a download.
     const wheel = madeWheel('matplotlib-3.10-py3-none-any.whl', {
       'matplotlib/_pylab_helpers.py': 'figures = []\nclass Gcf: get_active, destroy_all = lambda: figures[-1], figures.clear',
@@ -181,7 +181,7 @@ def run(block):
     expect(python.logs).toEqual([expect.stringContaining('donors have no screen')]);
   });
 
-  test('gets files', async () => {
+  test('receives files', async () => {
     await open('def run(item, task):\n    return [item.name, item.size, item.text(), item.bytes(), item]');
     const file = new File(['ab'], 'a.txt', { type: 'text/plain' });
     const [name, size, text, content, same] = (await python.run(await read(file))) as [string, number, string, Uint8Array, File];
@@ -199,14 +199,14 @@ def run(block):
   });
 });
 
-describe('what goes wrong', () => {
+describe('errors', () => {
   const thrown = (work: Promise<unknown>) =>
     work.then(
       () => expect.unreachable(),
       ({ name, message, stack }: Error) => ({ name, message, stack }),
     );
 
-  test('is told as Python tells it, without the frames around the code', async () => {
+  test('have a Python traceback, without the frames of the engine', async () => {
     await open('def inner(x):\n    return 1 / x\n\ndef run(item, task):\n    return inner(item)');
     expect(await thrown(python.run(0))).toEqual({
       name: 'ZeroDivisionError',
@@ -227,11 +227,11 @@ ZeroDivisionError: division by zero`,
     ['import nump', 'ModuleNotFoundError', "No module named 'nump'"],
     ['x = 1', 'LoadError', 'The code has no function called run: it needs `def run(item, task):`.'],
     ['def run(): pass', 'LoadError', 'The function must take the item and the task: `def run(item, task):`.'],
-  ])('is told when loading %j', async (code, name, message) => {
+  ])('are reported when loading %j', async (code, name, message) => {
     expect(await thrown(open(code))).toMatchObject({ name, message });
   });
 
-  test('an item that ends Python, or takes it down, fails alone', async () => {
+  test('an item that exits or crashes Python does not affect the others', async () => {
     await open(
       'import ctypes, sys\ndef run(item, task):\n    if item == 1: sys.exit(3)\n    if item == 2: ctypes.CFUNCTYPE(None)(123456789)()\n    return item',
     );
@@ -241,7 +241,7 @@ ZeroDivisionError: division by zero`,
   });
 });
 
-test('an item goes on from its checkpoint, and draws what it would have drawn', async () => {
+test('an item resumes from its checkpoint with the same random numbers', async () => {
   await open(`
 import random
 def run(item, task):

@@ -1,5 +1,4 @@
-// Python: a module with `def run(item, task):`. It runs in Pyodide, which starts from a snapshot of its memory (python-assets.ts). One
-// interpreter computes all items of a Worker, so what an item leaves in globals is there for the next, as in any Python process.
+// The Python engine, for a module with `def run(item, task):`. It runs in Pyodide, which starts from a memory snapshot (python-assets.ts). One interpreter computes all items of a Worker, so globals persist between items, as in any Python process.
 import { amongFiles, place, takeAway } from './python/stand-ins.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
 import { loadPyodide, type PyodideAPI } from 'pyodide';

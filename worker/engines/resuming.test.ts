@@ -1,4 +1,4 @@
-// Where going on from a saved state is hard, a program either goes on or is refused with the reason.
+// Edge cases of resuming from a saved state: a program either resumes or is refused with the reason.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes.ts';
 import { stoppableVersion } from '../../web/kernel/lib/stoppable.ts';
@@ -34,12 +34,12 @@ function opened({ program = stoppable, memoryMiB = 8, pause = async (): Promise<
     read: async () => Uint8Array.from(bytes),
     asset: () => Promise.reject(new Error('It has none.')),
     log: () => undefined,
-    // Every turn is too long, so the machine pauses after each.
+    // Every time slice overruns, so the machine pauses after each.
     elapsed: () => (now += 1_000),
   });
 }
 
-/** The state after the first turn, which ends at the bottom of the recursion. */
+/** The state after the first time slice, which ends at the bottom of the recursion. */
 async function savedState(): Promise<Uint8Array[]> {
   const program = await opened({ pause: () => new Promise(() => paused()) });
   let paused: () => void;
@@ -50,15 +50,15 @@ async function savedState(): Promise<Uint8Array[]> {
   return [concatBytes([...(await program.save!(true))!.parts])];
 }
 
-test('it goes on 3 000 calls deep, and memory.grow fails as it did before', async () => {
+test('resumes 3 000 calls deep, and memory.grow fails as it did before', async () => {
   expect(await (await opened()).run('', task, await savedState())).toMatchObject({ stdout: '3000 -1' });
 });
 
-test('recursion that is too deep for the browser is named', async () => {
+test('reports recursion that is too deep for the browser', async () => {
   await expect((await opened()).run('x'.repeat(1_000), task)).rejects.toThrow('itself too deeply');
 });
 
-test('a state for which there is no memory is refused, and the item can start over', async () => {
+test('a state that does not fit in memory is refused, and the item can restart', async () => {
   const small = await opened({ memoryMiB: 4 });
   await expect(small.run('x', task, await savedState())).rejects.toThrow('The saved state needs 7 MiB');
   expect(await small.run('x', task)).toMatchObject({ stdout: '3000 -1' });
@@ -70,7 +70,7 @@ test('a state of another version is refused', async () => {
   await expect((await opened()).run('x', task, [piece])).rejects.toThrow('The state is from another version of Lull.');
 });
 
-test('a program of another rewriter is refused', async () => {
+test('a program from another rewriter version is refused', async () => {
   const text = Buffer.from(stoppable).toString('latin1').replace(`"version":${stoppableVersion}`, '"version":0');
   await expect(opened({ program: Buffer.from(text, 'latin1') })).rejects.toThrow('made stoppable by another version');
 });

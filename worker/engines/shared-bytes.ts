@@ -1,13 +1,13 @@
-// The bytes of the job's shared files, as far as programs have asked for them.
+// Caches the chunks of the job's shared files that programs have read.
 import { concatBytes } from '../../web/kernel/lib/bytes.ts';
 import type { ListedFile } from '../../web/kernel/protocol/sandbox.ts';
 import type { Surroundings } from './engine.ts';
 
-/** Whoever reads a file from its beginning soon wants more. */
+/** Large, as read-ahead for sequential reads. */
 const pieceBytes = 1024 * 1024;
 
 export class SharedBytes {
-  /** By file, each piece by its place. */
+  /** By file index, then by chunk index. */
   readonly #pieces = new Map<number, Map<number, Uint8Array>>();
   #wanted: { readonly file: number; readonly piece: number } | undefined;
 
@@ -16,7 +16,7 @@ export class SharedBytes {
     private readonly files: readonly ListedFile[],
   ) {}
 
-  /** Undefined if some of it has not come; `bring` fetches that. */
+  /** Undefined if a chunk is missing; `fetchMissing` then fetches it. */
   get(file: number, from: number, end: number): Uint8Array | undefined {
     const parts: Uint8Array[] = [];
     for (let piece = Math.floor(from / pieceBytes); piece * pieceBytes < end; piece++) {
@@ -30,7 +30,7 @@ export class SharedBytes {
     return parts.length === 1 ? parts[0] : concatBytes(parts);
   }
 
-  /** Fetches what was asked for last. @throws Error with the page's sentence where it cannot be had */
+  /** Fetches the chunk that `get` missed last. @throws Error with the page's message if it is unavailable */
   async bring(): Promise<void> {
     if (this.#wanted !== undefined) await this.#fetch(this.#wanted.file, this.#wanted.piece);
   }

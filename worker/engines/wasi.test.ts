@@ -9,7 +9,7 @@ import engine, { type CommandResult } from './wasi.ts';
 
 const memoryMiB = 64;
 const encoder = new TextEncoder();
-/** As they are where they run: they cannot take more memory than the job lets them. */
+/** As in the sandbox, programs cannot exceed the job's memory limit. */
 const programs: Record<string, Uint8Array<ArrayBuffer>> = {};
 beforeAll(async () => {
   for (const [name, bytes] of Object.entries({ python: await pythonBytes(), nj: await compiledProgram('nj') }))
@@ -54,7 +54,7 @@ async function opened(
   program.setLayers?.(layers);
   return program;
 }
-/** `script` is Python, with `sys` and `os`; `args` stand behind it. */
+/** `script` is Python, with `sys` and `os` imported; `args` follow it. */
 const command = (script: string, args = '') => `python -S -c 'import sys, os; ${script}' ${args}`;
 const run = (program: Program, item: unknown) => program.run(item, task) as Promise<CommandResult>;
 
@@ -82,7 +82,7 @@ test('an item is an argument, a file in the working folder, or standard input', 
   await expect(run(row, 5)).rejects.toThrow('no row of a table');
 });
 
-test('what it wrote into the folder out is there by path; what stands elsewhere is named in the log', async () => {
+test('files in out are returned by path, and other files are named in the log', async () => {
   const program = await opened(
     command(
       'os.makedirs("out/a"); open("out/a/tree.nwk", "w").write(open("data/map.csv").read()); open("lost", "w"); sys.stdout.buffer.write(b"\\xff")',
@@ -99,7 +99,7 @@ test('what it wrote into the folder out is there by path; what stands elsewhere 
   expect(logs.splice(0)).toEqual(Array(2).fill('Not in the result, because they are not in the folder out: lost'));
 });
 
-test('a program that does not end well fails its item with the end of what it said', async () => {
+test('a failing program fails its item with the tail of its output', async () => {
   const program = await opened('python -S -c {}');
   const fails = async (script: string) => {
     const error = (await run(program, `import sys, os; ${script}`).catch((thrown: unknown) => thrown)) as Error;
@@ -126,7 +126,7 @@ const upTo =
   'import sys; names = sys.argv[1].split(","); [print(">" + r, end="") for r in open(sys.argv[2]).read().split(">") if r[:3] in names]';
 const shout = 'import sys; print(sys.stdin.read().upper(), sys.stdin.seekable(), end="")';
 
-test('each program of a pipe reads what the one before printed, and all give what they give in Node, one after the other', async () => {
+test('a pipeline gives the same output as its programs run in sequence in Node', async () => {
   const program = await opened(`python -S -c '${upTo}' {names} {file} | nj | python -S -c '${shout}'`);
   const { stdout, files } = await run(program, { names: 'cat,dog,ant', file: new File([primates], 'all.fa') });
 
@@ -146,7 +146,7 @@ test('files behind <, > and >> are read and written as by a shell', async () => 
   expect(await text(`${copy()} > out/copy.txt`, 'x')).toEqual(['', 'copy.txt: x\n']);
   expect(await text(`${copy()} < {} | ${copy('.upper()')} > ./out/{}.txt`, new File(['abc'], 'b'))).toEqual(['', 'b.txt: ABC']);
   expect(await text(`${copy()} < data/{name}.txt`, { name: 'a' })).toEqual(['shared']);
-  // What is written to is there, and empty, before the first program begins.
+  // The output file is created, empty, before the first program starts.
   const first = command('print(os.stat("out/log").st_size); open("out/log", "w").write("first ")', '{}');
   expect(await text(`${first} | ${copy()} >> out/log`, 1)).toEqual(['', 'log: first 0\n']);
   await expect(text(`${copy()} < data/b.txt`, 1)).rejects.toThrow('"data/b.txt" behind "<" is not there');
@@ -154,7 +154,7 @@ test('files behind <, > and >> are read and written as by a shell', async () => 
   await expect(text(`${copy()} >> out`, 1)).rejects.toThrow('"out" behind ">>" is a folder');
 });
 
-test('a pipe fails with the first program that failed; not with one that reads nothing, or prints more than a result may have', async () => {
+test('a pipeline fails with its first failed program, but not for unread or large intermediate output', async () => {
   const fails = async (line: string) => {
     const error = (await run(await opened(line), 1).catch((thrown: unknown) => thrown)) as Error;
     return `${error.name}: ${error.message}`;
@@ -166,14 +166,14 @@ test('a pipe fails with the first program that failed; not with one that reads n
   expect(await fails(`${much(65)} | nj`)).toMatch(
     /^Stopped: python, program 1 of 2: What the program prints for the next one[^]* more than 64 MiB/,
   );
-  // What has been read to its end makes room.
+  // Data that has been read frees its quota.
   const count = command('print(sum(map(len, sys.stdin)))');
   const pass = command('[sys.stdout.write(line) for line in sys.stdin]');
   expect((await run(await opened(`${much(30)} | ${pass} | ${pass} | ${count}`), 1)).stdout).toBe(`${30 * 2 ** 20}\n`);
   expect((await run(await opened(`${much(30)} | ${command('print("done")')}`), 1)).stdout).toBe('done\n');
 });
 
-test('layers deny, map and count what a program does with files, without a change to it', async () => {
+test('layers deny, map and meter the file access of an unmodified program', async () => {
   const script = `
 def tried(do):
     try: return do()
@@ -192,7 +192,7 @@ print(tried(lambda: open("/etc/table").read()), tried(lambda: open("secret/key")
   expect((await run(await opened(line, files), '')).stdout).toBe('No such file or directory key 3\n');
 });
 
-test('a program hears again what was recorded, and does the same', async () => {
+test('a replayed program gets the recorded values and gives the same output', async () => {
   const line = command('import random; print(time.time(), random.random(), os.urandom(4))').replace('import sys', 'import time, sys');
   const recorded = await run(await opened(line, {}, { layers: [{ kind: 'record' }], seed: '1'.repeat(64) }), '');
   expect((await run(await opened(line, {}, { seed: '2'.repeat(64) }), '')).stdout).not.toBe(recorded.stdout);

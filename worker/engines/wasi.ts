@@ -1,5 +1,4 @@
-// A command line: its programs, compiled for WASI preview 1, run once for each item, every time from their beginning and with files of their own. Where all of them can be
-// stopped (web/rewriter) they run side by side, and an item can go on elsewhere at any instant; else they run one after the other, and nothing that they see tells them so.
+// The WASI engine. Runs a command line of WASI preview 1 programs once per item, with fresh processes and files. If all programs are stoppable (web/rewriter), they run concurrently and an item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
 import { equalBytes } from '../../web/kernel/lib/bytes.ts';
 import { commandProblem } from '../../web/kernel/lib/command-check.ts';
 import { parseCommandLine, type CommandLine } from '../../web/kernel/lib/command-line.ts';
@@ -27,25 +26,25 @@ import { Meter } from '../meter.ts';
 export type { CommandResult };
 
 const engine: Engine = {
-  async open(around) {
+  async open(context) {
     const programs = await Promise.all(
-      around.shared.flatMap(({ role, path, bytes }, file) =>
+      context.shared.flatMap(({ role, path, bytes }, file) =>
         role === 'program' || role === 'stoppable'
-          ? [around.read(file, 0, bytes).then((content) => [path, content, role === 'program'] as const)]
+          ? [context.read(file, 0, bytes).then((content) => [path, content, role === 'program'] as const)]
           : [],
       ),
     );
     const unchecked = programs.map(([path, content, isPlain]) => [path, isPlain ? content : null]);
-    const problem = commandProblem(around.code, Object.fromEntries(unchecked) as Record<string, Uint8Array | null>);
+    const problem = commandProblem(context.code, Object.fromEntries(unchecked) as Record<string, Uint8Array | null>);
     if (problem !== undefined) throw new LoadError(problem);
     const threaded = programs.find(([, content, isPlain]) => isPlain && isThreaded(content));
     if (threaded !== undefined) throw new LoadError(`${threaded[0]} ${threadsNeedStops}`);
-    const line = parseCommandLine(around.code);
+    const line = parseCommandLine(context.code);
     const used = programs.filter(([path]) => line.commands.some(({ program }) => program === path));
     const compiled = await Promise.all(used.map(async ([path, bytes]) => [path, await programOf(bytes)] as const));
-    const shared = around.shared.flatMap(({ role, path, bytes }, file) => (role === 'data' ? [{ path, file, bytes }] : []));
-    if (around.app) return new CommandApp(around, line, new Map(compiled), shared);
-    return new CommandProgram(around, line, new Map(compiled), shared, await loadInterceptors(around.moduleUrls));
+    const shared = context.shared.flatMap(({ role, path, bytes }, file) => (role === 'data' ? [{ path, file, bytes }] : []));
+    if (context.app) return new CommandApp(context, line, new Map(compiled), shared);
+    return new CommandProgram(context, line, new Map(compiled), shared, await loadInterceptors(context.moduleUrls));
   },
 };
 export default engine;
@@ -63,36 +62,36 @@ async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram
 class CommandProgram implements Program {
   readonly meter = new Meter({ files: true, memory: true, system: true });
   /** From manifest version 3 on, a table row keeps its cells as written. */
-  readonly decode = (bytes: Uint8Array) => (this.around.version === undefined ? decodeValue(bytes) : decodeItem(bytes));
+  readonly decode = (bytes: Uint8Array) => (this.context.version === undefined ? decodeValue(bytes) : decodeItem(bytes));
   readonly #bytes: SharedBytes;
   readonly #sideBySide: boolean;
   #runs: ItemRun | undefined;
   #layers: readonly Layer[] = [];
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly context: Surroundings,
     private readonly line: CommandLine,
     private readonly programs: ReadonlyMap<string, MachineProgram>,
     private readonly shared: readonly SharedData[],
     private readonly interceptors: Interceptors,
   ) {
-    this.#bytes = new SharedBytes(around.read, around.shared);
+    this.#bytes = new SharedBytes(context.read, context.shared);
     this.#sideBySide = [...programs.values()].every(({ facts }) => facts !== undefined);
   }
 
   async run(item: unknown, task: object, from?: readonly Uint8Array[]): Promise<CommandResult> {
-    const { around } = this;
+    const { context } = this;
     const run = await this.#begin(item, task, from);
     this.#runs = run;
-    // They may have changed since its state was saved.
+    // The layers may have changed since the state was saved.
     run.machine.layers = this.#layers;
     try {
       const failed = await run.toItsEnd();
       const { machine } = run;
-      if (failed !== undefined) throw errorOf(machine, failed, run.saidBy(failed), around.memoryMiB);
+      if (failed !== undefined) throw errorOf(machine, failed, run.saidBy(failed), context.memoryMiB);
       run.endTexts();
       this.#tellWhatIsLeft(machine);
-      if (machine.memory.used.size > 0) around.log(usedInWords(machine.memory.used));
+      if (machine.memory.used.size > 0) context.log(usedInWords(machine.memory.used));
       return resultOf(machine);
     } finally {
       this.#runs = undefined;
@@ -118,19 +117,19 @@ class CommandProgram implements Program {
   }
 
   async #begin(item: unknown, task: object, from: readonly Uint8Array[] | undefined): Promise<ItemRun> {
-    const { around, line } = this;
-    // A program that cannot wait finds all files in place.
+    const { context, line } = this;
+    // A program that is not stoppable cannot wait for a fetch.
     if (!this.#sideBySide) await this.#bytes.all(this.shared.map(({ file }) => file));
     const fresh = async () => {
       const recording = await this.#recording();
-      return machineFor(line, await givenTo(line, item, around.version), this.shared, {
-        ...{ outputMax, filesMax: around.memoryMiB * 2 ** 20, sideBySide: this.#sideBySide, layers: this.#layers },
-        posix: around.version !== undefined,
+      return machineFor(line, await givenTo(line, item, context.version), this.shared, {
+        ...{ outputMax, filesMax: context.memoryMiB * 2 ** 20, sideBySide: this.#sideBySide, layers: this.#layers },
+        posix: context.version !== undefined,
         ...(recording && { recording }),
       });
     };
     return ItemRun.begin({
-      around,
+      context,
       programs: this.programs,
       bytes: this.#bytes,
       meter: this.meter,
@@ -141,19 +140,19 @@ class CommandProgram implements Program {
     });
   }
 
-  /** What the layer `replay` goes by. */
+  /** The input of the `replay` layer. */
   async #recording(): Promise<Uint8Array | undefined> {
     const replay = this.#layers.find((layer) => layer.kind === 'replay');
     if (replay === undefined) return undefined;
     const file = this.shared.find(({ path }) => fromRoot(path) === fromRoot(replay.recording));
-    if (file === undefined) throw new Error(`The job replays "${replay.recording}", and has no shared file of that name.`);
-    return this.around.read(file.file, 0, file.bytes);
+    if (file === undefined) throw new Error(`Cannot replay "${replay.recording}": the job has no shared file of that name.`);
+    return this.context.read(file.file, 0, file.bytes);
   }
 
   #tellWhatIsLeft({ root, processes }: ItemRun['machine']): void {
     const given = (id: number) => id < processes[0]!.id;
     const left = filesBelow(root).filter(([path, { id }]) => !given(id) && !/^(?:out|tmp|dev)\//.test(path));
     const names = left.slice(0, 5).map(([path]) => path);
-    if (left.length > 0) this.around.log(`Not in the result, because they are not in the folder out: ${names.join(', ')}`);
+    if (left.length > 0) this.context.log(`Not in the result, because they are not in the folder out: ${names.join(', ')}`);
   }
 }

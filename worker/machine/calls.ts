@@ -1,8 +1,7 @@
-// What a program asks of its machine, as plain data without pointers. Whatever stands between a program and the kernel (to watch, refuse or record what it does)
-// is a function from one `Host` to another.
+// The machine's system calls, as plain data without pointers. A layer, which observes, refuses or records calls, is a function from one `SyscallHandler` to another.
 import type { ClockName } from '../item-clock.ts';
 
-/** Errors as WASI numbers them. */
+/** WASI's error numbers. */
 export const errors = {
   access: 2,
   badFile: 8,
@@ -26,7 +25,7 @@ export const errors = {
   notCapable: 76,
 } as const;
 
-/** As WASI numbers them. It has no type for pipes, which are "unknown". */
+/** WASI's file types. It has none for pipes, which are "unknown". */
 export const fileTypes = { pipe: 0, characterDevice: 2, folder: 3, file: 4, symlink: 7 } as const;
 export type FileType = keyof typeof fileTypes;
 
@@ -39,22 +38,22 @@ export interface FileTimes {
 /** Undefined leaves a time unchanged. */
 export type NewTimes = Readonly<Record<'accessed' | 'modified', bigint | 'now' | undefined>>;
 
-/** A call that worked and has nothing to tell. */
+/** Success without a result. */
 export const done = 0;
 
 interface Asked {
   readonly fd: number;
 }
 interface Named {
-  /** From the root, without `.` and `..`. Only its last component may be a symbolic link, which is not followed. */
+  /** Absolute, without `.` and `..`. Only its last component may be a symbolic link, which is not followed. */
   readonly path: string;
 }
 
-/** The call cannot go on now. Its thread rests, and makes the same call again when something happens to what it waits for. */
+/** The call would block. Its thread is suspended, and repeats the call when it is woken. */
 export interface Blocked {
-  /** `wake` names it. */
+  /** The key that is passed to `wake`. */
   readonly waitsFor: string;
-  /** It waits no longer than this, in `machineTime`. */
+  /** The deadline, in `machineTime`. */
   readonly until?: bigint;
 }
 
@@ -67,7 +66,7 @@ export interface Stat {
   readonly times: FileTimes;
 }
 
-/** Each with what it takes, and what it gives when it works. */
+/** The arguments and the successful result of each operation. */
 interface Operations {
   open: [
     Named & {
@@ -83,13 +82,13 @@ interface Operations {
   close: [Asked, never];
   /** Moves an open file to another number. */
   renumber: [Asked & { readonly to: number }, never];
-  /** `at`: where, and the file's own position stays; null: from that position on. `data` is good until the next call. */
+  /** `at`: an offset that leaves the file position unchanged, or null to use the position. `data` is valid until the next call. */
   read: [Asked & { readonly most: number; readonly at: number | null }, { readonly data: Uint8Array }];
   write: [Asked & { readonly data: Uint8Array; readonly at: number | null }, { readonly written: number }];
   seek: [Asked & { readonly by: number; readonly from: 'start' | 'here' | 'end' }, { readonly position: number }];
-  /** `atLeast`: it may only grow. */
+  /** With `atLeast`, the file may only grow. */
   resize: [Asked & { readonly size: number; readonly atLeast: boolean }, never];
-  /** Whether everything is written to the end from now on. */
+  /** Sets or clears append mode. */
   append: [Asked & { readonly on: boolean }, never];
   describe: [Asked, Stat & { readonly append: boolean; readonly terminal: boolean }];
   /** At most `most` entries from number `from` on. */
@@ -112,10 +111,10 @@ interface Operations {
   deadline: [{ readonly name: ClockName; readonly time: bigint }, { readonly until: bigint }];
   sleep: [{ readonly until: bigint }, never];
   random: [{ readonly bytes: number }, { readonly data: Uint8Array }];
-  /** The others have their turn. */
+  /** Lets other threads run. */
   yield: [object, never];
   startThread: [{ readonly argument: number }, { readonly thread: number }];
-  /** Until somebody notifies this address. `expected`: whether it holds what the program has last seen there. */
+  /** Blocks until the address is notified. `expected`: whether it still holds the value that the program expects. */
   wait: [
     { readonly address: number; readonly expected: boolean; readonly until: bigint | undefined },
     { readonly end: (typeof waitEnds)[keyof typeof waitEnds] },
@@ -130,18 +129,18 @@ export type Answer<Op extends Operation> = Operations[Op][1] | number | Blocked;
 export type Handlers = { readonly [Op in Operation]: (call: Call<Op>) => Answer<Op> };
 export type Host = <Op extends Operation>(call: Call<Op>) => Answer<Op>;
 
-/** How waiting for an address ends, as WebAssembly numbers it. */
+/** The return values of WebAssembly's `memory.atomic.wait`. */
 export const waitEnds = { woken: 0, changed: 1, late: 2 } as const;
 
-/** Whether the call gave nothing that could be read. */
+/** True for an error number, `done` or `Blocked`: there is no result to read. */
 export const isOver = (answer: object | number): answer is number | Blocked => typeof answer === 'number' || 'waitsFor' in answer;
 
-/** Thrown through the program when it ends itself. */
+/** Thrown to unwind a program that exits. */
 export class Exit {
   constructor(readonly code: number) {}
 }
 
-/** Thrown through the program where it may not go on. The message is for whoever wrote the job. */
+/** Thrown to abort a program. The message is for the job's author. */
 export class Stopped extends Error {
   override readonly name = 'Stopped';
 }

@@ -1,4 +1,4 @@
-// For comparing two machines: equal states have equal bytes, however often each was saved and restored on its way.
+// Serialises a machine for comparison: equal states have equal bytes, however often each was saved and restored.
 import { concatBytes } from '../../web/kernel/lib/bytes.ts';
 import type { Machine } from './machine.ts';
 import { Snapshots } from './snapshot.ts';

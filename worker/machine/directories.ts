@@ -10,7 +10,7 @@ interface Location {
   readonly name: string;
 }
 
-/** @throws Stopped if there is no room for it */
+/** @throws Stopped if the quota is exceeded */
 function attach(machine: Machine, { folder, name }: Location, entry: Entry, clock: ItemClock | undefined): void {
   if (machine.posix) requireRoom(machine.room, nameCost(name, entry));
   setEntry(machine, folder, name, entry);
@@ -29,13 +29,13 @@ function countLinks({ posix }: Machine, entry: Entry, change: number): void {
   if (posix && hasMetadata(entry)) entry.links = (entry.links ?? 1) + change;
 }
 
-/** What is at the path for a program that has these files open. */
+/** The entry at `path`, with `/dev/stdin` and the like resolved through the process's descriptors. */
 function find({ root }: Machine, open: Process['open'], path: string): Entry | number {
   const entry = entryAt(root, path);
   return typeof entry === 'object' && entry.kind === 'device' ? (open[entry.fd]?.entry ?? errors.noEntry) : entry;
 }
 
-/** One of `errors` where it cannot be opened so. */
+/** Returns one of `errors` on failure. */
 export function openAt(machine: Machine, open: Process['open'], how: Omit<Call<'open'>, 'op'>, clock?: ItemClock): Open | number {
   const { path, folder, create, exclusive, truncate, append, write } = how;
   let entry = find(machine, open, path);

@@ -1,4 +1,4 @@
-// The files of a machine: a tree in memory, as plain data.
+// A machine's in-memory file system, as plain data.
 import { errors, Stopped, type FileTimes } from './calls.ts';
 
 /** Absent until they change, and always before manifest version 3. */
@@ -10,47 +10,47 @@ interface Metadata {
 export interface HeldFile extends Metadata {
   readonly kind: 'file';
   readonly id: number;
-  /** Longer than the file where it has grown, so that writing bit by bit does not copy it each time. */
+  /** May be longer than `size`, so that small writes do not copy the file each time. */
   bytes: Uint8Array;
   size: number;
-  /** How many names and open descriptors lead to it. Without any, its bytes are freed. */
+  /** The number of names and open descriptors. At zero, the bytes are freed. */
   uses: number;
   readonly readOnly: boolean;
-  /** Whatever is written goes to its end, and it may have no more than this. */
+  /** For standard output: writes always append, up to this size. */
   readonly outputMax?: number;
 }
-/** Goes from one program to the next: nobody can seek in it, or knows its size. */
+/** Connects two programs. It is not seekable and reports no size. */
 export interface Pipe {
   readonly kind: 'pipe';
   readonly id: number;
-  /** What was written and not read yet is [from, to). */
+  /** The unread bytes are [from, to). */
   bytes: Uint8Array;
   from: number;
   to: number;
-  /** Who writes more waits until somebody has read. */
+  /** The capacity. A writer blocks when the pipe is full. */
   readonly max: number;
   readers: number;
   writers: number;
 }
-/** One of the files that the job shares with all items. Its bytes stay outside of the machine. */
+/** A shared file of the job. Its bytes stay outside the machine. */
 export interface SharedFile extends Metadata {
   readonly kind: 'shared';
   readonly id: number;
-  /** Its place in the job's list. */
+  /** Index in the job's list of shared files. */
   readonly file: number;
   readonly size: number;
 }
-/** `/dev/stdin` and its like: whatever the program that opens it has there. */
+/** `/dev/stdin` and the like: an alias for a descriptor of the process that opens it. */
 export interface Device {
   readonly kind: 'device';
   readonly id: number;
   readonly fd: number;
 }
-/** Keeps nothing of what is written to it. */
+/** Discards what is written to it. */
 export interface Sink {
   readonly kind: 'sink';
   readonly id: number;
-  /** Whether somebody outside hears it. */
+  /** Whether writes are reported to the host, as for standard error. */
   readonly told: boolean;
 }
 /** A device that never runs out of bytes. */
@@ -79,7 +79,7 @@ export const nameCost = (name: string, entry: Entry): number => 256 + name.lengt
 
 export const isBelow = (path: string, folder: string) => path === folder || path.startsWith(folder === '/' ? '/' : `${folder}/`);
 
-/** How much all files together hold, and may hold. */
+/** The bytes that all files use together, and their limit. */
 export interface Room {
   held: number;
   readonly max: number;
@@ -87,7 +87,7 @@ export interface Room {
 
 const nothing = new Uint8Array(0);
 
-/** From the root on, without `.` and `..`. */
+/** Normalises a path to an absolute one without `.` and `..`. */
 export function fromRoot(path: string): string {
   const names: string[] = [];
   for (const name of path.split('/')) {
@@ -110,7 +110,7 @@ export function entryAt(root: Folder, path: string): Entry | number {
   return entry;
 }
 
-/** The folder that `path` is in or would be in, and its name there; or one of `errors`. */
+/** The parent folder and the last component of `path`, which need not exist; or one of `errors`. */
 export function placeOf(root: Folder, path: string): { readonly folder: Folder; readonly name: string } | number {
   const cut = path.lastIndexOf('/');
   const folder = entryAt(root, path.slice(0, cut));
@@ -120,7 +120,7 @@ export function placeOf(root: Folder, path: string): { readonly folder: Folder; 
 
 export const contentOf = ({ bytes, size }: HeldFile): Uint8Array => bytes.subarray(0, size);
 
-/** @throws Stopped if there is no room for it */
+/** @throws Stopped if the quota is exceeded */
 export function writeAt(room: Room, file: HeldFile, data: Uint8Array, at: number): void {
   const end = at + data.length;
   reserve(room, file, end);
@@ -129,14 +129,14 @@ export function writeAt(room: Room, file: HeldFile, data: Uint8Array, at: number
   if (end > file.size) file.size = end;
 }
 
-/** @throws Stopped if there is no room for it */
+/** @throws Stopped if the quota is exceeded */
 export function resize(room: Room, file: HeldFile, size: number): void {
   reserve(room, file, size);
   if (size > file.size) file.bytes.fill(0, file.size, size);
   file.size = size;
 }
 
-/** One of its names or descriptors is gone. */
+/** Drops the reference of a name or a descriptor. */
 export function release(room: Room, entry: Entry): void {
   if (entry.kind !== 'file' || --entry.uses > 0) return;
   if (!entry.readOnly) room.held -= entry.bytes.length;
@@ -144,13 +144,13 @@ export function release(room: Room, entry: Entry): void {
   entry.size = 0;
 }
 
-/** How much of it fits now. @throws Stopped if there is no room for it */
+/** Returns the number of bytes that fitted. @throws Stopped if the quota is exceeded */
 export function writePipe(room: Room, pipe: Pipe, data: Uint8Array): number {
   const held = pipe.to - pipe.from;
   const written = Math.min(data.length, pipe.max - held);
   if (pipe.to + written > pipe.bytes.length) {
     const { length } = pipe.bytes;
-    // Moved to the front only where that gives much room, so that small pieces do not move the rest each time.
+    // Compact in place only if that frees half the buffer, so that small writes do not move the rest each time.
     const bytes = pipe.from > length / 2 ? pipe.bytes : new Uint8Array(Math.max(2 * (held + written), 4_096));
     if (bytes.length - length > room.max - room.held)
       throw tooMuch(room, 'What the program prints for the next one, together with all files,');
@@ -163,14 +163,14 @@ export function writePipe(room: Room, pipe: Pipe, data: Uint8Array): number {
   return written;
 }
 
-/** Good until the next write. */
+/** The result is valid until the next write. */
 export function readPipe(pipe: Pipe, most: number): Uint8Array {
   const data = pipe.bytes.subarray(pipe.from, Math.min(pipe.to, pipe.from + most));
   pipe.from += data.length;
   return data;
 }
 
-/** @throws Stopped if there is no room for it */
+/** @throws Stopped if the quota is exceeded */
 export function requireRoom(room: Room, bytes: number): void {
   if (bytes > room.max - room.held) throw tooMuch(room, "The program's files");
 }

@@ -10,7 +10,7 @@ export class Guest {
   #view = new DataView(this.#bytes.buffer);
   constructor(private readonly memory: () => WebAssembly.Memory) {}
 
-  /** The old views are empty when the memory has grown. */
+  /** Growing the memory detaches the old views. */
   #renewed(): boolean {
     if (this.#bytes.length > 0) return false;
     const { buffer } = this.memory();
@@ -21,7 +21,7 @@ export class Guest {
   get view(): DataView {
     return (this.#renewed(), this.#view);
   }
-  /** @throws RangeError as its other methods do, where that is not all inside the memory */
+  /** @throws RangeError if the range is out of bounds, as the other methods do */
   bytes(at: Pointer, length: number): Uint8Array {
     this.#renewed();
     const end = (at >>> 0) + (length >>> 0);

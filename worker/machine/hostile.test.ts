@@ -1,4 +1,4 @@
-// Programs that mean harm, or are badly broken: whatever they ask of their machine, they get an error or are stopped, with a sentence that says why.
+// Hostile or badly broken programs: whatever they request, they get an error number or are stopped with a reason.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { posixFunctions } from './wasi-posix.ts';
@@ -24,7 +24,7 @@ const functionsOf = (machine: Machine, memory: WebAssembly.Memory) => {
   return machine.posix ? posixFunctions(machine, ...args) : wasiFunctions(...args);
 };
 
-test.each([false, true])('no call, with whatever numbers, reaches beyond its own memory and files, or takes long (posix: %s)', (posix) => {
+test.each([false, true])('no call, whatever its arguments, escapes its memory and files or takes long (posix: %s)', (posix) => {
   const edges = [0, 1, 3, 4, 8, 65_535, 65_536, 2 ** 31 - 1, -1, -(2 ** 31), 2 ** 30];
   const number = fc.oneof(fc.constantFrom(...edges), fc.integer({ min: 0, max: 65_535 }));
   const call = fc.tuple(fc.constantFrom(...wasiFunctionNames), fc.array(number, { minLength: 9, maxLength: 9 }));
@@ -36,7 +36,7 @@ test.each([false, true])('no call, with whatever numbers, reaches beyond its own
       const functions = functionsOf(machine, memory);
       for (const [name, given] of calls) {
         const run = functions[name] as (...given: unknown[]) => number;
-        // Places and lengths of 64 bits arrive as big integers.
+        // 64-bit offsets and lengths arrive as BigInts.
         const asked = given.map((value, at) => (bigPlaces[name]?.includes(at) === true ? BigInt(value) * 2n ** 31n : value));
         try {
           expect(run(...asked)).toBeTypeOf('number');
@@ -65,7 +65,7 @@ const bigPlaces: Readonly<Partial<Record<string, readonly number[]>>> = {
   path_open: [5, 6],
 };
 
-test.each([false, true])('no path leads out of its own files, and no folder but their root is open (posix: %s)', (posix) => {
+test.each([false, true])('no path escapes the file system, and only the root is preopened (posix: %s)', (posix) => {
   const machine = makeOne(posix);
   const memory = new WebAssembly.Memory({ initial: 1 });
   const functions = functionsOf(machine, memory);

@@ -1,4 +1,4 @@
-// What the programs of a machine may do: files, pipes, time, chance and threads. Everything that they change is in `Machine`; nothing here waits.
+// Implements the system calls: files, pipes, time, randomness and threads. All state is in `Machine`; a call that would block returns `Blocked`.
 import { done, errors, Exit, waitEnds, type Answer, type Call, type Handlers, type Host, type Operation } from './calls.ts';
 import { directoryOperations, openAt } from './directories.ts';
 import { readPipe, resize, writeAt, writePipe } from './files.ts';
@@ -16,15 +16,15 @@ import {
 } from './machine.ts';
 import { statOf, touch } from './metadata.ts';
 
-/** What a thread waits for that needs bytes which have not come yet. */
+/** The wait key of a thread that needs bytes of a shared file that are not fetched yet. */
 export const outsideKey = 'outside';
-/** What a thread waits for that lets the others go first. */
+/** The wait key of a thread that yields. */
 export const turnKey = 'turn';
 const addressKey = ({ id }: Process, address: number) => `address ${id} ${address}`;
 const nothing = new Uint8Array(0);
 const openFilesMax = 16_384;
 
-/** The calls of one thread. */
+/** The system call handler for one thread. */
 export function kernel(machine: Machine, process: Process, thread: Thread, outside: Outside): Host {
   const { room, posix } = machine;
   const { clock } = outside;
@@ -100,7 +100,7 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
           return errors.isFolder;
         case 'pipe': {
           if (!file.writes) return errors.badFile;
-          // As a shell has it: who prints for somebody who has stopped reading ends quietly.
+          // As in a shell, a program that writes to a pipe without readers exits quietly.
           if (entry.readers === 0) throw new Exit(done);
           const written = writePipe(room, entry, data);
           if (written === 0 && data.length > 0) return { waitsFor: pipeKey(entry) };
@@ -161,7 +161,7 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
       const ahead = until - now();
       if (ahead <= 0n || thread.woken === 'late') return done;
       if (machine.sideBySide) return { waitsFor: `sleep ${thread.id}`, until };
-      // Nothing else happens before it ends, so it goes on at once, at the time it waits for.
+      // Nothing else can run meanwhile, so skip to the deadline.
       skipTime(machine, outside, ahead);
       return done;
     },

@@ -1,4 +1,4 @@
-// What stands between a program and its machine: each layer sees a call before those below it, and may change or refuse it. What a layer remembers is part of the machine's state.
+// System call layers. Each sees a call before those below it, and may change or refuse it. Their state is part of the machine's.
 import { decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
 import type { Layer } from '../../web/kernel/lib/layer.ts';
 import { errors, isOver, Stopped, type Answer, type Blocked, type Call, type Host, type Operation } from './calls.ts';
@@ -11,14 +11,14 @@ export interface Used {
   read: number;
   written: number;
 }
-/** What was heard of time and chance, in order, by the place of the program in the command line. */
+/** The clock readings and random bytes of each program, in order, by its position in the command line. */
 export type Recording = (bigint | Uint8Array)[][];
 
-/** Everything that the layers of a machine remember. */
+/** The state of all of a machine's layers. */
 export interface LayerMemory {
   readonly used: Map<string, Used>;
   readonly recording: Recording;
-  /** What is replayed, and how far each program is. */
+  /** The recording being replayed, and each program's position in it. */
   readonly replays: { readonly recording: Recording; readonly at: number[] } | undefined;
   /** The encoded state of each layer module. Absent until one has any, so that other jobs' snapshots stay as they were. */
   moduleStates?: Map<string, Uint8Array>;
@@ -30,11 +30,10 @@ export const noMemory = (replayed?: Uint8Array): LayerMemory => ({
 });
 export const encodeRecording = (recording: Recording): Uint8Array<ArrayBuffer> => encodeValue(recording);
 
-/** To a layer all calls are alike. */
 type AnyHost = (call: Call) => Answer<Operation>;
 type Wrap<L> = (layer: L, next: AnyHost, machine: Machine, process: Process, interceptors: Interceptors) => AnyHost;
 
-/** The calls of a program, through the layers that the machine has at the time of each. */
+/** Routes a process's calls through the layers that the machine has at the time of each call. */
 export function layered(machine: Machine, process: Process, inner: Host, interceptors: Interceptors = new Map()): Host {
   let layers: readonly Layer[] = [];
   let outer = inner as AnyHost;
@@ -59,7 +58,7 @@ function pathsOf(call: Call, { open }: Process): string[] {
 
 const writing: ReadonlySet<Operation> = new Set(['write', 'resize', 'makeFolder', 'remove', 'rename', 'link', 'symlink', 'setTimes']);
 const writes = (call: Call) => writing.has(call.op) || (call.op === 'open' && (call.write || call.truncate));
-/** Standard input, output and error, and whatever is closed, are a program's own. */
+/** Closing, and calls on the standard streams, are never denied. */
 const isOwn = (call: Call) => call.op === 'close' || ('fd' in call && call.fd < 3);
 
 const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly kind: Kind }>> } = {
@@ -120,7 +119,7 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
 };
 type Heard<Op extends Operation> = Exclude<Answer<Op>, number | Blocked>;
 
-/** For the item's log: what was used most comes first. */
+/** Formats file usage for the item's log, most bytes first. */
 export function usedInWords(used: ReadonlyMap<string, Used>): string {
   const bytes = (count: number) => `${count.toLocaleString('en')} ${count === 1 ? 'byte' : 'bytes'}`;
   const files = [...used].toSorted(([, a], [, b]) => b.read + b.written - a.read - a.written);

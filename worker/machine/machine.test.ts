@@ -8,7 +8,7 @@ beforeAll(async () => {
   python = await WebAssembly.compile(await pythonBytes());
 });
 
-/** All that a program does with files, and how each mistake reads. */
+/** Exercises every file operation, and prints each error. */
 const withFiles = `
 import errno, io, os, shutil, sys
 def tried(name, do):
@@ -51,7 +51,7 @@ sys.stdout.flush(); os.write(1, b'straight\\n'); print('bye', file=sys.stderr)
 sys.exit(7)
 `;
 
-test('a program finds the files, mistakes and exit code that it finds on a real disk', async () => {
+test('a program sees the same files, errors and exit code as on a real disk', async () => {
   const args = ['python', '-c', withFiles, 'one', 'zwei drei', ''];
   const input = 'first\nsecond ä\n';
   const files = { 'data.txt': 'shared' };
@@ -62,7 +62,7 @@ test('a program finds the files, mistakes and exit code that it finds on a real 
   expect(Object.keys(there.files).toSorted()).toEqual(['copy', 'letters']);
 });
 
-test('time and chance are given, so that every run ends alike; who sleeps goes on at once, later', () => {
+test('time and randomness are deterministic, and sleeping skips ahead', () => {
   const script =
     'import time, random, os; a = time.time(); time.sleep(3600); print(a, time.time() - a >= 3600, random.random(), os.urandom(3))';
   const began = performance.now();
@@ -72,13 +72,13 @@ test('time and chance are given, so that every run ends alike; who sleeps goes o
   expect(performance.now() - began).toBeLessThan(60_000);
 });
 
-test('what is given is read-only; what is too much ends the program with the reason', () => {
+test('shared files are read-only, and exceeding a limit stops the program with a reason', () => {
   const run = (script: string) => ran(python, ['python', '-c', script], { files: { 'data.txt': 'shared' } });
   expect(run('open("data.txt", "a")')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('Permission denied') as string });
   expect(run('while True: print("more" * 1000)').reason).toContain('The program printed more than 1 MiB');
   expect(run('f = open("/tmp/x", "w")\nwhile True: f.write("more" * 1000)').reason).toContain('more than 1 MiB');
   expect(run('open("/tmp/x", "w").truncate(10 ** 12)').reason).toContain('more than 1 MiB');
-  // Room that is given back can be used again.
+  // Freed quota can be used again.
   expect(run('import os\nfor n in range(5):\n  open("/tmp/x", "w").write("x" * 800_000); os.remove("/tmp/x")\nprint("done")').stdout).toBe(
     'done\n',
   );
@@ -94,12 +94,12 @@ test.each([
   ['proc_exit(1 / zero);', 'let zero: i32 = 0;\nexport function set(n: i32): void { zero = n; }', 'by zero'],
   ['proc_exit(call_indirect<i32>(place, 1));', 'let place: i32 = 77;\nexport function set(n: i32): void { place = n; }', 'wrong pointer'],
   ['sock_accept(3, 0, piece);', '', 'uses the network'],
-])('a program that breaks: %s', async (body, before, meaning) => {
+])('explains a trap: %s', async (body, before, meaning) => {
   const module = await WebAssembly.compile(await compiled(body, before));
   expect(ran(module, ['broken']).reason).toContain(meaning);
 });
 
-test('many small pieces are written in time that grows with their number', async () => {
+test('many small writes take linear time', async () => {
   const module = await WebAssembly.compile(
     await compiled(
       'for (let i = 0; i < 1_000_000; i++) fd_write(1, piece, 1, piece + 8);',

@@ -1,5 +1,4 @@
-// The whole state of a machine, as plain data: files, programs that run side by side, and their threads. Only the programs' memories are kept apart. Between two turns it
-// can be stored, and go on elsewhere.
+// The complete state of a machine as plain data: files, processes and threads. Only the processes' memories are held separately. Between time slices it can be saved, and resumed on another donor.
 import type { Layer } from '../../web/kernel/lib/layer.ts';
 import { noMemory, type LayerMemory } from './layers.ts';
 import type { Interceptors } from './module-layer.ts';
@@ -9,20 +8,19 @@ import type { Meter } from '../meter.ts';
 
 export interface Open {
   readonly entry: Entry;
-  /** As it was opened; for a folder, what names inside it begin with. */
+  /** The path that was opened. Names inside a folder are resolved against it. */
   path: string;
-  /** Of a pipe: which end. */
+  /** For a pipe: whether this is the write end. */
   readonly writes: boolean;
   position: number;
   append: boolean;
-  /** What a folder held when somebody began to list it: a program may remove files while it goes through them. */
+  /** A folder's names when the listing began, because a program may remove files while it iterates. */
   listed: readonly string[];
   /** WASI's view of the descriptor (rights.ts). Absent until it changes, and always before manifest version 3. */
   rights?: { readonly base: number; readonly inheriting: number };
   flags?: number;
 }
 
-/** A program that runs. */
 export interface Process {
   readonly id: number;
   readonly program: string;
@@ -35,9 +33,9 @@ export interface Process {
 }
 
 export interface Ended {
-  /** null where it did not end by itself. */
+  /** Null if the process was aborted. */
   readonly exitCode: number | null;
-  /** Why it was stopped, in a sentence; '' if it was not. */
+  /** Why the process was aborted, or ''. */
   readonly reason: string;
   readonly memoryBytes: number;
 }
@@ -45,16 +43,16 @@ export interface Ended {
 export interface Thread {
   readonly id: number;
   readonly process: number;
-  /** The function that it began with. */
+  /** The exported function that the thread started in. */
   readonly entry: string;
   readonly args: readonly number[];
   began: boolean;
-  /** While it rests: its stack, and the values of the globals that change. */
+  /** While suspended: the unwound stack, and the values of the mutable globals. */
   stack: Uint8Array;
   globals: readonly (number | bigint)[];
-  /** How many polls are left of its turn. */
+  /** The polls left in its time slice. */
   left: number;
-  /** The call that it rests in, which it makes again: its arguments, how many bytes it has written so far, and what ended its waiting. */
+  /** The blocked call, which is repeated on resuming: its arguments, the bytes written so far, and what ended the wait. */
   call: readonly (number | bigint)[] | undefined;
   written: number;
   waitsFor: string | undefined;
@@ -71,35 +69,35 @@ export interface Machine {
   readonly output: HeldFile;
   readonly processes: Process[];
   readonly threads: Map<number, Thread>;
-  /** Threads in the order of their turns. */
+  /** The run queue. */
   readonly ready: number[];
-  /** Threads that wait for something, in the order in which they began to. */
+  /** Blocked threads, oldest first. */
   readonly waiting: number[];
-  /** Whether its programs can wait for each other. Else each runs to its end, one after the other. */
+  /** Whether the programs run concurrently. Otherwise each runs to completion, in sequence. */
   readonly sideBySide: boolean;
-  /** How often its programs have asked whether they may go on: its own measure of time. */
+  /** The number of polls so far: a deterministic measure of execution time. */
   polls: number;
-  /** How many nanoseconds it has passed in waiting. */
+  /** Nanoseconds skipped while sleeping. */
   slept: bigint;
-  /** What stands between the programs and the machine, outermost first. */
+  /** The system call layers, outermost first. */
   layers: readonly Layer[];
   readonly memory: LayerMemory;
   nextId: number;
 }
 
-/** What comes from outside, at once. */
+/** What the host provides to a machine. All of it is synchronous. */
 export interface Outside {
   /** Standard output looks like a terminal, so that programs print line by line instead of filling a buffer first. */
   readonly terminal?: boolean;
   /** From manifest version 3 on. */
   readonly clock?: ItemClock | undefined;
-  /** Milliseconds since 1970, where there is no `clock`. */
+  /** Milliseconds since 1970, used if there is no `clock`. */
   now(): number;
   /** Uniform in [0, 1). */
   random(): number;
-  /** What a program writes to standard error. */
+  /** Receives what a program writes to standard error. */
   told(process: Process, bytes: Uint8Array): void;
-  /** Bytes from `from` on, at most up to `end`, of a file that the job shares; undefined if they have not come yet. */
+  /** Bytes of a shared file from `from` up to at most `end`; undefined if they are not fetched yet. */
   shared(file: number, from: number, end: number): Uint8Array | undefined;
   readonly meter?: Meter | undefined;
   readonly interceptors?: Interceptors | undefined;
@@ -116,7 +114,7 @@ export interface MachineOptions {
   readonly filesMax: number;
   readonly sideBySide: boolean;
   readonly layers?: readonly Layer[];
-  /** What the layer `replay` goes by. */
+  /** The input of the `replay` layer. */
   readonly recording?: Uint8Array;
 }
 
@@ -150,7 +148,7 @@ export function skipTime(machine: Machine, { clock }: Outside, duration: bigint)
 
 export const standardError = (): Open => opened({ kind: 'sink', id: errorSinkId, told: true }, '/dev/stderr');
 
-/** Starts a program with its turn behind those that are there. */
+/** Starts a program, at the end of the run queue. */
 export function addProcess(
   machine: Machine,
   { stdin, stdout, ...given }: Pick<Process, 'program' | 'args' | 'environment'> & { readonly stdin: Open; readonly stdout: Open },
@@ -182,7 +180,7 @@ export function addThread(machine: Machine, process: Process, entry: string, arg
   return thread;
 }
 
-/** Ends at most `most` waits for this, those first that began first. Answers how many. */
+/** Wakes at most `limit` threads that wait for this key, oldest first, and returns their number. */
 export function wake(machine: Machine, waitsFor: string, most = Infinity): number {
   let woken = 0;
   for (const id of [...machine.waiting]) {
@@ -194,7 +192,7 @@ export function wake(machine: Machine, waitsFor: string, most = Infinity): numbe
   return woken;
 }
 
-/** It makes its call again when its turn comes. */
+/** Queues a blocked thread, which repeats its call when it runs. */
 export function goOn(machine: Machine, thread: Thread, woken: Thread['woken']): void {
   machine.waiting.splice(machine.waiting.indexOf(thread.id), 1);
   Object.assign(thread, { waitsFor: undefined, until: undefined, woken });
@@ -207,11 +205,10 @@ export function opened(entry: Entry, path: string, { append = false, writes = fa
   return { entry, path, writes, position: 0, append, listed: [] };
 }
 
-/** A descriptor is gone. */
 export function close(machine: Machine, { entry, writes }: Open): void {
   if (entry.kind !== 'pipe') return release(machine.room, entry);
   entry[writes ? 'writers' : 'readers']--;
-  // Whoever waits for the other end finds out.
+  // Wake the other end, so that it notices.
   wake(machine, pipeKey(entry));
   if (entry.readers > 0 || entry.writers > 0) return undefined;
   machine.room.held -= entry.bytes.length;
@@ -224,13 +221,13 @@ export function newPipe(machine: Machine, max: number): Pipe {
   return { kind: 'pipe', id: machine.nextId++, bytes: nothing, from: 0, to: 0, max, readers: 0, writers: 0 };
 }
 
-/** Bytes that are not read-only belong to the machine from then on. */
+/** The machine takes ownership of `bytes`, unless they are read-only. */
 export function newFile(machine: Machine, bytes: Uint8Array, readOnly = false): HeldFile {
   if (!readOnly) machine.room.held += bytes.length;
   return { kind: 'file', id: machine.nextId++, bytes, size: bytes.length, uses: 0, readOnly };
 }
 
-/** Makes the folder, and those above it. */
+/** Creates the folder and its parents. */
 export function addFolder(machine: Machine, path: string): Folder {
   let folder = machine.root;
   for (const name of path.split('/')) {
@@ -242,7 +239,7 @@ export function addFolder(machine: Machine, path: string): Folder {
   return folder;
 }
 
-/** Puts it there. */
+/** Adds an entry, and creates its parent folders. */
 export function addEntry(machine: Machine, path: string, entry: Entry): void {
   const cut = path.lastIndexOf('/');
   setEntry(machine, addFolder(machine, path.slice(0, Math.max(cut, 0))), path.slice(cut + 1), entry);
@@ -255,7 +252,7 @@ export function setEntry({ posix, room }: Machine, folder: Folder, name: string,
   folder.entries.set(name, entry);
 }
 
-/** All files below the folder, by their path from there. */
+/** All files under the folder, by relative path. */
 export function filesBelow(folder: Folder, before = ''): [path: string, file: HeldFile][] {
   return [...folder.entries].flatMap(([name, entry]): [string, HeldFile][] => {
     if (entry.kind === 'folder') return filesBelow(entry, `${before}${name}/`);

@@ -1,4 +1,4 @@
-// Counts a program's calls for the job's statement. Unlike a layer it is always there, and is no part of the machine's state.
+// Counts a program's system calls for the job's usage statement. Unlike a layer it is always active, and not part of the machine's state.
 import type { Meter } from '../meter.ts';
 import type { Answer, Call, Host, Operation } from './calls.ts';
 import type { Process } from './machine.ts';
@@ -8,7 +8,7 @@ export function metered(meter: Meter | undefined, { open }: Process, inner: Host
   const fileAt = (fd: number) => meter.files.at(open[fd]!.entry.kind === 'pipe' ? '(pipes)' : open[fd]!.path);
   return ((call: Call): Answer<Operation> => {
     const answer: Answer<Operation> = inner(call);
-    // A call that has to wait is made again, and counted then.
+    // A blocked call is counted when it is repeated.
     if (typeof answer === 'object' && 'waitsFor' in answer) return answer;
     // These two are steps within another call.
     if (call.op !== 'lookup' && call.op !== 'deadline') meter.systemCalls++;

@@ -88,7 +88,7 @@ function encodeState(state: object, fail: (problem: string) => Stopped): Uint8Ar
   return bytes;
 }
 
-/** Whether the program can be given this answer without overrunning its buffers, or waiting for something that never comes. */
+/** Whether the program can receive this result without overrunning its buffers or blocking forever. */
 function fits(call: Call, answer: unknown, below: Answer<Operation> | undefined): boolean {
   if (typeof answer === 'number')
     return Number.isInteger(answer) && answer <= errnoMax && (answer > 0 || answer === below || (answer === 0 && !hasResult(call)));

@@ -1,9 +1,8 @@
-// Runs the threads of a machine, turn by turn, in one Worker.
+// Runs a machine's threads in time slices, in one Worker.
 //
-//   a program as its compiler made it      runs from `main` to its end in one turn
-//   one that can be stopped (stoppable.ts)  asks at each loop whether to go on, and may wait in any call: then its stack leaves its instance, and comes back in its next turn
+// An unmodified program runs from `main` to its end in one slice. A stoppable one (stoppable.ts) polls in every loop and may block in any call: its stack is then unwound, and rewound in its next slice.
 //
-// Every thread is an instance of its own over the memory of its program. Between two calls of `run` all threads rest, so everything is of one instant.
+// Each thread is a separate instance over its process's memory. Between calls of `run` all threads are suspended, so the state is consistent.
 import { hiddenPages, machineModule, type StoppableFacts } from '../../web/kernel/lib/stoppable.ts';
 import { wasiModule } from '../../web/kernel/lib/wasm-program.ts';
 import { Exit, isOver, Stopped, type Answer, type Blocked, type Host, type Operation } from './calls.ts';
@@ -20,32 +19,29 @@ export interface Program {
   readonly facts: StoppableFacts | undefined;
 }
 
-/** How often a program may ask whether to go on before it is another thread's turn. */
+/** The number of polls in a time slice. */
 const turnPolls = 20_000;
 const hiddenBytes = hiddenPages * 65_536;
-/** Of what asyncify keeps before the stack: where it ends, and where it has to. */
+/** The size of asyncify's header before the stack: its current end and its limit. */
 const headBytes = 8;
 
 interface Instance {
   readonly exports: WebAssembly.Exports;
   readonly globals: readonly WebAssembly.Global[];
   readonly counter: WebAssembly.Global | undefined;
-  /** What the counter began with when it was last looked at. */
+  /** The number of polls that the counter was last set for. */
   armed: number;
 }
 
-/**
- * 'done': all programs have ended; 'failed': one has not ended well, and the others stand still. 'paused': the time is up, or `polls` are reached. 'outside': a thread needs
- * bytes that have not come, and everything waits for them, so that what happens does not depend on when they come. 'stuck': all wait for each other.
- */
+/** 'done': all programs have exited. 'failed': one has failed, and the others are suspended. 'paused': time is up, or `polls` is reached. 'outside': a thread needs bytes that are not fetched yet; the whole machine waits, so that execution does not depend on when they arrive. 'stuck': deadlock. */
 export type RunEnd = 'done' | 'failed' | 'paused' | 'outside' | 'stuck';
 
 export interface RunLimits {
-  /** Asked at the end of each turn. */
+  /** Called at the end of each time slice. */
   readonly mayGoOn?: () => boolean;
-  /** Stops as soon as `Machine.polls` is so much, in the middle of a turn if need be. */
+  /** Stops as soon as `Machine.polls` reaches this, even within a time slice. */
   readonly polls?: number;
-  /** Asked when all threads wait, before the clock jumps ahead by so many nanoseconds. If not, the run ends as 'stuck'. */
+  /** Called when all threads are blocked, before the clock jumps by `ahead` nanoseconds. If it returns false, the run ends as 'stuck'. */
   readonly mayPassTime?: (ahead: bigint) => boolean;
 }
 
@@ -58,7 +54,7 @@ export class Scheduler {
   #mayGoOn: () => boolean = () => true;
   #pollsMax = Infinity;
 
-  /** `memories`: of a machine that goes on, by process. */
+  /** `memories`: those of a restored machine, by process. */
   constructor(
     readonly machine: Machine,
     private readonly programs: ReadonlyMap<string, Program>,
@@ -80,7 +76,7 @@ export class Scheduler {
       this.#turn(thread, process);
       if (process.ended !== undefined && process.ended.exitCode !== 0) return 'failed';
       if (thread.waitsFor === outsideKey) {
-        // It goes on first, so that the order of turns is the same whenever the bytes come.
+        // It resumes first, so that the schedule does not depend on when the bytes arrive.
         thread.waitsFor = undefined;
         machine.ready.unshift(thread.id);
         return 'outside';
@@ -90,7 +86,7 @@ export class Scheduler {
     return 'paused';
   }
 
-  /** What the programs see of their memories, by process. Good until the machine runs again. */
+  /** The visible part of each process's memory. Valid until the machine runs again. */
   memories(): Map<number, Uint8Array> {
     for (const thread of this.machine.threads.values()) {
       const instance = this.#instances.get(thread.id);
@@ -127,7 +123,7 @@ export class Scheduler {
       .toSorted((a, b) => Number(a.until! - b.until!));
   }
 
-  /** Everybody waits: it is as late as the first of them wants it to be. False if nobody waits for a time. */
+  /** When all threads are blocked, advances the clock to the earliest deadline. Returns false if it cannot. */
   #passTime(may: RunLimits['mayPassTime']): boolean {
     const { machine } = this;
     const [first] = this.#sleepers();
@@ -160,7 +156,7 @@ export class Scheduler {
     }
   }
 
-  /** A thread is over, and with `ended` its whole program. */
+  /** Ends a thread, and with `ended` its whole process. */
   #end(thread: Thread, process: Process, ended: Omit<Ended, 'memoryBytes'> | undefined): void {
     const { machine } = this;
     for (const { id } of [...machine.threads.values()].filter((one) => one === thread || (ended && one.process === process.id))) {
@@ -215,7 +211,7 @@ export class Scheduler {
     return instance;
   }
 
-  /** Threads of one program have it in common. */
+  /** The memory that a process's threads share. */
   #sharedMemory({ id }: Process, { memory }: StoppableFacts): WebAssembly.Memory {
     const known = this.#memories.get(id) ?? new WebAssembly.Memory({ initial: memory!.min, maximum: memory!.max });
     this.#memories.set(id, known);
@@ -225,7 +221,7 @@ export class Scheduler {
   #import(thread: Thread, facts: StoppableFacts | undefined, run: Import): Import {
     if (facts === undefined) return run;
     return (...given) => {
-      // What a module does while it starts is done again each time that it goes on, and its memory is put right afterwards.
+      // A module's start function runs again on every resume, and the memory is restored afterwards.
       if (this.#starting) return 0;
       if (this.#stack === 'returns') this.#returned(thread);
       const args = thread.call ?? given;
@@ -256,7 +252,7 @@ export class Scheduler {
     this.#leave(thread);
   }
 
-  // ---- the program's own measure of time: it counts down by itself, and asks when the count is used up
+  // ---- poll counting: the program decrements a counter, and calls `poll` when it runs out
 
   #arm(thread: Thread, instance = this.#instances.get(thread.id)!): void {
     if (instance.counter === undefined) return;
@@ -280,14 +276,14 @@ export class Scheduler {
     if (thread.left > 0) machine.ready.unshift(thread.id);
     else if (machine.ready.length > 0 || machine.polls >= this.#pollsMax || !this.#mayGoOn()) machine.ready.push(thread.id);
     else {
-      // Nobody else wants the turn.
+      // No other thread is ready.
       this.#newTimeSlice(thread);
       return this.#arm(thread);
     }
     return this.#leave(thread);
   }
 
-  // ---- stacks: on their way they pass through the pages at the end of memory that the program does not see
+  // ---- unwinding and rewinding: stacks pass through the hidden pages at the end of memory
 
   #window(thread: Thread): { readonly memory: Uint8Array; readonly from: number } {
     const memory = new Uint8Array(this.#memories.get(thread.process)!.buffer);
@@ -337,9 +333,9 @@ export class Scheduler {
     return this.#instances.get(thread.id)!.exports[name] as () => void;
   }
 
-  // ---- going on elsewhere
+  // ---- resuming from a snapshot
 
-  /** Instances first, because what they do as they start changes their memory; then the memories, then the globals. */
+  /** Instantiates first, because start functions change memory; then restores the memories and the globals. */
   #goOnWith(memories: ReadonlyMap<number, Uint8Array>): void {
     const begun = [...this.machine.threads.values()].filter(({ began }) => began);
     for (const thread of begun) this.#instance(thread, this.#processOf(thread));
@@ -366,7 +362,7 @@ const noStack = new Uint8Array(0);
 const tooDeepToStop =
   'The program calls itself too deeply to be stopped and moved. Submit the job with checkpoints: false: then it runs as it is, and begins anew if its donor leaves.';
 
-/** What a program with threads asks instead of WebAssembly's own instructions, which need a memory that pages may not have. */
+/** Replacements for the atomic wait and notify instructions, which need shared memory that a page may not have. */
 function threadFunctions(host: Host, memory: () => WebAssembly.Memory): Record<string, Import> {
   const wait = (address: number, expected: boolean, timeout: bigint) => {
     const now = () => (host({ op: 'clock' }) as Exclude<Answer<'clock'>, number | Blocked>).now;

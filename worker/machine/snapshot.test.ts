@@ -4,14 +4,14 @@ import { statePiecesMax } from '../../web/kernel/limits.ts';
 import { addEntry, makeMachine, newFile } from './machine.ts';
 import { restored, Snapshots } from './snapshot.ts';
 
-test('however small the changes are, a state is never made of more pieces than may be named, and is right each time', () => {
+test('a chain of increments never exceeds the limit, and always restores correctly', () => {
   const machine = makeMachine({ outputMax: 1_000, filesMax: 2 ** 22, sideBySide: true });
   const file = newFile(machine, new Uint8Array(2_000_003));
   addEntry(machine, '/numbers', file);
   const snapshots = new Snapshots();
   let pieces: Uint8Array[] = [];
   for (let n = 1; n <= 2 * statePiecesMax; n++) {
-    // The first pages stay zeros, and the last one is not whole.
+    // The first pages stay zero, and the last one is partial.
     for (let at = 20_000 + n; at < file.size; at += n === 1 ? 3_001 : 900_001) file.bytes[at] = n;
     file.bytes[file.size - 1] = n;
     const { parts, follows } = snapshots.take(machine, new Map(), null);

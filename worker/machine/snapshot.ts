@@ -1,13 +1,13 @@
-// The state of a machine as bytes: whole, or what has changed since the last time. Memories and files are compared page by page with a copy.
+// Serialises a machine, as a full snapshot or an increment. Memories and files are compared page by page with a copy.
 //
-//   a piece = length of the head, head (all that is plain data, and which pages follow), pages
+//   snapshot = header length, header (all plain data, and the list of pages), pages
 import { decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
 import { statePiecesMax } from '../../web/kernel/limits.ts';
 import type { SavedPiece } from '../engines/engine.ts';
 import type { Entry, Folder, HeldFile, Pipe } from './files.ts';
 import type { Machine, Open, Process } from './machine.ts';
 
-/** Of this format, and of everything that decides what a machine does next. */
+/** Covers this format, and everything that determines what a machine does next. */
 const version = 1;
 const pageBytes = 4_096;
 const lengthBytes = 4;
@@ -35,7 +35,7 @@ interface Head {
   readonly follows: boolean;
   readonly machine: Packed;
   readonly entries: readonly PackedEntry[];
-  /** What is kept beside the machine. */
+  /** The caller's extra state. */
   readonly beside: unknown;
   readonly spaces: readonly { readonly id: number; readonly size: number; readonly pages: Uint32Array }[];
 }
@@ -46,7 +46,7 @@ interface Base {
 }
 
 export class Snapshots {
-  /** As they were last time. */
+  /** The contents at the previous snapshot. */
   readonly #before = new Map<number, Uint8Array<ArrayBuffer>>();
   #whole = 0;
   #since = Infinity;
@@ -62,10 +62,7 @@ export class Snapshots {
     this.#pieces = base.pieceBytes.length;
   }
 
-  /**
-   * Whole the first time, and once the increments together are as large as the whole, or very many. The `last` one is an increment if at
-   * all possible, because a donor waits for it. The parts are good until the next time.
-   */
+  /** Takes a full snapshot the first time, and once the increments are too many or together as large as the full one. The `last` one is an increment if at all possible, because a donor waits for it. The parts are valid until the next call. */
   take(machine: Machine, memories: Spaces, beside: unknown, last = false): SavedPiece {
     const follows = last
       ? this.#since < 2 * this.#whole && this.#pieces < statePiecesMax
@@ -79,7 +76,7 @@ export class Snapshots {
     const changes = [...spaces].map(([id, now]) => {
       const isNew = !this.#before.has(id);
       const changed = isNew ? this.#all(id, now) : this.#changed(id, now);
-      // A new copy is not copied once more: whoever comes back to the machine waits for this.
+      // Avoid copying a new copy again: a user who returns to the computer waits for this.
       data.push(...(isNew ? runsOf(this.#before.get(id)!, changed) : [pagesOf(now, changed)]));
       return { id, size: now.length, pages: Uint32Array.from(changed) };
     });
@@ -93,7 +90,7 @@ export class Snapshots {
     return { parts, follows };
   }
 
-  /** Makes the copy, and answers which of its pages have more than zeros. */
+  /** Makes the copy, and returns its non-zero pages. */
   #all(id: number, now: Uint8Array): number[] {
     const copy = new Uint8Array(now);
     this.#before.set(id, copy);
@@ -105,7 +102,7 @@ export class Snapshots {
     });
   }
 
-  /** Which pages differ from the copy, which is brought up to date. */
+  /** Returns the pages that differ from the copy, and updates it. */
   #changed(id: number, now: Uint8Array): number[] {
     const known = this.#before.get(id)!;
     const before = known.length >= now.length ? known : new Uint8Array(now.length);
@@ -119,13 +116,13 @@ export class Snapshots {
       changed.push(from / pageBytes);
       before.set(now.subarray(from, end), from);
     }
-    // A file that was cut off and has grown again has zeros there.
+    // A file that is truncated and grows again has zeros there.
     before.fill(0, now.length);
     return changed;
   }
 }
 
-/** The pages where they lie: those that follow each other in one piece. */
+/** Views of the pages, with consecutive pages merged. */
 function runsOf(bytes: Uint8Array<ArrayBuffer>, pages: readonly number[]): Uint8Array<ArrayBuffer>[] {
   const runs: Uint8Array<ArrayBuffer>[] = [];
   for (let first = 0, i = 1; i <= pages.length; i++) {
@@ -147,14 +144,14 @@ function pagesOf(bytes: Uint8Array, pages: readonly number[]): Uint8Array<ArrayB
   return data.subarray(0, at);
 }
 
-/** For speed: four bytes at a time, where the array lies so that this is possible. */
+/** Compares four bytes at a time if the alignment allows it. */
 const wordsOf = ({ buffer, byteOffset, length }: Uint8Array): Int32Array | Uint8Array =>
   byteOffset % 4 === 0 ? new Int32Array(buffer, byteOffset, Math.floor(length / 4)) : new Uint8Array(buffer, byteOffset, length);
 
 function isSame(a: Int32Array | Uint8Array, b: Int32Array | Uint8Array, from: number, end: number): boolean {
   const size = a.BYTES_PER_ELEMENT;
   if (size !== b.BYTES_PER_ELEMENT) return false;
-  // Whole numbers, so that the engine does not count in floats.
+  // `| 0` keeps the loop in integer arithmetic.
   for (let i = (from / size) | 0, stop = (end / size) | 0; i < stop; i++) if (a[i] !== b[i]) return false;
   return true;
 }
@@ -168,7 +165,7 @@ export interface Restored {
   readonly base: Base;
 }
 
-/** The first is a whole state, the others follow it. @throws Error where they are of another version of this */
+/** Restores a full snapshot followed by its increments. @throws Error if they have another format version */
 export function restored(pieces: readonly Uint8Array[]): Restored {
   let spaces = new Map<number, Uint8Array<ArrayBuffer>>();
   let last: Head | undefined;
@@ -254,7 +251,7 @@ function unpack({ machine, entries: packed }: Head, contents: Spaces): Machine {
     output: entryOf(machine.output) as HeldFile,
     processes: machine.processes.map((process) => ({
       ...process,
-      // An empty place in a list arrives as null.
+      // An empty array slot decodes as null.
       open: process.open.map((file) => (file ? { ...file, entry: entryOf(file.entry) } : undefined)),
     })),
   };

@@ -1,4 +1,4 @@
-// Programs that are stopped anywhere, stored, and go on in a machine that has never run them, end as if nothing had been.
+// Programs that are stopped anywhere, saved, and resumed in a fresh machine end as if they had never been stopped.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes.ts';
 import { parseCommandLine } from '../../web/kernel/lib/command-line.ts';
@@ -70,7 +70,7 @@ const endOf = (scheduler: Scheduler) => {
 test.each([
   ['numbers | sorted | digest', /^\d{6} \d+$/],
   ['threads', /^(?:[AB][a-z]0[AB][a-z]1){200}$/],
-])('%s: stopped ten times, each time in the middle of something', async (line, output) => {
+])('%s: survives ten stops in mid-execution', async (line, output) => {
   const whole = new Scheduler(await made(line), programs, outside);
   expect(whole.run()).toBe('done');
   const expected = endOf(whole);
@@ -83,7 +83,7 @@ test.each([
     expect(scheduler.run({ polls: Math.floor((expected.polls * (stop - 0.37)) / 10) })).toBe('paused');
     const piece = snapshots.take(scheduler.machine, scheduler.memories(), null);
     pieces = [...(piece.follows ? pieces : []), concatBytes(piece.parts as Uint8Array[])];
-    // Every other time only what has changed is stored, and the machine goes on here.
+    // Every other time, only an increment is saved and the same machine continues.
     if (stop % 2 === 1) continue;
     const { machine, memories, base } = restored(pieces);
     scheduler = new Scheduler(machine, programs, outside, memories);
@@ -93,13 +93,13 @@ test.each([
   expect(endOf(scheduler)).toEqual(expected);
 });
 
-test('whoever prints for a program that has stopped reading ends quietly; who waits for nobody is told so', async () => {
+test('writing to a pipe without readers exits quietly, and a deadlock is reported', async () => {
   add('first', await compiled(`store<usize>(piece, piece); store<u32>(piece + 4, 1); fd_read(0, piece, 1, piece + 8); write(1, 'one');`));
   const scheduler = new Scheduler(await made('numbers | first'), programs, outside);
   expect([scheduler.run(), endOf(scheduler).output]).toEqual(['done', 'one']);
 });
 
-test('a layer that comes or goes counts from the next call on', async () => {
+test('adding or removing a layer takes effect at the next call', async () => {
   add(
     'watcher',
     await compiled(

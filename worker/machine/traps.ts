@@ -1,6 +1,6 @@
-// What it means when a program breaks, in a sentence for whoever wrote the job.
+// Explains a WebAssembly trap to the job's author.
 
-/** What browsers say when a program breaks, and what that means. They use different words for the same. */
+/** Browsers word the same trap differently, so each pattern has alternatives. */
 const traps: readonly (readonly [RegExp, string])[] = [
   [/unreachable/i, 'The program gave up: an abort, a failed assertion or a panic.'],
   [/call stack|too much recursion/i, 'The program called itself too deeply: its recursion has no end, or its input is too deep for it.'],

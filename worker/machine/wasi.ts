@@ -1,4 +1,4 @@
-// WASI preview 1: the functions that a compiled program imports. They turn pointers into calls of the machine's kernel, and answers into bytes of the program's memory.
+// WASI preview 1: the functions that a compiled program imports. They translate pointers into system calls, and write results to the program's memory.
 // Apps and jobs before manifest version 3 use them as they are; wasi-posix.ts builds on them for newer jobs.
 import type { WasiFunction } from '../../web/kernel/lib/wasm-program.ts';
 import type { ClockName } from '../item-clock.ts';
@@ -26,7 +26,7 @@ export const rootFd = 3;
 
 const encoder = new TextEncoder();
 
-/** One of `errors`, or `done`. Where the call cannot go on yet it is made again, with the same arguments. */
+/** One of `errors`, `done` or `Blocked`. A blocked call is repeated with the same arguments. */
 export type End = number | Blocked;
 
 export function putStat(guest: Guest, at: Pointer, answer: Stat | End): End {
@@ -47,7 +47,7 @@ export const openMode = (how: number, requested: bigint, flags: number) => ({
   write: (requested & BigInt(rights.write)) > 0n,
 });
 
-/** For one thread. @param memory what the program exports as `memory`, once it is there */
+/** For one thread. @param memory returns the program's exported `memory`, once it is instantiated */
 export function wasiFunctions(
   { args, environment, open }: Process,
   thread: Pick<Thread, 'written'>,
@@ -76,7 +76,7 @@ export function wasiFunctions(
     return done;
   };
 
-  /** A list of pieces of memory: pointer and length of each. */
+  /** `list` points to `count` I/O vectors, each a pointer and a length. */
   const read = (fd: number, list: Pointer, count: number, at: number | null, readBytes: Pointer): End => {
     let most = 0;
     for (let i = 0; i < count; i++) most += guest.u32(list + 8 * i + 4);
@@ -95,7 +95,7 @@ export function wasiFunctions(
     guest.putU32(readBytes, data.length);
     return done;
   };
-  /** Programs expect that everything is written, so one that has to wait in between goes on where it was. */
+  /** Programs expect complete writes, so one that blocks midway resumes at `thread.written`. */
   const write = (fd: number, list: Pointer, count: number, at: number | null, written: Pointer): End => {
     let sum = 0;
     for (let i = 0; i < count; i++) {
@@ -127,7 +127,7 @@ export function wasiFunctions(
   const deadline = (clock: number, time: bigint) =>
     (host({ op: 'deadline', name: clockNames[clock] ?? 'wall', time }) as { readonly until: bigint }).until;
 
-  /** All that can be waited for is a time: files are always ready. */
+  /** Only clocks can block: files are always ready. */
   const poll = (subscriptions: Pointer, events: Pointer, count: number, happened: Pointer): End => {
     const asked = Array.from({ length: count }, (_, i) => {
       const at = (subscriptions + subscriptionBytes * i) >>> 0;
@@ -212,7 +212,7 @@ export function wasiFunctions(
         buffer.set(entry.subarray(0, buffer.length - end), end);
         end += entry.length;
       }
-      // A full buffer says that there is more.
+      // A full buffer signals that there are more entries.
       guest.putU32(used, Math.min(end, buffer.length));
       return done;
     },
@@ -243,7 +243,7 @@ export function wasiFunctions(
       guest.putU32(fd, answer.fd);
       return done;
     },
-    // There are no links, and this is what reading something else as one gives.
+    // There are no links here, and this is the error for reading anything else as one.
     path_readlink: () => errors.invalid,
     path_remove_directory: (folder: number, at: number, length: number) =>
       host({ op: 'remove', path: pathIn(folder, at, length), folder: true }),

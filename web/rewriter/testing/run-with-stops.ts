@@ -1,4 +1,4 @@
-// Runs a stoppable program without the machine: a few of WASI's functions, and at every stop a fresh instance takes over.
+// Runs a stoppable program without the machine, on a minimal WASI. At every stop it resumes in a fresh instance.
 import { factsIn, hiddenPages, machineModule, stoppableSection } from '../../kernel/lib/stoppable.ts';
 import { wasiModule } from '../../kernel/lib/wasm-program.ts';
 
@@ -18,7 +18,7 @@ interface Instance {
 
 const pageBytes = 65_536;
 
-/** `every`: after how many polls it is stopped, and goes on in a new instance. */
+/** `every`: the number of polls between stops. */
 export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, args: readonly string[] = []): Ran {
   const program = new WebAssembly.Module(bytes);
   const facts = factsIn(WebAssembly.Module.customSections(program, stoppableSection));
@@ -71,7 +71,7 @@ export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, a
     if (stack.is === 'coming back') {
       stack.is = 'in place';
       now.calls.asyncify_stop_rewind();
-      // Where memory grows, the program sees what was hidden before.
+      // When memory grows, the program sees pages that were hidden.
       new Uint8Array(now.memory.buffer).fill(0, header());
       now.counter.value = turn - 1;
       return;

@@ -1,5 +1,5 @@
 export interface AppSample {
-  /** As `args.page`, it tells the app's page how to show it. */
+  /** Passed as `args.page`, to select the app's view. */
   readonly id: string;
   readonly name: string;
   readonly about: string;
@@ -10,7 +10,7 @@ export interface AppSample {
   readonly shared?: Readonly<Record<string, string>>;
 }
 
-/** Begins a library. Pages show and edit only the code above it. */
+/** Marks the start of a library. Pages show and edit only the code above it. */
 export const libraryMark = '\n// ---- library\n';
 
 export function splitLibrary(text: string): { readonly code: string; readonly library: string } {

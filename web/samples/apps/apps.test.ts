@@ -6,7 +6,7 @@ import { whiteboard } from './whiteboard.ts';
 
 type Exported = (...given: unknown[]) => unknown;
 
-/** One copy of an app, with globals of its own. */
+/** One replica of an app, with its own globals. */
 function copyOf(code: string, saved?: unknown) {
   const globals = { TextDecoder, TextEncoder, URLSearchParams, Uint8Array, crypto, performance };
   const exported = runInNewContext(`${code.replaceAll(/^export /gm, '')}\n;(name) => eval(name)`, globals) as (name: string) => Exported;
@@ -17,7 +17,7 @@ function copyOf(code: string, saved?: unknown) {
 
 const database = sql.code + (await sqliteLibrary());
 
-test('a call to the database counts as a whole, and leaves nothing outside of the file', async () => {
+test('a database call is atomic, and leaves no state outside the file', async () => {
   const { call } = copyOf(database);
   await call('create table notes (text unique); create temp table scratch (x)');
   expect(await call({ sql: 'insert into notes values (?)', bind: ["it's"] })).toMatchObject({ changes: 1 });
@@ -29,7 +29,7 @@ test('a call to the database counts as a whole, and leaves nothing outside of th
   await expect(call(null)).rejects.toThrow('A call is SQL');
 });
 
-test('a copy that starts from a saved database stays equal to the first, with times and random numbers', async () => {
+test('a replica restored from a saved database stays equal to the original, including times and random numbers', async () => {
   const write = "insert into log values (date('now'), random(), randomblob(4), caller())";
   const first = copyOf(database);
   await first.call(`create table log (day, number, bytes, who); ${write}`);
@@ -39,7 +39,7 @@ test('a copy that starts from a saved database stays equal to the first, with ti
   expect(await second.call('select count(*), day, who from log group by day')).toMatchObject({ rows: [[2, '2030-01-02', 'ab']] });
 });
 
-test('the whiteboard tells each caller what is new, and how much was wiped', async () => {
+test('the whiteboard returns the strokes that a caller has not seen, and how many were wiped', async () => {
   const { call } = copyOf(whiteboard.code);
   await call({ stroke: { pen: 0 } });
   expect(await call({ stroke: { pen: 1 }, seen: 1 })).toEqual({ strokes: [{ pen: 1, number: 2 }], wiped: 0 });

@@ -8,7 +8,7 @@ const wasmPath = () => createRequire(import.meta.url).resolve('@sqlite.org/sqlit
 
 export const sqliteWasm = (): Promise<Uint8Array> => readFile(wasmPath());
 
-/** The package's script, unchanged, in a function that hands it its module and its clock. */
+/** The package's script, unchanged, wrapped in a function that injects its WebAssembly module and its clock. */
 export const sqliteLibrary = async (): Promise<string> => `${libraryMark}
 function loadSqlite(wasm, now) {
 const fetch = async () => ({ arrayBuffer: async () => wasm });

@@ -16,6 +16,6 @@ export function onCall({ stroke, wipe, seen = 0 }, board) {
 export const whiteboard: AppSample = {
   id: 'whiteboard',
   name: 'Whiteboard',
-  about: 'Everybody draws on the same board. The app is nine lines long',
+  about: 'Everyone draws on the same board. The app is nine lines long',
   code,
 };

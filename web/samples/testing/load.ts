@@ -1,4 +1,4 @@
-/** Loads a sample's code as the sandbox does: as a module of its own, which sees nothing around it. */
+/** Loads a sample's code as the sandbox does: as an isolated module. */
 export async function load<F>(code: string): Promise<F> {
   const module: unknown = await import(/* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(code)}`);
   return (module as { default: F }).default;

@@ -14,7 +14,7 @@ export interface Ran {
   readonly stderr: string;
 }
 
-/** @param folder what the program finds as its root */
+/** @param folder the program's root directory */
 export async function runWasi(program: WebAssembly.Module, args: readonly string[], folder: string): Promise<Ran> {
   const written = mkdtempSync(join(tmpdir(), 'lull-wasi-'));
   const [stdout, stderr] = [join(written, 'stdout'), join(written, 'stderr')];

@@ -69,7 +69,7 @@ export function redirectGlobals(): void {
   Object.defineProperty(crypto, 'getRandomValues', { value: getRandomValues });
 }
 
-/** Tells the program's own readings of the clock from Emscripten's. */
+/** Distinguishes the program's clock readings from Emscripten's own. */
 export function withClockHook(imports: WebAssembly.Imports): WebAssembly.Imports {
   const wasi = imports['wasi_snapshot_preview1']!;
   const read = wasi['clock_time_get'] as (...args: unknown[]) => number;

@@ -1,4 +1,4 @@
-// One Python and the job's module in it. program.py is the other half.
+// Loads a job's module into a Python interpreter and runs its items. program.py is the Python side.
 import type { PyodideAPI } from 'pyodide';
 import type { PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/python/encoded-value.ts';
@@ -11,7 +11,7 @@ import matplotlibBackend from './matplotlib_backend.py?raw';
 import { forPython } from './values.ts';
 import { Meter } from '../../meter.ts';
 
-/** What it uses of an item's task. */
+/** The part of an item's task that this engine uses. */
 interface Task {
   readonly index: number;
   readonly args: unknown;
@@ -22,7 +22,7 @@ interface Task {
   readonly restored: unknown;
 }
 
-/** From manifest version 3 on. Before, a checkpoint is the list that program.py gives. */
+/** From manifest version 3 on. In older jobs, a checkpoint is the list from program.py. */
 interface Checkpoint {
   readonly state: unknown;
   readonly clock?: ClockState | undefined;
@@ -42,10 +42,10 @@ interface Installer {
   install(content: Uint8Array, fileName: string, directory: string, metadata: ReadonlyMap<string, string>): Promise<void>;
 }
 
-/** The item that is computed now. */
+/** The task of the running item. */
 let task: Task | undefined;
 
-/** Runs the job's module. @throws what is wrong with it, with a name, a message and a traceback */
+/** Runs the job's module. @throws the load error, with a name, a message and a traceback */
 export async function openProgram(around: Surroundings, start: () => Promise<PyodideAPI>): Promise<Program> {
   let heap: { readonly HEAP8: Int8Array };
   let running: Program | undefined = await opened();
@@ -65,13 +65,13 @@ export async function openProgram(around: Surroundings, start: () => Promise<Pyo
     memoryBytes: () => heap.HEAP8.length,
     run: (item, itsTask) => {
       if (running !== undefined) return running.run(item, itsTask);
-      // The item before this one took Python down with it.
+      // The previous item crashed the interpreter.
       return opened().then((program) => (running = program).run(item, itsTask));
     },
   };
 }
 
-/** The submitter's files stand where `open(path)` finds them; wheels where `import` does. */
+/** Writes shared files where `open(path)` finds them, and installs wheels for `import`. */
 async function putFiles(python: PyodideAPI, { shared, read }: Surroundings): Promise<void> {
   const { FS } = python;
   const { install, sitePackages } = (python as unknown as { readonly _api: Installer })._api;
@@ -79,7 +79,7 @@ async function putFiles(python: PyodideAPI, { shared, read }: Surroundings): Pro
   for (const [place, { role, path, bytes }] of shared.entries()) {
     const content = bytes === 0 ? new Uint8Array(0) : await read(place, 0, bytes);
     if (role === 'package') {
-      // A few packages need a library that is no wheel.
+      // A few packages need a library that is not a wheel.
       await install(content, path, path.endsWith('.zip') ? '/usr/lib' : sitePackages, new Map());
       continue;
     }
@@ -123,7 +123,7 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
     try {
       value = run(task!.index, item);
     } catch (thrown) {
-      // What the code raises comes by `fail`.
+      // Python exceptions arrive through `fail`, so this is a crash.
       onCrash();
       throw { name: 'PythonCrash', message: `Python itself crashed: ${(thrown as Error).message}`, stack: '' };
     }
@@ -149,7 +149,7 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
     },
   };
 
-  /** Also with what only the first item needs, or one that goes on from a checkpoint and the one after it. */
+  /** The slow path: for items with files, the first item, a resumed item and the one after it. */
   async function withFiles(item: unknown, itsTask: Task) {
     const { args, restored } = itsTask;
     const checkpoint = isExact ? (restored as Checkpoint | undefined) : { state: restored };

@@ -1,8 +1,7 @@
-// Pyodide looks around, when its script is read and when it starts: is this a Worker, where am I, what can I fetch? Lull's Worker has none of
-// that left, so it gets stand-ins that reach only the files given here. They are gone again before anybody else's code runs.
+// Temporary shims for the globals that Pyodide probes on import and at start-up (`WorkerGlobalScope`, `location`, `fetch`), which the sandbox has removed. They reach only the files passed in here, and are removed before any untrusted code runs.
 import { withClockHook } from './environment.ts';
 
-/** The address of the files, which nobody ever asks a network for. */
+/** The base URL of the files. It is never requested over a network. */
 export const place = 'https://files.invalid/';
 
 const files = new Map<string, Uint8Array<ArrayBuffer>>();
@@ -13,7 +12,7 @@ async function fetch(url: unknown) {
 }
 
 const standIns = [
-  // It asks whether `self` is an instance of this.
+  // Pyodide checks whether `self` is an instance of this.
   [globalThis, 'WorkerGlobalScope', { [Symbol.hasInstance]: () => true, prototype: {} }],
   [globalThis, 'location', new URL(place)],
   [globalThis, 'fetch', fetch],
@@ -37,10 +36,10 @@ function put(): () => void {
   };
 }
 
-/** Call it once Pyodide's script has been read. */
+/** Call once Pyodide's script has been evaluated. */
 export const takeAway = put();
 
-/** Runs `load`, which can fetch these files below `place` and nothing else. */
+/** Runs `load`, which can fetch these files under `filesUrl` and nothing else. */
 export async function amongFiles<T>(given: Readonly<Record<string, Uint8Array<ArrayBuffer>>>, load: () => Promise<T>): Promise<T> {
   for (const [name, bytes] of Object.entries(given)) files.set(name, bytes);
   const takeBack = put();

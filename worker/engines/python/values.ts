@@ -1,10 +1,9 @@
-// Values on their way into Python. Its own conversion (JsProxy.to_py) takes numbers, texts, lists and plain objects as they are meant.
-// What it would take for something else is wrapped, and program.py unwraps it.
+// Prepares values for Python. Pyodide's conversion (JsProxy.to_py) handles numbers, strings, arrays and plain objects correctly. Other types are wrapped here, and program.py unwraps them.
 import { isFile, type FileLike } from '../../../web/kernel/lib/files.ts';
 import { pythonBytesOf } from '../../../web/kernel/lib/python/encoded-value.ts';
 import type { PythonRow } from '../../../web/kernel/lib/python/item.ts';
 
-/** No plain object, so Python's conversion asks program.py what it is. */
+/** Not a plain object, so Pyodide's conversion delegates it to program.py. */
 class Wrapped {
   constructor(
     readonly kind: string,
@@ -17,12 +16,12 @@ class Wrapped {
 /** Files whose bytes have to be read before Python can have them. */
 let unread: { readonly wrapped: Wrapped; readonly file: FileLike }[] = [];
 
-/** May change the value, which must belong to the caller alone. A promise only where there are files in it. */
+/** May mutate the value, so the caller must own it. Returns a promise only if the value contains files. */
 export function forPython(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (pythonBytesOf(value)) return new Wrapped('input', pythonBytesOf(value));
   if ('lull:row' in value) return new Wrapped('row', (value as PythonRow)['lull:row']);
-  // A reduce step gets a list of results, which strangers wrote.
+  // A reduce step gets a list of results, which are untrusted.
   const made = Array.isArray(value) && value.some(pythonBytesOf) ? new Wrapped('results', wrap(value)) : wrap(value);
   if (unread.length === 0) return made;
   const files = unread;
@@ -43,7 +42,7 @@ function wrap(value: unknown): unknown {
   if (ArrayBuffer.isView(value)) return fromView(value);
   if (value instanceof ArrayBuffer) return new Wrapped('bytes', new Uint8Array(value));
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : new Wrapped('date', value.getTime());
-  // In Python only what never changes can be a key, so these are made there.
+  // Python keys must be hashable, so maps and sets are built in Python.
   if (value instanceof Map) return new Wrapped('map', wrap([...value].map((entry) => [...entry])));
   if (value instanceof Set) return new Wrapped('set', wrap([...value]));
   if (isFile(value)) {

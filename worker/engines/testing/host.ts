@@ -1,4 +1,4 @@
-// Runs inside node-worker.ts: the engine's own script, and items in and out as the task runtime passes them.
+// Runs inside the Worker of node-worker.ts: loads the engine's script, and passes items as the task runtime does.
 import { decodeValue, encodeValue } from '../../../web/kernel/lib/value-codec.ts';
 import { heldFiles } from '../../held-files.ts';
 import { itemRandom } from '../../item-random.ts';
@@ -12,7 +12,7 @@ let program: Program;
 let logs: string[] = [];
 let args: unknown;
 let seed: string;
-/** The latest state that an item saved: the next one goes on from it. */
+/** The latest checkpoint, from which the next item resumes. */
 let saved: Uint8Array | undefined;
 // As in the sandbox.
 console.error = console.warn = (...parts: unknown[]) => void logs.push(parts.map(String).join(' '));

@@ -1,4 +1,4 @@
-// JavaScript where Python has been started, for e2e/attacks: Python code reaches by `import js` all that the engine has left there.
+// For e2e/attacks: runs JavaScript after Python has started, because `import js` lets Python code reach whatever the engine left behind.
 import { js } from '../js.ts';
 import python from '../python.ts';
 import type { Engine } from '../engine.ts';

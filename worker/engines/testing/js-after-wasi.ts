@@ -1,4 +1,4 @@
-// JavaScript where a compiled program has run, for e2e/attacks. A program reaches less: only the functions that it imports.
+// For e2e/attacks: runs JavaScript after a compiled program. The program itself reaches only the functions that it imports.
 import { js } from '../js.ts';
 import wasi from '../wasi.ts';
 import type { Engine } from '../engine.ts';

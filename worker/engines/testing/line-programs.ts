@@ -1,4 +1,4 @@
-// Programs that answer lines, as their compilers made them.
+// Test programs that reply to lines of input. They are not rewritten to be stoppable.
 import binaryen from 'binaryen';
 import { compiled } from '../../machine/testing/programs.ts';
 
@@ -17,10 +17,7 @@ const imports = `
     return String.UTF8.decodeUnsafe(buffer, length);
   }`;
 
-/**
- * Appends each line to the file `notes`, and answers with how many it has there. "session" answers how many of them came since it started, "chance"
- * the time and a random number; "crash" fails. `ballastMiB` of its memory are in use.
- */
+/** Appends each line to the file `notes`, and replies with the file's line count. "session" returns the number added since start-up, "chance" the time and a random number, and "crash" fails. The program fills `ballastMiB` of memory. */
 export const notesProgram = (ballastMiB = 0): Promise<Uint8Array<ArrayBuffer>> =>
   compiled(
     `memory.fill(heap.alloc(${ballastMiB} << 20), 7, ${ballastMiB} << 20);
@@ -40,10 +37,7 @@ export const notesProgram = (ballastMiB = 0): Promise<Uint8Array<ArrayBuffer>> =
     imports,
   );
 
-/**
- * For each line two threads contend for a lock; the answer is four letters that depend on the order in which they got it. A third thread wakes ten
- * times a second, for ever.
- */
+/** For each line two threads contend for a lock; the reply is four letters that depend on the order in which they acquired it. A third thread wakes ten times a second, forever. */
 export function contendersProgram(): Uint8Array<ArrayBuffer> {
   const module = binaryen.parseText(`(module
     (import "env" "memory" (memory 1 10 shared))

@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// An engine in a Worker of Node that looks like a browser's: as fast to start as a unit test needs, with the same script that the site serves.
+// Runs the engine script that the site serves in a Node Worker that mimics a browser's, which starts fast enough for unit tests.
 import { Worker } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
 import { decodeValue, encodeValue } from '../../../web/kernel/lib/value-codec.ts';
@@ -51,7 +51,7 @@ export class EngineInNode {
   #worker: Worker;
   #nextId = 0;
   readonly #waiting = new Map<number, (answer: Answered) => void>();
-  /** What the code wrote since the last call. */
+  /** The log lines of the last call. */
   logs: readonly string[] = [];
 
   private constructor(worker: Worker) {

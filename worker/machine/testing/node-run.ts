@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// The same program under node:wasi, on a real disk: what ours is compared with.
+// Runs a program under node:wasi on a real disk, as the reference for our machine.
 import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

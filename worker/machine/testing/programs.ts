@@ -1,5 +1,5 @@
 /// <reference types="node" />
-// Programs for tests: CPython, which nobody here wrote, and small ones compiled from AssemblyScript.
+// Test programs: CPython as a real third-party program, and small ones compiled from AssemblyScript.
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import asc from 'assemblyscript/asc';
@@ -22,7 +22,7 @@ const declarations = `
   }
 `;
 
-/** A program whose `main` is `body`, in AssemblyScript. `write(fd, text)` is there, and WASI's functions that are declared above. */
+/** Compiles a program whose `main` is `body`. It can use `write(fd, text)` and the WASI functions declared above. */
 export async function compiled(body: string, before = ''): Promise<Uint8Array<ArrayBuffer>> {
   let binary: Uint8Array<ArrayBuffer> | undefined;
   const { error, stderr } = await asc.main(['main.ts', '-o', 'main.wasm', '--runtime', 'stub', '--use', 'abort=', '-O2'], {

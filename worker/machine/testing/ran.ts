@@ -1,4 +1,4 @@
-// Runs one program in a machine of its own, as tests want to see it.
+// Runs one program in a fresh machine, and returns its output as text.
 import { addEntry, addFolder, addProcess, filesBelow, makeMachine, newFile, opened, type Ended, type MachineOptions } from '../machine.ts';
 import { contentOf, type HeldFile } from '../files.ts';
 import { Scheduler } from '../scheduler.ts';
@@ -9,7 +9,7 @@ const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 export interface Given extends Partial<MachineOptions> {
   readonly environment?: readonly string[];
   readonly input?: string;
-  /** Read-only, as everything that a job shares with its items. */
+  /** Read-only, like all shared files. */
   readonly files?: Readonly<Record<string, string>>;
 }
 

@@ -1,5 +1,4 @@
-// A program whose two threads take turns by a lock. Every hundredth time that one has it, it prints its name, a letter that depends on the
-// order of all turns so far, and the next byte of the input that both read.
+// A program whose two threads contend for a lock. On every hundredth acquisition a thread prints its name, a letter that depends on the order of all acquisitions so far, and the next byte of their common input.
 import { assemble } from './wat.ts';
 
 const text = `(module
