@@ -311,7 +311,7 @@ test('calls that an old majority answers after a restart are reported, also by l
   for (const tab of [late, founder]) await group.crash(tab);
   await clock.advance(15_000);
   expect(successors.map(({ peer }) => peer)).toContain(again.info!.members[0]);
-  expect(again.info).toMatchObject({ problem: '', warning: expect.stringMatching(/restart with history 1/) });
+  expect(again.info).toMatchObject({ problem: '', warning: expect.stringMatching(/--history 1/) });
 });
 
 test.each([false, true])('a returning log without further calls is not reported (fromSnapshot: %s)', async (fromSnapshot) => {
@@ -433,15 +433,22 @@ test('unread variables survive sleep, and new settings that would lose them are 
   await expect(done(app.configure({ args: 1 }))).rejects.toThrow(/outside `state`.*goes on as it was/);
   expect(await done(app.call('peek'))).toBe(1);
   await done(app.upgrade('mended'));
-  await clock.until(() => app.info!.problem + app.info!.warning === '', 35_000);
+  await clock.until(() => app.info!.problem === '', 35_000);
 });
 
-test('new settings that reset a variable which no call has read leave a warning', async () => {
+test('a variable outside the state is reported within seconds', async () => {
   const { app, done, clock } = await hosted(1);
   for (const call of [1, 'note']) await done(app.call(call));
-  await done(app.configure({ args: 1 }));
-  await clock.advance(40_000);
+  await clock.advance(3_000);
   expect(app.info!.warning).toMatch(/^Calls change `count`/);
+});
+
+test.each(['configure', 'upgrade'])('%s leaves a warning if it resets a variable that was not reported yet', async (change) => {
+  const { app, done, clock } = await hosted(1);
+  for (const call of [1, 'note']) await done(app.call(call));
+  await done<unknown>(change === 'configure' ? app.configure({ args: 1 }) : app.upgrade('second'));
+  await clock.advance(40_000);
+  expect(app.info!.warning).toContain('`count`');
 });
 
 const limitStorage = ({ done }: World, { bus }: World['owner'], storageMiB: number) =>

@@ -16,8 +16,15 @@ export function instrumentScopes(code: string): string {
     return code;
   }
   insertions.sort(([a], [b]) => a - b);
-  const parts = insertions.map(([offset, text], i) => code.slice(insertions[i - 1]?.[0] ?? 0, offset) + text);
+  const parts = insertions.map(([offset, text], i) => code.slice(insertions[i - 1]?.[0] ?? 0, offset) + (text && `/*lull{*/${text}/*}lull*/`));
   return parts.join('') + code.slice(insertions.at(-1)?.[0] ?? 0);
+}
+
+/** Makes `toString()` of functions and classes return the source as its author wrote it. */
+export function hideInstrumentation(): void {
+  Function.prototype.toString = new Proxy(Function.prototype.toString, {
+    apply: (toString, self) => (Reflect.apply(toString, self, []) as string).replaceAll(/\/\*lull\{\*\/.*?(?:\/\*\}lull\*\/|$)/g, ''),
+  });
 }
 
 function insertionsFor(program: Program): Insertion[] {

@@ -7,11 +7,11 @@ import { appOf, type AppModule } from './js-app.ts';
 
 type State = Record<string, unknown>;
 const moment = { at: 1_000, chance: 'ab'.repeat(32) };
-const native = { random: Math.random, now: Date.now };
+const native = { random: Math.random, now: Date.now, toString: Function.prototype.toString };
 
 afterEach(() => {
   vi.unstubAllGlobals();
-  [Math.random, Date.now] = [native.random, native.now];
+  [Math.random, Date.now, Function.prototype.toString] = [native.random, native.now, native.toString];
 });
 
 /** An app whose calls are functions of its state. */
@@ -118,6 +118,15 @@ test('crypto gives the same values on every replica', async () => {
   expect(new Set(first).size).toBe(3);
 });
 
+async function calledOnce(declaration: string, expression: string) {
+  vi.stubGlobal('Date', Date);
+  vi.stubGlobal('crypto', { getRandomValues: (array: unknown) => array });
+  const code = `${declaration}\nexport function onCall(call, state) { return ${expression}; }`;
+  const url = `data:text/javascript;base64,${btoa(instrumentScopes(code))}`;
+  const program = await appOf(() => import(/* @vite-ignore */ url) as Promise<AppModule>, moment);
+  return { program, answer: await program.run({ kind: 'call', call: encodeValue(0), caller: '', place: 0, ...moment }, {}) };
+}
+
 const changed = (name: string) => ({ kind: 'changed', name });
 
 test.each([
@@ -136,18 +145,24 @@ test.each([
   ['class S { static #n = 0; static add() { S.#n++; } }', 'S.add()', changed('`#n`')],
   ['const fields = new WeakMap(), key = {}; fields.set(key, []);', 'fields.get(key).push(1)', changed('a WeakMap')],
   ['const memory = new WebAssembly.Memory({ initial: 1 });', 'new Uint8Array(memory.buffer)[9]++', changed('`memory`')],
+  ['function* sum() { let n = 0; for (;;) n += yield; } const g = sum();', 'void g.next(1)', changed('`g`')],
+  ['function* ones() { yield 1; }', '[...ones()]', { kind: 'unchanged' }],
+  ['const query = new URLSearchParams();', "query.append('k', 1)", changed('`query`')],
+  ['const list = [], add = list.push.bind(list);', 'add(1)', changed('the target of a bound function')],
+  ['const db = Promise.resolve(new Map());', 'db.then((map) => void map.set(1, 1))', changed('`db`')],
+  ['const ready = Promise.resolve([Promise.resolve(1)]);', 'ready', { kind: 'unchanged' }],
   ['', '(globalThis.leaked = 1)', changed('`leaked`')],
   ['let n = 0; export const save = () => n;', 'n++', { kind: 'custom' }],
 ])('after `%s`, a call that does `%s` leaves the variables %j', async (declaration, expression, verdict) => {
   onTestFinished(() => void Reflect.deleteProperty(globalThis, 'leaked'));
-  vi.stubGlobal('Date', Date);
-  vi.stubGlobal('crypto', { getRandomValues: (array: unknown) => array });
-  const code = `${declaration}\nexport function onCall(call, state) { return ${expression}; }`;
-  const url = `data:text/javascript;base64,${btoa(instrumentScopes(code))}`;
-  const program = await appOf(() => import(/* @vite-ignore */ url) as Promise<AppModule>, moment);
-  await program.run({ kind: 'call', call: encodeValue(0), caller: '', place: 0, ...moment }, {});
+  const { program } = await calledOnce(declaration, expression);
   expect(await program.run({ kind: 'variables' }, {})).toEqual(verdict);
 });
+
+test.each(['function (n) { let k = n; return () => k++; }', '(a) => (b) => a + b', '(a) => a / ((b) => a + b)(1)', 'class { #n = 0; }'])(
+  'the source of `%s` does not show the instrumentation',
+  async (source) => expect((await calledOnce(`const f = ${source};`, 'String(f)')).answer).toBe(source),
+);
 
 test('a large state that cannot be saved is reported by the snapshot, and a later call can repair it', async () => {
   const app = await started();

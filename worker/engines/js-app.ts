@@ -6,6 +6,7 @@ import { itemRandom } from '../item-random.ts';
 import { seedGlobals } from '../seeded-globals.ts';
 import { decodeState, flattened, inspectState, type Inspection } from './app-state.ts';
 import type { Program } from './engine.ts';
+import { hideInstrumentation } from './instrument-scopes.ts';
 import { ModuleVariables } from './module-variables.ts';
 
 export interface AppModule {
@@ -25,6 +26,7 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
   let current = sourcesOf(origin, 0);
   const sources = { now: () => current.now(), random: () => current.random() };
   replaceGlobals(sources);
+  hideInstrumentation();
   const recorded = new ModuleVariables();
   const { onCall, save, restore } = await recorded.record(load);
   if (typeof onCall !== 'function')
@@ -36,7 +38,7 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
 
   // An app with `save` decides what its snapshot contains.
   const watched = save === undefined ? recorded : undefined;
-  watched?.reset();
+  await watched?.reset();
   const variables = (): Variables => {
     const name = watched?.changed();
     return name === undefined ? { kind: watched ? 'unchanged' : 'custom' } : { kind: 'changed', name: name.slice(0, variableNameCharsMax) };
@@ -82,7 +84,7 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
       if (restore === undefined) return void (state = saved);
       const restoring = () => restore(saved, task);
       state = (await (watched ? watched.record(restoring) : restoring())) ?? {};
-      watched?.reset();
+      await watched?.reset();
       return undefined;
     },
   };

@@ -1,5 +1,6 @@
 // Notices when an app's calls change data that no snapshot contains: variables of its module, closures, private fields and new globals.
 // Whatever a call creates outlives it only if it is attached to one of these, so it is enough to record those that exist after loading.
+import { GraphHasher } from './graph-hasher.ts';
 import { scopeHook } from './instrument-scopes.ts';
 
 type Variable = readonly [name: string, read: () => unknown];
@@ -10,7 +11,7 @@ const variablesMax = 200_000;
 export class ModuleVariables {
   readonly #builtIns = new Set(Object.keys(globalThis));
   readonly #variables: Variable[] = [];
-  readonly #fingerprints = new Fingerprints();
+  readonly #hasher = new GraphHasher();
   #baseline: readonly (readonly [name: string, hash: number])[] = [];
 
   /** Records the variables that instrumented code creates during `work`. */
@@ -22,6 +23,11 @@ export class ModuleVariables {
       add(['a WeakMap', () => this.get(key) as unknown]);
       return set.call(this, key, value);
     };
+    const { bind } = Function.prototype;
+    Function.prototype.bind = function (...bound) {
+      add(['the target of a bound function', () => bound]);
+      return bind.apply(this, bound) as unknown;
+    };
     const hook = (getters: Record<string, () => unknown>) => Object.entries(getters).forEach(([name, read]) => add([`\`${name}\``, read]));
     Object.defineProperty(globalThis, scopeHook, { value: hook, configurable: true });
     try {
@@ -29,12 +35,14 @@ export class ModuleVariables {
     } finally {
       Reflect.deleteProperty(globalThis, scopeHook);
       WeakMap.prototype.set = set;
+      Function.prototype.bind = bind;
     }
   }
 
   /** Takes the current values as the baseline. */
-  reset(): void {
-    this.#baseline = this.#hashes();
+  async reset(): Promise<void> {
+    do this.#baseline = this.#hashes();
+    while (await this.#hasher.readPromises());
   }
 
   /** The first variable that has changed since `reset`, as a phrase for a message. */
@@ -46,65 +54,6 @@ export class ModuleVariables {
     const added = Object.keys(globalThis).filter((key) => !this.#builtIns.has(key));
     const globals = added.map((key): Variable => [`\`${key}\``, () => Reflect.get(globalThis, key) as unknown]);
     const seen = new Set<unknown>([globalThis]);
-    return [...this.#variables, ...globals].map(([name, read]) => [name, this.#fingerprints.of(read, seen)]);
+    return [...this.#variables, ...globals].map(([name, read]) => [name, this.#hasher.hash(read, seen)]);
   }
-}
-
-/** Hashes of object graphs. Objects count with their identity, so a replaced function or an equal copy is a change. */
-class Fingerprints {
-  readonly #ids = new WeakMap<object, number>();
-  #nextId = 1;
-
-  /** Skips the contents of objects in `seen`, and adds those it visits. */
-  of(read: () => unknown, seen: Set<unknown>): number {
-    let hash = 0x811c9dc5;
-    const mix = (word: number) => {
-      hash = Math.imul(hash ^ word, 0x01000193);
-      hash ^= hash >>> 15;
-    };
-    const pending: object[] = [];
-    const visit = (value: unknown) => {
-      if (Object(value) !== value) {
-        const text = typeof value + String(value);
-        for (let i = 0; i < text.length; i++) mix(text.charCodeAt(i));
-        return;
-      }
-      if (!this.#ids.has(value as object)) this.#ids.set(value as object, this.#nextId++);
-      mix(this.#ids.get(value as object)!);
-      if (!seen.has(value)) pending.push(value as object);
-      seen.add(value);
-    };
-    try {
-      visit(read());
-    } catch {
-      // Declared in a scope that the getter cannot see, or not initialised.
-    }
-    for (let object = pending.pop(); object !== undefined; object = pending.pop()) {
-      try {
-        const bytes = bytesOf(object);
-        if (bytes === undefined) for (const child of childrenOf(object)) visit(child);
-        else for (let i = 0; i < bytes.length; i++) mix(bytes[i]!);
-      } catch {
-        // A revoked proxy or a detached buffer.
-      }
-    }
-    return hash;
-  }
-}
-
-function bytesOf(value: object): Uint8Array | undefined {
-  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
-  return value instanceof ArrayBuffer ? new Uint8Array(value) : undefined;
-}
-
-/** Does not invoke the app's getters. */
-function childrenOf(value: object): Iterable<unknown> {
-  if (value instanceof Map) return [...(value as Map<unknown, unknown>).keys(), ...value.values()];
-  if (value instanceof Set || Array.isArray(value)) return value as Iterable<unknown>;
-  if (value instanceof Date) return [value.getTime()];
-  // `lastIndex` is not data.
-  if (value instanceof RegExp) return [];
-  if (value instanceof WebAssembly.Instance) return [value.exports];
-  if (value instanceof WebAssembly.Memory) return [value.buffer];
-  return Reflect.ownKeys(value).flatMap((key): unknown[] => [key, Object.getOwnPropertyDescriptor(value, key)?.value]);
 }

@@ -8,10 +8,11 @@ import { useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { when } from '../view/when.ts';
 
-export function AppState({ info: { ended, problem, asleep } }: { info: AppInfo }) {
+export function AppState({ info: { ended, problem, warning, asleep } }: { info: AppInfo }) {
   if (ended) return <Pill tone="mute">ended</Pill>;
   // Not every problem stops calls: an app whose state cannot be saved still responds.
   if (problem !== '') return <Pill tone="dusk">unhealthy</Pill>;
+  if (warning !== '') return <Pill tone="dusk">{asleep ? 'asleep' : 'running'}, warning</Pill>;
   return asleep ? <Pill tone="mute">asleep</Pill> : <Pill tone="tide">running</Pill>;
 }
 

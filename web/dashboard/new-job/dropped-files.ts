@@ -12,19 +12,23 @@ export const chosenFiles = (files: Iterable<File>): GivenFile[] =>
 export async function droppedFiles({ items, files }: DataTransfer, filesMax = sharedFilesMax): Promise<GivenFile[]> {
   const plain = chosenFiles(files);
   const entries = [...items].map((item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
-  if (!entries.some(({ isDirectory }) => isDirectory)) return plain;
+  if (!entries.some(isDirectory)) return plain;
   const found: GivenFile[] = [];
   for (const entry of entries) await collect(entry, found, filesMax);
   return found;
 }
 
+// Chromium has no globals for these classes, so `instanceof` would throw.
+const isFile = (entry: FileSystemEntry): entry is FileSystemFileEntry => entry.isFile;
+const isDirectory = (entry: FileSystemEntry): entry is FileSystemDirectoryEntry => entry.isDirectory;
+
 async function collect(entry: FileSystemEntry, found: GivenFile[], filesMax: number): Promise<void> {
-  if (entry instanceof FileSystemFileEntry) {
+  if (isFile(entry)) {
     if (found.length === filesMax)
       throw new Error(`A job can have at most ${filesMax} files: choose those that it needs, or put them into one archive.`);
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, reject));
     found.push({ path: entry.fullPath.slice(1), file });
-  } else if (entry instanceof FileSystemDirectoryEntry && !/^(?:\.|node_modules$|__pycache__$)/.test(entry.name)) {
+  } else if (isDirectory(entry) && !/^(?:\.|node_modules$|__pycache__$)/.test(entry.name)) {
     const reader = entry.createReader();
     // `readEntries` returns at most 100 entries per call.
     for (;;) {

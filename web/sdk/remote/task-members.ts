@@ -11,7 +11,8 @@ export function membersOf(source: string, name: string): TaskMember[] {
   if (body === undefined) throw new Error(`The public types lack an interface ${name}.`);
   const members: TaskMember[] = [];
   let about = '';
-  for (const line of body.split('\n')) {
+  const unwrapped = body.replaceAll(/\n {3}\*\//g, ' */').replaceAll(/\n {3}\* /g, ' ');
+  for (const line of unwrapped.split('\n')) {
     const comment = /^ {2}\/\*\* (.*) \*\/$/.exec(line);
     const property = /^ {2}readonly (\w+): (.+);$/.exec(line);
     const method = /^ {2}(\w+)\((.*)\): ([^;]+);$/.exec(line);

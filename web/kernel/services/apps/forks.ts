@@ -51,7 +51,7 @@ export class Forks {
   /** A warning for the owner; '' if no calls are known to be lost. */
   warning(app: AppId, history: number): string {
     const latest = this.get(app, history).ahead.at(-1);
-    return latest === undefined ? '' : `History ${latest} has calls that the restart left out. To go back, restart with history ${latest}.`;
+    return latest === undefined ? '' : `History ${latest} has calls that this history lacks. \`lull apps restart <app> --history ${latest}\` switches to it, and sets this history's later calls aside.`;
   }
 
   /** Deletes the records of all other apps. */

@@ -13,8 +13,6 @@ const retainedCpuMsMax = 10_000;
 
 const advice = 'Export the data and upgrade to code that stores it in `state`';
 const hiddenState = `The app behaves differently after a restore, so it holds data in variables outside \`state\`. ${advice}: calls are refused once the log is full.`;
-const variablesWarning = (name: string) =>
-  `Calls change ${name}, which is not part of \`state\` and will be reset. Move it into \`state\`, unless it is only a cache.`;
 
 /** The log that a snapshot replaces. */
 export interface Replaced {
@@ -46,17 +44,11 @@ export class HiddenStateCheck {
   /** The version of the app that is known to have hidden state. */
   #failed: number | undefined;
   #passed: number | undefined;
-  #warning = { version: 0, text: '' };
 
   constructor(
     private readonly trials: Trials,
     private readonly hash: (bytes: Uint8Array | null) => Promise<string>,
   ) {}
-
-  /** The warning persists after the variable has been reset, until the app is upgraded. */
-  warningFor({ manifest: { version = 1 } }: KnownApp): string {
-    return this.#warning.version === version ? this.#warning.text : '';
-  }
 
   /** Discards a passed check: another leader may find hidden state that this one missed, and retain the log because of it. */
   forgetPass(): void {
@@ -66,7 +58,6 @@ export class HiddenStateCheck {
   /** @throws Error if the log is needed, or the check was aborted */
   async run(captured: Captured, log: Replaced): Promise<void> {
     const { runtime, version = 1 } = captured.app.manifest;
-    if (captured.variables.kind === 'changed') this.#warning = { version, text: variablesWarning(captured.variables.name) };
     // A compiled program is saved with all its memory.
     if (runtime !== 'js' || callsIn(log).length === 0) return;
     const isSuspect = this.#passed !== version || captured.variables.kind === 'changed';

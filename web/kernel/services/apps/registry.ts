@@ -21,7 +21,7 @@ const findMs = 6_000;
 const reachablePeersMax = 8 * appsMax;
 const findEveryMs = 250;
 
-export const noMajority = 'Not enough of the people who keep this app can be reached, so nobody may answer for it.';
+export const noMajority = "A majority of the app's keepers is unreachable. It responds again when they are back.";
 
 export class Registry {
   people: readonly Member[] = [];

@@ -23,6 +23,7 @@ import { Snapshots, type SnapshotDeps } from './snapshots.ts';
 import { messageOf, StageLost, wasStopped } from './stage.ts';
 import { Trials } from './trials.ts';
 import { Users, withTurns } from './usage.ts';
+import { VariableMonitor } from './variable-monitor.ts';
 
 const sleepAfterMs = 60_000;
 const queuedMax = 1_024;
@@ -78,6 +79,7 @@ export class Replica {
   readonly #trials: Trials;
   readonly #snapshots: Snapshots;
   readonly #hiddenState: HiddenStateCheck;
+  readonly #variables: VariableMonitor;
   /** The instance has diverged, and is replaced once there is a snapshot of this entry. */
   #resetAt = Infinity;
   /** The last entry applied to the instance. On the primary it may not be committed yet. */
@@ -101,6 +103,7 @@ export class Replica {
     this.#usedAt = clock.now();
     this.#awake = standing?.asleep !== true;
     this.saves = new SavePlan(clock);
+    this.#variables = new VariableMonitor(clock);
     this.#trials = new Trials(needs);
     this.#snapshots = new Snapshots(needs, this.#trials);
     this.#hiddenState = new HiddenStateCheck(this.#trials, (bytes) => this.#snapshots.hash(bytes));
@@ -143,7 +146,7 @@ export class Replica {
   }
 
   get warning(): string {
-    return this.#hiddenState.warningFor(this.needs.app());
+    return this.#variables.warning(this.needs.app().manifest.version);
   }
 
   /** While the donor does not allow computing, the replica only stores the log. The sandbox is dead when `setAllowed(false)` returns. */
@@ -333,6 +336,7 @@ export class Replica {
     if (revision !== undefined && revisionOf(manifest) > revisionOf(instance.app.manifest)) return this.#adopt(instance, revision);
     if (this.#revisions.length > 0) return this.#leadRevision(instance, this.#revisions.shift()!);
     if (this.saves.isDue(!this.needs.hasCapacity())) return this.#save(instance);
+    if (this.#variables.isDue(instance, this.#applied)) return this.#variables.check(instance, this.#applied);
     return this.#calls.length > 0 && this.#uncommittedBytes() < uncommittedBytesMax ? this.#leadCalls(instance) : undefined;
   }
 
@@ -435,6 +439,7 @@ export class Replica {
       return reply(new FaultError('refused', 'The app has just been changed from another tab. Try again.'));
     try {
       const next = manifestIn(revision);
+      if (manifest.runtime === 'js') await this.#variables.check(instance, this.#applied);
       // New settings need a new sandbox, which receives only the saved state.
       if (next.version === manifest.version && !runsAlike(manifest, next)) {
         const captured = await capture(instance);

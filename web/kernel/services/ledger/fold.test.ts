@@ -341,7 +341,7 @@ describe('the fold of a job', () => {
   it('fails when too many items fail, or when no donor can load the code', () => {
     const strict = foldOf([], 0);
     for (const n of [1, 2, 3]) strict.add(someEvent(n), eventOf(computed([0, 1], { failed: [[0, 1]] })));
-    expect([strict.state, strict.reason]).toEqual(['failed', '1 items failed; this job allows 0.']);
+    expect([strict.state, strict.reason]).toEqual(['failed', '1 item failed; this job allows 0.']);
     const broken = foldOf([]);
     for (const n of [1, 2, 3]) broken.add(someEvent(n), eventOf({ kind: 'unloadable', message: `SyntaxError ${n}` }, someIdentity(n)));
     expect([broken.state, broken.reason]).toEqual(['failed', 'The code cannot be loaded: SyntaxError 1']);

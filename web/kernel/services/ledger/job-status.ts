@@ -45,7 +45,7 @@ export function statusOf(fold: JobFold, manifest: JobManifest, facts: Facts): Jo
 
 function failureOf(fold: JobFold, { failuresMax }: JobManifest, { isUnloadable, unsteadyPrefix }: Facts): string | undefined {
   if (isUnloadable) return `The code cannot be loaded: ${fold.unloadableWhy}`.slice(0, 2_000);
-  if (fold.failed > failuresMax) return `${fold.failed} items failed; this job allows ${failuresMax}.`;
+  if (fold.failed > failuresMax) return `${fold.failed} ${fold.failed === 1 ? 'item' : 'items'} failed; this job allows ${failuresMax}.`;
   if (unsteadyPrefix !== undefined)
     return `Donors got different results for most of the first ${unsteadyPrefix} items. ${fold.votes!.unsteadyCause ?? nondeterministicCause}`;
   const { abandoned, failedSamples, mismatch } = fold.settings.audit;
