@@ -1,4 +1,4 @@
-// Bundles and backups, over whole kernels in two groups.
+// Bundles and backups, with full kernels in two groups.
 import { expect, test } from 'vitest';
 import { objectId, type ObjectId } from './lib/ids.ts';
 import { unwrap } from './lib/outcome.ts';

@@ -4,7 +4,7 @@ import { unwrap } from './lib/outcome.ts';
 import { memoryStorage } from './memory-storage.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 
-test('what a page kept in memory goes to the database that opened late, and what is there stays', async () => {
+test('migrates in-memory data to a database that opens late, and preserves existing entries', async () => {
   const [memory, database] = [memoryStorage(seededRandom('memory')), memoryStorage(seededRandom('database'), { durable: true })];
   await memory.write([
     { table: 'slices', key: 'a/00', value: Uint8Array.of(1) },
@@ -29,13 +29,13 @@ test('what a page kept in memory goes to the database that opened late, and what
   ]);
   expect(unwrap(await database.entries('meta', ''))).toEqual([
     ['group', 'home'],
-    // What the person has said last.
+    // The user's latest choice wins.
     ['resources/consent', true],
     ['slice/a', { size: 1 }],
   ]);
 });
 
-test('what does not fit is told, and no slice is said to be whole that is not there', async () => {
+test('reports a full database, and marks no missing slice as complete', async () => {
   const [memory, database] = [
     memoryStorage(seededRandom('memory')),
     memoryStorage(seededRandom('small'), { durable: true, quotaBytes: 5 }),

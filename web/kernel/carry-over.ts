@@ -1,17 +1,17 @@
-// A database that opens late takes up what the tab kept in memory until then. It knows what of each service's entries is joined, and how.
+// Migrates what a tab stored in memory into its database, when the database opens late.
 import { success, type Outcome } from './lib/outcome.ts';
 import type { Storage, WriteOp } from './platform.ts';
 import { mergedReports, reportsKey } from './services/abuse/outbox.ts';
 import { limitsKey, mergedChoices } from './services/resources/choices.ts';
 import { mergedReceipts, receiptsKey } from './services/scheduler/receipts.ts';
 
-/** Of a run of bytes and of other entries, in one write. */
+/** Batch sizes: slices are large, all other entries are small. */
 const slicesPerWrite = 4;
 const entriesPerWrite = 256;
 type Join = (before: unknown, since: unknown) => unknown;
-/** What came since the page began and what was there, as one; the rest of what is known of a store stays what it was. */
+/** How to merge a `meta` entry that exists on both sides. For all other keys the database's value stays. */
 const joins: ReadonlyMap<string, Join> = new Map<string, Join>([
-  // What the person said last.
+  // The user's latest choice wins.
   ['resources/consent', (_, since) => since],
   ['resources/pause', (_, since) => since],
   [limitsKey, mergedChoices],
@@ -19,13 +19,9 @@ const joins: ReadonlyMap<string, Join> = new Map<string, Join>([
   [reportsKey, mergedReports],
 ]);
 
-/**
- * What a tab kept in memory goes to its database, which opened late; nothing of the tab runs meanwhile. Nearly all of it is named by its
- * hash, so what is there already is the same; parts' records were promised under the name of a store that is no more. To be
- * done once, for what is counted is added to what is there. Faults: 'storage'.
- */
+/** Copies `from` into `to`; no kernel may run meanwhile. Most keys are content hashes, so an existing entry is identical. Queue records are skipped: they were held under a store id that no longer exists. Call it only once, because counters are added up. Faults: 'storage'. */
 export async function carryOver(from: Storage, to: Storage): Promise<Outcome<void>> {
-  // Slices before the entries that say they are whole.
+  // Slices go before the entries that mark them as complete.
   for (const table of ['slices', 'objects', 'jobs', 'events', 'meta'] as const) {
     const [entries, known] = await Promise.all([from.entries(table, ''), to.keys(table, '')]);
     if (!entries.ok) return entries;

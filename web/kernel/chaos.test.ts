@@ -1,4 +1,4 @@
-// One job while donors crash, come back under their store, and the group is cut in two, again and again. A seed is a run.
+// One job while donors repeatedly crash and restart, and the group is partitioned. Each seed is one run.
 import { describe, expect, it } from 'vitest';
 import { decodeValue } from './lib/value-codec.ts';
 import { seededRandom } from './testing/seeded-random.ts';
@@ -12,9 +12,9 @@ const throws = (index: number) => index % 97 === 3;
 const script = (index: number) => (throws(index) ? { ms: 3, error: `no ${index}` } : { ms: 10 + (index % 7) * 5, value: index * 2 });
 const expected = Array.from({ length: items }, (_, index) => (throws(index) ? `no ${index}` : index * 2));
 
-describe('a job in a restless group', () => {
+describe('a job under crashes and partitions', () => {
   it.each(['a', 'b', 'c', 'd', 'e'])(
-    'ends with every item once (seed %s)',
+    'finishes with exactly one result for each item (seed %s)',
     async (seed) => {
       const random = seededRandom(`chaos ${seed}`);
       const below = (ms: number) => random.fraction() * ms;

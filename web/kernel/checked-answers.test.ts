@@ -1,4 +1,4 @@
-// Whole kernels: a job whose answers are checked against each other, among people who lie, copy nothing and vanish.
+// Jobs whose results are checked against each other, with full kernels and donors that lie or crash.
 import { describe, expect, it } from 'vitest';
 import { objectId, type JobId } from './lib/ids.ts';
 import { unwrap } from './lib/outcome.ts';
@@ -32,7 +32,7 @@ async function values(group: TestGroup, peer: TestPeer, job: JobId) {
 }
 
 describe('a job with redundancy', () => {
-  it('has each item computed by two different people, and the right results though one of three lies', async () => {
+  it('has each item computed by two donors, and gets correct results although one of three lies', async () => {
     const { group, submitter, donors, peers } = await groupOf('liar', { a: right, b: right, liar: wrong });
     const job = await group.submit(submitter, 60, undefined, true, { v: 2, votes: 2, redundancy: 2 });
     await group.ended(submitter, job, 120_000);
@@ -44,7 +44,7 @@ describe('a job with redundancy', () => {
     for (const peer of peers) expect(peer.bugs).toEqual([]);
   });
 
-  it('goes on when somebody vanishes between the hash and the answer', async () => {
+  it('continues when a donor crashes between sealing and revealing its result', async () => {
     const { group, submitter, donors } = await groupOf('vanishes', { a: right, b: right });
     const job = await group.submit(submitter, 30, undefined, true, { v: 2, votes: 2, redundancy: 2 });
     await group.clock.advance(700);
@@ -56,7 +56,7 @@ describe('a job with redundancy', () => {
   });
 });
 
-it('an adaptive job finds out who lies after a hundred right answers, and computes again what only they said', async () => {
+it('an adaptive job catches a donor that lies after a hundred correct results, and recomputes its unconfirmed ones', async () => {
   let answers = 0;
   const turns = (index: number) => (++answers > 100 && index % 2 === 0 ? wrong(index) : right(index));
   let computed = 0;
@@ -81,11 +81,11 @@ it('an adaptive job finds out who lies after a hundred right answers, and comput
   for (const peer of peers) expect(peer.bugs).toEqual([]);
 });
 
-describe('a long item of a program that can be stopped', () => {
+describe('a long item of a stoppable program', () => {
   const work = { steps: 120, stepMs: 500, seed: 7 };
   const program = { role: 'stoppable', path: 'program.wasm', object: objectId('7'.repeat(64)), bytes: 1 } as const;
 
-  /** The first donor has the item before anybody else comes. */
+  /** The first donor claims the item before any other joins. */
   async function begun(redundancy: 2 | 'intervals', first: Partial<Chain> = {}, v: 2 | 4 = 2) {
     let steps = 0;
     const chain = { ...work, onStep: () => void steps++ };
@@ -108,19 +108,19 @@ describe('a long item of a program that can be stopped', () => {
     return { group, others, chain, state, steps: () => steps, donor: donors[0]!, identity: donors[0]!.kernel.self.identity, end };
   }
 
-  it('is not continued from the false state of another donor', async () => {
+  it('is not resumed from the false checkpoint of another donor', async () => {
     const { identity, end } = await begun(2, { flips: (step) => step === 5 });
     expect(await end()).toMatchObject({ caught: [identity], computed: 3 });
   });
 
-  it('costs one interval and its end more when it is checked by intervals', async () => {
+  it('costs only one extra interval plus the tail when it is checked by intervals', async () => {
     const { intervals, faults, computed, price } = await (await begun('intervals')).end();
     expect([intervals, faults]).toEqual([1, []]);
     expect(computed).toBeLessThan(1.15);
     expect(price).toBeCloseTo(computed, 2);
   });
 
-  it('stops a check with its donor, and loses nothing else', async () => {
+  it('loses only the running check when the checking donor stops', async () => {
     const { group, others, steps, end } = await begun('intervals');
     await group.clock.until(() => steps() > work.steps, 90_000, 'the check');
     const before = steps();
@@ -131,7 +131,7 @@ describe('a long item of a program that can be stopped', () => {
     expect((await end()).computed).toBeLessThan(1.2);
   });
 
-  it('goes on when its donor dies, with a sample of each donor', async () => {
+  it('continues when its donor dies, with a sample of each donor checked', async () => {
     const { group, donor, end } = await begun('intervals');
     await group.crash(donor);
     const { intervals, faults, computed } = await end();
@@ -139,12 +139,12 @@ describe('a long item of a program that can be stopped', () => {
     expect(computed).toBeLessThan(1.3);
   });
 
-  it.each([2, 4] as const)('is computed in full by others when an interval ends in another state, in version %i', async (v) => {
+  it.each([2, 4] as const)('is recomputed in full by others when an interval does not match, in version %i', async (v) => {
     const { identity, end } = await begun('intervals', { flips: (step) => step % 7 === 0 }, v);
     expect(await end()).toMatchObject({ caught: [identity], faults: [{ item: 0, by: identity }] });
   });
 
-  it('goes on after an interval has differed, though no donor stays for long', async () => {
+  it('continues after a mismatched interval, although no donor stays for long', async () => {
     const { group, donor, others, chain, state, end } = await begun('intervals', { flips: (step) => step % 7 === 0 }, 4);
     for (const peer of [donor, ...others]) await group.crash(peer);
     for (let visit = 0; visit < 10 && (await state()) !== 'done'; visit++) {

@@ -1,4 +1,4 @@
-// Whole kernels: an item that saves its state goes on elsewhere, whatever happens to whoever computes it.
+// An item with checkpoints resumes on another donor, whatever happens to the first. Uses full kernels.
 import { describe, expect, it } from 'vitest';
 import { objectId, type JobId } from './lib/ids.ts';
 import { unwrap } from './lib/outcome.ts';
@@ -14,7 +14,7 @@ import { TestGroup, type TestPeer } from './testing/test-group.ts';
 const steps = 60;
 const itemMs = 600_000;
 const saving = { v: 2, checkpoints: true, itemMs } as const;
-/** Its programs can be stopped: the state is asked for, and later ones hold only what has changed. */
+/** A stoppable program: its state is saved on request, and later checkpoints are incremental. */
 const program = { role: 'stoppable', path: 'program.wasm', object: objectId('7'.repeat(64)), bytes: 1 } as const;
 const stoppable = { v: 2 as const, shared: [program], itemMs };
 
@@ -40,7 +40,7 @@ async function value(group: TestGroup, peer: TestPeer, job: JobId) {
 const itemsAt = async (group: TestGroup, { kernel }: TestPeer, job: JobId) =>
   unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract, 'items', 'query', { job }))).body.items;
 
-/** What is left of checkpoints: in the books of the queue, and as objects. */
+/** The remaining checkpoints: in the queue's index, and as objects. */
 async function leftOf(group: TestGroup, peers: readonly TestPeer[]) {
   const left: string[] = [];
   for (const { name, kernel, storage } of peers) {
@@ -69,11 +69,11 @@ describe.each([
     await group.donate(third);
     await group.clock.advance(2_000);
     await group.crash(second);
-    // The log of the item says so for good.
+    // The item's log records this permanently.
     const told: string[] = [];
     third.kernel.bus.watch(executorContract, 'logs', ({ text }) => void told.push(text));
     expect(await value(group, submitter, job)).toBe(chained({ steps, seed: 7 }));
-    // Each kill costs what came after the last checkpoint, which is told every ten seconds.
+    // Each kill loses the work since the last checkpoint, which is announced every ten seconds.
     expect(computed()).toBeLessThanOrEqual(steps + 2 * 12);
     expect(computed()).toBeGreaterThanOrEqual(steps);
     expect(told.join()).toMatch(/after [\d.]+ seconds with \S+, [\d.]+ seconds with \S+\.$/);
@@ -82,7 +82,7 @@ describe.each([
     for (const peer of [submitter, third]) expect(peer.bugs).toEqual([]);
   });
 
-  it('loses nothing when its donor comes back to the machine', async () => {
+  it('loses nothing when the user returns to the donating machine', async () => {
     const { group, submitter, donor, job, computed } = await longItem('polite', manifest);
     const second = await group.start('second');
     const told: HandOver['state'][] = [];
@@ -112,7 +112,7 @@ describe.each([
     expect(computed()).toBe(steps);
   });
 
-  it('is left at its next checkpoint by who finishes first and then stops', async () => {
+  it('is released at its next checkpoint by a donor that finishes work before it stops', async () => {
     const { group, submitter, donor, job, computed } = await longItem('finishes', manifest);
     await group.clock.advance(5_500);
     unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true })));
@@ -124,7 +124,7 @@ describe.each([
   });
 });
 
-it('the next donor builds on the state that it got, and does not store it again', async () => {
+it('the next donor builds on the restored state, and does not store it again', async () => {
   const { group, submitter, donor, job } = await longItem('inherited', stoppable);
   const second = await group.start('second');
   await group.clock.advance(5_000);
@@ -138,8 +138,8 @@ it('the next donor builds on the state that it got, and does not store it again'
 });
 
 it.each([
-  ['moves to the donor that was much quicker, past one that is only idle, and stays there', 5_000, 'quick'],
-  ['stays where nobody was much quicker', 45_000, 'slow'],
+  ['moves to a much faster donor, not to one that is merely idle, and stays there', 5_000, 'quick'],
+  ['stays if no donor is much faster', 45_000, 'slow'],
 ] as const)('a straggler %s', async (_, otherItemMs, where) => {
   const group = new TestGroup({
     seed: 'straggler',

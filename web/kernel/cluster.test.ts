@@ -1,4 +1,4 @@
-// Whole kernels, as tabs run them, doing whole jobs over a network in memory. A failure prints its seed.
+// Complete jobs on full kernels over the in-memory network. A failure prints its seed.
 import { describe, expect, it } from 'vitest';
 import { unwrap } from './lib/outcome.ts';
 import { decodeValue } from './lib/value-codec.ts';
@@ -22,7 +22,7 @@ async function groupOf(group: TestGroup, donors: number): Promise<{ submitter: T
 }
 
 describe('a group of kernels', () => {
-  it('runs a job submitted in one in the others, every item once', async () => {
+  it('runs a job submitted in one tab on the others, each item once', async () => {
     const group = new TestGroup({ seed: 'plain', script: quick });
     const { submitter, donors } = await groupOf(group, 3);
     const job = await group.submit(submitter, 400);
@@ -48,7 +48,7 @@ describe('a group of kernels', () => {
     expect(valuesOf(await group.results(submitter, job))).toEqual(doubled(1_000));
   });
 
-  it('goes on without its submitter, who collects when it is back', async () => {
+  it('continues without the submitter, who collects the results on return', async () => {
     const group = new TestGroup({ seed: 'left alone', script: quick });
     const { submitter, donors } = await groupOf(group, 3);
     const job = await group.submit(submitter, 300);
@@ -59,7 +59,7 @@ describe('a group of kernels', () => {
     expect(valuesOf(await group.results(again, job))).toEqual(doubled(300));
   });
 
-  it('finishes after everybody went home and came back in another order', async () => {
+  it('finishes after all tabs close and reopen in another order', async () => {
     const group = new TestGroup({ seed: 'next day', script: quick });
     const { submitter, donors } = await groupOf(group, 3);
     const job = await group.submit(submitter, 600);
@@ -72,7 +72,7 @@ describe('a group of kernels', () => {
     expect(valuesOf(await group.results(back[1]!, job))).toEqual(doubled(600));
   });
 
-  it('tries an item that throws on others, then reports it, and keeps the rest', async () => {
+  it('retries a throwing item on other donors, then reports it and keeps the other results', async () => {
     const group = new TestGroup({
       seed: 'thirteen',
       script: (index) => (index === 13 ? { ms: 5, error: 'unlucky' } : { ms: 5, value: index * 2 }),
@@ -84,7 +84,7 @@ describe('a group of kernels', () => {
     expect(valuesOf(await group.results(submitter, job))[13]).toBe('unlucky');
   });
 
-  it('goes on on both sides of a cut, and agrees when it heals', async () => {
+  it('continues on both sides of a partition, and converges when it heals', async () => {
     const group = new TestGroup({ seed: 'cut', script: quick });
     const { submitter, donors } = await groupOf(group, 5);
     const job = await group.submit(submitter, 2_000);
@@ -101,7 +101,7 @@ describe('a group of kernels', () => {
     }
   });
 
-  it('is slowed, not stopped, by a member who queues the whole job with itself as the only holder and lets nobody have it', async () => {
+  it('is slowed, not stopped, by a member that queues the entire job as sole holder and grants no claims', async () => {
     const group = new TestGroup({ seed: 'hoarder', script: quick });
     const { submitter, donors } = await groupOf(group, 2);
     const hoarder = await group.start('hoarder');

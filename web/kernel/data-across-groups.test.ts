@@ -1,4 +1,4 @@
-// Finding, distributing and handing over objects, over whole kernels in several groups.
+// Finding, distributing and handing over objects, with full kernels in several groups.
 import { describe, expect, test } from 'vitest';
 import type { GroupId } from './lib/ids.ts';
 import { FaultError, unwrap } from './lib/outcome.ts';
@@ -29,7 +29,7 @@ function overriding(replace: (real: Handlers<typeof blocksContract>) => Partial<
   return { services: new Map([...serviceCatalogue, ['blocks', faulty]]) };
 }
 
-describe('finding', () => {
+describe('locating an object', () => {
   test('beyond the neighbours, a file is found by the tracker and a result by a hint', async () => {
     const net = new DataNetwork(1);
     const [reader, ...others] = (await net.open(10)) as [Tab, ...Tab[]];
@@ -44,7 +44,7 @@ describe('finding', () => {
     expect(await net.read(reader, result)).toEqual(bytesOf(10));
   });
 
-  test('a hinted read does not wait for the own group', async () => {
+  test('a hinted read does not wait for the local group', async () => {
     const net = new DataNetwork(2);
     const [author, , reader] = (await net.open(3)) as [Tab, Tab, Tab];
     await net.open(

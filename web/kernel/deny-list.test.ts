@@ -1,4 +1,4 @@
-// The operator's deny list, and what donors report, over whole kernels.
+// The operator's deny list and donors' abuse reports, with full kernels.
 import { expect, test } from 'vitest';
 import type { JobId } from './lib/ids.ts';
 import { success, unwrap } from './lib/outcome.ts';
@@ -31,9 +31,9 @@ async function working(seed: string) {
   await group.joined(peers, 3);
   const job = await group.submit(submitter, 2_000);
   await group.clock.until(async () => ((await group.summary(submitter, job))?.committed ?? 0) > 4, minute, 'first results');
-  /** A tab comes that has just fetched this list, and everybody has it from there. */
+  /** Starts a tab that has just fetched this list, and waits until it has spread. */
   const deny = async (version: number, entries: DenyEntry[]) => {
-    // Whoever is denied may be cut off before they hear of it here.
+    // A denied tab may be disconnected before it gets the list.
     const versions = peers.filter(({ kernel }) => entries.every(({ id }) => id !== kernel.self.identity)).map(deniedAt);
     const informed = new MadeUpDesk();
     informed.list = await signedList(version, entries);
@@ -57,7 +57,7 @@ const recordsOf = async ({ kernel: { bus } }: TestPeer, job: JobId) =>
   unwrap(await bus.ask(queueContract, 'records', 'query', { job })).body.records.length;
 const noBugs = (peers: readonly TestPeer[]) => expect(peers.flatMap(({ bugs }) => bugs)).toEqual([]);
 
-test('a denied job stops everywhere, is held nowhere and taken by nobody; its submitter reads why; allowed again, it goes on', async () => {
+test('a denied job stops everywhere and is neither stored nor claimed; its submitter sees why; it resumes once allowed', async () => {
   const { group, submitter, donors, peers, job, deny } = await working('deny a job');
   const { code } = (await group.summary(submitter, job))!.manifest;
   const holdsCode = async ({ kernel: { bus } }: TestPeer) =>
@@ -94,7 +94,7 @@ test('denied code is refused under any job, with the reason, before anything is 
   );
 });
 
-test('with a denied identity no link is kept or made, and nothing of theirs is', async () => {
+test('a denied identity loses its links and its stored data, and cannot connect', async () => {
   const { group, desk, submitter, donors, job, deny } = await working('deny an identity');
   const { identity, peer } = submitter.kernel.self;
   await deny(1, [{ what: 'identity', id: identity, reason }]);
@@ -111,7 +111,7 @@ test('with a denied identity no link is kept or made, and nothing of theirs is',
   await group.clock.until(async () => (await why())?.includes('denied everything of whoever submitted it') === true, soonMs, 'the reason');
 });
 
-test('a list goes from tab to tab without the server, also to who comes later', async () => {
+test('a list spreads between tabs without the server, also to tabs that join later', async () => {
   const group = new TestGroup({ seed: 'gossip', script: () => ({ ms: 1, value: 1 }) });
   const cut = new MadeUpDesk();
   cut.away = true;
@@ -129,7 +129,7 @@ test('a list goes from tab to tab without the server, also to who comes later', 
   await group.clock.until(() => versions[0]!()?.version === 8 && late()?.version === 8, 2 * denyListFetchEveryMs, 'the newer list');
 });
 
-test('what is not signed by the operator, or older, is refused and named, and kept lists come back with the store', async () => {
+test('a forged or older list is refused and reported, and stored lists survive a restart', async () => {
   const group = new TestGroup({ seed: 'refuse', script: () => ({ ms: 1, value: 1 }) });
   const desk = new MadeUpDesk();
   const entries: DenyEntry[] = [{ what: 'job', id: 'b'.repeat(64), reason }];
@@ -152,7 +152,7 @@ test('what is not signed by the operator, or older, is refused and named, and ke
   await group.clock.until(() => again()?.version === 5, soonMs, 'the kept list');
 });
 
-test('a member with a forged list is asked once, not again and again', async () => {
+test('a member with a forged list is queried only once', async () => {
   const group = new TestGroup({ seed: 'liar', script: () => ({ ms: 1, value: 1 }) });
   const another = testSigner('another operator');
   const forged = success(await signedList(9, [], another));
@@ -170,7 +170,7 @@ test('a member with a forged list is asked once, not again and again', async () 
 const manifestOf = async ({ kernel }: TestPeer, job: string) =>
   unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(({ id }) => id === job)!.manifest;
 
-test('who reports a job never runs it again, and the report reaches the operator, later where the server is away', async () => {
+test('a donor never runs a job that it has reported, and the report reaches the operator once the server is up', async () => {
   const { group, desk, submitter, donors, job } = await working('report');
   const donor = donors[0]!;
   const { bus, self } = donor.kernel;
@@ -200,7 +200,7 @@ test('who reports a job never runs it again, and the report reaches the operator
   ]);
 });
 
-test('a site without an operator takes no reports and no lists, and the job is never run all the same', async () => {
+test('a site without an operator accepts no reports or lists, but a reported job is still never run', async () => {
   const group = new TestGroup({ seed: 'nobody', script: () => ({ ms: 50, value: 1 }) });
   const peers = [await group.start('ann'), await group.start('bob')];
   await group.donate(peers[1]!);
@@ -222,10 +222,10 @@ test('a site without an operator takes no reports and no lists, and the job is n
   expect(state()).toMatchObject({ operator: null, version: 0 });
 });
 
-test('where submitting needs a credential, tabs take the jobs of those who have one, until it is taken back', async () => {
+test('if submitting needs a credential, tabs accept jobs of its holders until it is revoked', async () => {
   const { group, desk, submitter, donors, peers, job } = await working('credentials');
   const { identity } = submitter.kernel.self;
-  /** One tab fetches it, and the others have it from there. */
+  /** One tab fetches the list, and the others get it from that tab. */
   const publish = async (...list: Parameters<typeof signedAccess>) => {
     desk.access = await signedAccess(...list);
     unwrap(await group.clock.finish(donors[0]!.kernel.bus.ask(abuseContract, 'lists', 'update', {})));

@@ -80,7 +80,7 @@ function setUp() {
 
 const codeOf = (outcome: Outcome<unknown>) => (outcome.ok ? 'ok' : outcome.fault.code);
 
-test('two services of one tab exchange 64 MiB without a copy: it is the same memory', async () => {
+test('two services of one tab exchange 64 MiB without a copy', async () => {
   const { bus } = setUp();
   const large = new Uint8Array(64 * 1024 * 1024);
   const answer = await bus.ask(deskContract, 'papers', 'get', { data: 0 }, { buffers: [large] });
@@ -89,7 +89,7 @@ test('two services of one tab exchange 64 MiB without a copy: it is the same mem
   expect(answer.value.buffers[0]!.buffer === large.buffer).toBe(true);
 });
 
-test('every way to fail at home is a typed answer', async () => {
+test('every local failure is a typed fault', async () => {
   const { clock, bus, dispatcher, reports } = setUp();
   expect(codeOf(await bus.ask({ ...deskContract, name: 'attic' as 'desk' }, 'papers', 'query', { n: 1 }))).toBe('unknown-uri');
   expect(codeOf(await bus.ask(deskContract, 'drawers' as 'papers', 'query', { n: 1 }))).toBe('unknown-uri');
@@ -110,7 +110,7 @@ test('every way to fail at home is a typed answer', async () => {
   expect(dispatcher.uris.names()).toEqual(['desk']);
 });
 
-test('a message from outside is parsed at the edge, and may do what a member may', async () => {
+test('a remote message is validated, and limited to member access', async () => {
   const { dispatcher, bob, message, self, security } = setUp();
   const receive = async (more?: Partial<Message['header']>, body?: unknown) => codeOf(await dispatcher.receive(message(more, body), bob));
   expect(await receive()).toBe('ok');
@@ -128,14 +128,14 @@ test('a message from outside is parsed at the edge, and may do what a member may
   expect(await receive()).toBe('refused');
 });
 
-test('a service with more to answer than its bound refuses, and takes up again', async () => {
+test('a service refuses requests beyond its limit, and recovers', async () => {
   const { clock, bus } = setUp();
   const waiting = Array.from({ length: pendingPerServiceMax }, () => bus.ask(deskContract, 'papers', 'lookup', {}, { timeoutMs: 100 }));
   expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }))).toBe('overloaded');
   await clock.finish(Promise.all(waiting));
 });
 
-test('whoever watches gets the latest first, then each change, and nothing after the cancel', async () => {
+test('a subscriber gets the latest value, then each change, and nothing after cancelling', async () => {
   const { clock, bus, context } = setUp();
   context.publish('count', { n: 1 });
   context.publish('count', { n: 2 });
@@ -151,7 +151,7 @@ test('whoever watches gets the latest first, then each change, and nothing after
   expect(seen).toEqual([2, 3]);
 });
 
-test('a watcher that throws harms nobody and is reported', async () => {
+test('a subscriber that throws is reported and affects no others', async () => {
   const { clock, bus, context, reports } = setUp();
   const seen: number[] = [];
   bus.watch(deskContract, 'count', () => {
@@ -164,7 +164,7 @@ test('a watcher that throws harms nobody and is reported', async () => {
   expect(reports).toMatchObject([{ level: 'bug' }]);
 });
 
-test('a subscription from outside is pushed until the subscriber is gone', async () => {
+test('a remote subscriber gets updates until it is gone', async () => {
   const { clock, dispatcher, context, bob, message, self } = setUp();
   const pushed: unknown[] = [];
   let reply: Outcome<never> | ReturnType<typeof success> = success({ body: {}, buffers: [] });
@@ -198,7 +198,7 @@ test('a subscription from outside is pushed until the subscriber is gone', async
   expect(codeOf(await subscribe('subscribe', 'count', '999999'))).toBe('ok');
 });
 
-test('self and group stand for this tab and for whoever offers the service', async () => {
+test('"self" resolves to this tab, and "group" to any peer that offers the service', async () => {
   const { bus, dispatcher, bob } = setUp();
   const asked: PeerId[] = [];
   expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: 'self' }))).toBe('ok');
@@ -216,13 +216,13 @@ test('self and group stand for this tab and for whoever offers the service', asy
   expect(asked).toEqual([bob.peer]);
 });
 
-test('an answer from outside that does not fit the contract is malformed, not trusted', async () => {
+test('a remote response that violates the contract is malformed', async () => {
   const { bus, dispatcher, bob } = setUp();
   dispatcher.connect({ send: () => Promise.resolve(success({ body: { n: 'many' }, buffers: [] })), anyPeer: () => undefined });
   expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: bob.peer }))).toBe('malformed');
 });
 
-test('only the tab registers services, each name once, and never a name of the kernel', () => {
+test('only local code registers services, each name once, and never a reserved name', () => {
   const { dispatcher, desk, registered, bob, security } = setUp();
   expect(registered).toMatchObject({ ok: true, value: { name: 'desk' } });
   expect(codeOf(dispatcher.register(desk))).toBe('conflict');

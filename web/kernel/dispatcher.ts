@@ -1,5 +1,4 @@
-// Takes a message to where its URI says: a local listener gets the object itself, anything else goes to the network manager.
-// Unknown URI, refused permission, missed deadline, overload and a bug in a handler are typed replies, never silence.
+// Routes messages by URI: a local listener gets the object itself, everything else goes to the network manager. An unknown URI, a refused permission, a missed deadline, overload and a bug in a handler all yield a typed fault.
 import * as v from 'valibot';
 import { hexOf } from './lib/bytes.ts';
 import type { IdentityId, PeerId } from './lib/ids.ts';
@@ -18,23 +17,23 @@ export interface Caller {
   readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly local: boolean;
-  /** The kernel itself: only it may register under its own names. Set nowhere but in the dispatcher. */
+  /** Marks the kernel itself, which alone may register reserved names. Only the dispatcher sets it. */
   readonly kernel?: true;
 }
 
-/** Takes the messages of one port. Never rejects. */
+/** Receives the messages of one port. Never rejects. */
 export type Listener = (message: Message, from: Caller, path: readonly string[]) => Promise<Reply>;
 
 /** The network manager as the dispatcher sees it. */
 export interface Remote {
-  /** Never rejects; keeps the header's deadline. Where that is 0 nobody waits: it is sent where there is a way now, and no answer comes. */
+  /** Never rejects, and honours the header's deadline. A deadline of 0 means one-way: the message uses an existing route and gets no reply. */
   send(peer: PeerId, message: Message): Promise<Reply>;
-  /** Some live member, for `lull://<group>/group/...`. */
+  /** Any live member, for `lull://<group>/group/...`. */
   anyPeer(): PeerId | undefined;
 }
 
 export const pendingPerServiceMax = 4_096;
-/** Of one publication: all together, and by one other tab. */
+/** Per publication: in total, and for each remote peer. */
 export const subscriptionsMax = 1_024;
 export const subscriptionsPerPeerMax = 64;
 
@@ -53,7 +52,7 @@ export class Dispatcher {
   readonly #notified = new Map<string, { from: PeerId; schema: v.GenericSchema; listen: (body: unknown) => void; subscribe: () => void }>();
   #remote: Remote | undefined;
   #nextId = 1;
-  /** Half of a trace; the rest is a number. */
+  /** The random first half of every trace id; the second half is a counter. */
   readonly #traces: string;
 
   constructor(
@@ -70,17 +69,16 @@ export class Dispatcher {
     this.#remote = remote;
   }
 
-  /** A link to `peer` has opened: it may have dropped this tab's subscriptions while there was none. */
+  /** Call when a link to `peer` opens: it may have dropped this tab's subscriptions while disconnected. */
   resubscribe(peer: PeerId): void {
     for (const { from, subscribe } of this.#notified.values()) if (from === peer) subscribe();
   }
 
-  /** What a service is given. */
   context<C extends Contract>(contract: C): ServiceContext<C> {
     return this.contextOf(contract.name);
   }
 
-  /** The same by name, for whoever has a factory and not yet its contract. */
+  /** Like `context`, for a caller that has a service's factory but not yet its contract. */
   contextOf<C extends Contract>(name: string): ServiceContext<C> {
     return {
       ...this.bus(name),
@@ -94,7 +92,7 @@ export class Dispatcher {
     return this.#register(service, this.#local);
   }
 
-  /** Registers a service of the kernel's own, whose name no other service can take. */
+  /** Registers a built-in service, which may use a reserved name. */
   registerOwn(service: Service): Outcome<Registration> {
     return this.#register(service, { ...this.#local, kernel: true });
   }
@@ -123,10 +121,10 @@ export class Dispatcher {
     };
   }
 
-  /** An inbound message of the network manager, its buffers resolved. Never rejects. */
+  /** Delivers an inbound message whose buffers have arrived. Never rejects. */
   async receive(message: Message, from: Caller): Promise<Reply> {
     const to = parseUri(message.header.to);
-    if (to === undefined) return failure('malformed', 'That is not a lull: URI.');
+    if (to === undefined) return failure('malformed', 'The destination is not a lull: URI.');
     if (to.peer !== this.self.peer && to.peer !== 'group') return failure('unknown-uri', 'The message is for another peer.');
     if (to.service === 'notify') return this.#notify(to.path[0] ?? '', message.body, from);
     return this.#deliver(to.service, to.path, message, from);
@@ -134,10 +132,10 @@ export class Dispatcher {
 
   async #ask(from: string, contract: Contract, resource: string, verb: Verb, request: unknown, options: AskOptions): Promise<Reply> {
     const peer = this.#resolvePeer(options.peer ?? 'self', contract.name);
-    if (peer === undefined) return failure('unreachable', `Nobody within reach offers "${contract.name}".`);
+    if (peer === undefined) return failure('unreachable', `No reachable peer offers "${contract.name}".`);
     const timeoutMs = options.timeoutMs ?? callTimeoutMs;
     const buffers = options.buffers ?? [];
-    if (buffers.length > buffersPerMessageMax) return failure('too-large', `At most ${buffersPerMessageMax} buffers go with one message.`);
+    if (buffers.length > buffersPerMessageMax) return failure('too-large', `A message may have at most ${buffersPerMessageMax} buffers.`);
     if (buffers.some((buffer) => buffer.length > bufferBytesMax))
       return failure('too-large', `A buffer may have at most ${bufferBytesMax} bytes.`);
     const message = this.#message(from, peer, contract.name, resource, verb, request, timeoutMs, options);
@@ -156,7 +154,7 @@ export class Dispatcher {
     const parsed = parse(operation.reply, reply.value.body);
     return parsed.success
       ? success({ body: parsed.output, buffers: reply.value.buffers })
-      : failure('malformed', `The answer of ${contract.name} does not fit: ${parsed.message}`);
+      : failure('malformed', `Invalid response from ${contract.name}: ${parsed.message}`);
   }
 
   #message(
@@ -185,7 +183,7 @@ export class Dispatcher {
     };
   }
 
-  /** Told apart by whose it is and which, not guessed by nobody: random bytes for each message would be most of its header's cost. */
+  /** A trace id must be unique but need not be unguessable. Random bytes for each message would dominate the cost of its header. */
   #trace(): string {
     return this.#traces + (this.#nextId >>> 0).toString(16).padStart(8, '0');
   }
@@ -199,7 +197,7 @@ export class Dispatcher {
   #withDeadline(work: Promise<Reply>, timeoutMs: number, what: string): Promise<Reply> {
     return new Promise((resolve) => {
       const cancel = this.platform.clock.after(timeoutMs, () =>
-        resolve(failure('too-late', `No answer within ${timeoutMs} ms from ${what}.`)),
+        resolve(failure('too-late', `No response within ${timeoutMs} ms from ${what}.`)),
       );
       void work.then((reply) => {
         cancel();
@@ -210,12 +208,12 @@ export class Dispatcher {
 
   async #deliver(service: string, path: readonly string[], message: Message, from: Caller): Promise<Reply> {
     const listener = this.uris.resolve(service);
-    if (listener === undefined) return failure('unknown-uri', `Nothing here is called "${service}".`);
+    if (listener === undefined) return failure('unknown-uri', `Unknown service "${service}".`);
     if (message.header.verb === 'subscribe' || message.header.verb === 'unsubscribe') {
       return this.#subscribeRemote(service, path[0] ?? '', message, from);
     }
     const pending = this.#pending.get(service) ?? 0;
-    if (pending >= pendingPerServiceMax) return failure('overloaded', `"${service}" already has ${pending} messages to answer.`);
+    if (pending >= pendingPerServiceMax) return failure('overloaded', `"${service}" already has ${pending} pending requests.`);
     this.#pending.set(service, pending + 1);
     try {
       return await listener(message, from, path);
@@ -234,9 +232,9 @@ export class Dispatcher {
     if (!approval.ok) return approval;
     let body = message.body;
     if (!from.local) {
-      // The edge: past here the body's type is trusted.
+      // The trust boundary: from here on the body's type is trusted.
       const parsed = parse(operation.request, body);
-      if (!parsed.success) return failure('malformed', `The request does not fit: ${parsed.message}`);
+      if (!parsed.success) return failure('malformed', `Invalid request: ${parsed.message}`);
       body = parsed.output;
     }
     const { peer, identity, local } = from;
@@ -268,7 +266,7 @@ export class Dispatcher {
     for (const listen of topic.subscribers.values()) this.#tell(listen, body);
   }
 
-  /** Asynchronously, so that a publisher never runs inside a subscriber's reaction; a microtask, so that a stop is not late. */
+  /** Asynchronous, so that a publisher is never re-entered by a subscriber. A microtask, so that a stop signal is not delayed. */
   #tell(listen: (body: unknown) => void, body: unknown): void {
     void Promise.resolve()
       .then(() => listen(body))
@@ -312,7 +310,7 @@ export class Dispatcher {
     if (this.#contracts.get(service)?.publishes[publication] === undefined)
       return failure('unknown-uri', `"${service}" publishes no "${publication}".`);
     const parsed = parse(subscribeBody, message.body);
-    if (!parsed.success) return failure('malformed', 'A subscription names where to notify.');
+    if (!parsed.success) return failure('malformed', 'Invalid subscription: "notify" is missing or malformed.');
     const topic = this.#topic(`${service}/${publication}`);
     const id = `${from.peer}/${parsed.output.notify}`;
     if (message.header.verb === 'unsubscribe') {
@@ -342,7 +340,7 @@ export class Dispatcher {
     const subscription = this.#notified.get(key);
     if (subscription === undefined || subscription.from !== from.peer) return failure('unknown-uri', 'No such subscription.');
     const parsed = parse(subscription.schema, body);
-    if (!parsed.success) return failure('malformed', 'The publication does not fit.');
+    if (!parsed.success) return failure('malformed', 'The publication does not match its schema.');
     this.#tell(subscription.listen, parsed.output);
     return success({ body: {}, buffers: [] });
   }

@@ -1,4 +1,4 @@
-// Objects held as coded slices by a group of whole kernels: tabs die, leave and come back, and nothing is lost while k of n are there.
+// Erasure-coded objects in a group of full kernels: tabs die, leave and return, and nothing is lost while k of n slices remain.
 import { afterEach, describe, expect, it } from 'vitest';
 import { recodeUpAfterMs, repairBurstBytes, repairBytesPerSecond, segmentBytes } from './limits.ts';
 import { bytesOfHex } from './lib/bytes.ts';
@@ -24,7 +24,7 @@ afterEach(() => {
 const same = (a: Uint8Array, b: Uint8Array) => Buffer.compare(a, b) === 0;
 
 describe('a large object', () => {
-  it('of 2 of 6 in nine tabs outlives any four of them at once, is made whole within 30 s, and outlives two more', async () => {
+  it('coded 2 of 6 in nine tabs survives losing any four, is repaired within 30 s, and survives losing two more', async () => {
     world = new DispersalGroup('nine');
     const [ann] = await world.start(...nine);
     const bytes = bytesOf(20 * MiB);
@@ -41,7 +41,7 @@ describe('a large object', () => {
     console.info(`five slices again after ${took} ms`);
   }, 180_000);
 
-  it('is never lost while people leave one by one down to one, and come back', async () => {
+  it('survives while the group shrinks to one tab and grows again', async () => {
     world = new DispersalGroup('one by one');
     const [ann] = await world.start(...nine);
     const bytes = bytesOf(300_000);
@@ -62,13 +62,13 @@ describe('a large object', () => {
     }
     await world.clock.advance(recodeUpAfterMs + 60_000);
     await world.untilHealth(ida, id, ({ k, held }) => k === 2 && held === 6, 60_000, '2 of 6 again');
-    // What the coding before needs no more is dropped.
+    // Slices of the previous coding are dropped.
     await world.clock.advance(300_000);
     await world.kill('ann', 'bea', 'cid', 'dan');
     expect(same(await world.get(world.live.get('gus')!, id), bytes)).toBe(true);
   }, 180_000);
 
-  it('is all there when everybody goes home and comes back in another order, and nothing is sent again', async () => {
+  it('survives all tabs closing and reopening in another order, without repair traffic', async () => {
     world = new DispersalGroup('home');
     const [ann] = await world.start(...nine);
     const files = await Promise.all([0, 1, 2].map(async (i) => bytesOf(300_000, `file ${i}`)));
@@ -90,7 +90,7 @@ describe('a large object', () => {
     void ann;
   }, 180_000);
 
-  it('is not held twice for long by a store that comes back after its slice was made anew', async () => {
+  it('soon loses the duplicate when a store returns after its slice was rebuilt', async () => {
     world = new DispersalGroup('returned');
     const [ann] = await world.start(...nine);
     const bytes = bytesOf(300_000);
@@ -107,7 +107,7 @@ describe('a large object', () => {
     expect(same(await world.get(world.live.get('bea')!, id), bytes)).toBe(true);
   }, 180_000);
 
-  it('members almost a second of round trip apart do not doubt each other', async () => {
+  it('members with a round trip of almost a second do not suspect each other', async () => {
     world = new DispersalGroup('far', { delayMs: 450 });
     const tabs = await world.start('ada', 'bob', 'cyd', 'dan');
     const doubted = new Set<string>();
@@ -124,7 +124,7 @@ describe('a large object', () => {
     expect(doubted.size).toBe(1);
   });
 
-  it('a put and a get over lines that take ten seconds a megabyte end well, and nothing goes over them twice', async () => {
+  it('a put and a get at ten seconds a megabyte succeed, and send nothing twice', async () => {
     world = new DispersalGroup('slow lines', { bytesPerMs: 100, delayMs: 100 });
     const [ada] = await world.start('ada', 'bob', 'cyd');
     const bytes = bytesOf(4 * segmentBytes);
@@ -135,12 +135,12 @@ describe('a large object', () => {
     const dan = await world.open('dan');
     expect(Buffer.compare(await world.get(dan, id), bytes)).toBe(0);
     const got = world.sent.bytes - before - put;
-    // Two others keep all of it; the rest is what a group says anyway.
+    // Two other tabs hold full copies; the rest is background traffic.
     expect(put / bytes.length).toBeLessThan(2.2);
     expect(got / bytes.length).toBeLessThan(1.2);
   });
 
-  it('is repaired no faster than its share of the link', async () => {
+  it('is repaired within the rate limit', async () => {
     world = new DispersalGroup('throttled');
     const [ann] = await world.start('ann', 'bea', 'cid');
     const bytes = bytesOf(24 * MiB);
@@ -159,14 +159,14 @@ describe('a large object', () => {
 });
 
 describe('repair', () => {
-  it('by two stewards at once wastes work, and that is all', async () => {
+  it('by two concurrent stewards only wastes work', async () => {
     world = new DispersalGroup('two stewards');
     await world.start(...nine);
     const ann = world.live.get('ann')!;
     const bytes = bytesOf(2 * MiB);
     const id = await world.put(ann, bytes);
     await world.untilHealth(ann, id, ({ held }) => held === 6, 5_000, 'six slices');
-    // Each half takes the other for gone, and repairs as if it were alone.
+    // Each half considers the other gone, and repairs on its own.
     const peers = world.peers.map(({ kernel }) => kernel.self.peer);
     world.group.network.partition(peers.slice(0, 4), peers.slice(4));
     await world.clock.advance(25_000);
@@ -179,7 +179,7 @@ describe('repair', () => {
     }
   }, 120_000);
 
-  it('goes on where a steward has died over it', async () => {
+  it('resumes when a steward dies midway', async () => {
     world = new DispersalGroup('steward dies');
     const names = ['ann', 'bea', 'cid', 'dan', 'eve', 'fay', 'gus'];
     await world.start(...names);
@@ -203,7 +203,7 @@ describe('repair', () => {
     expect(same(await world.get(anybody!, id), bytes)).toBe(true);
   }, 120_000);
 
-  it('is not misled for long by a member that announces what it has not', async () => {
+  it('is not misled for long by a member that announces slots it does not have', async () => {
     world = new DispersalGroup('boaster');
     await world.start('ann', 'bea', 'cid', 'dan', 'eve', 'fay');
     const ann = world.live.get('ann')!;
@@ -223,7 +223,7 @@ describe('repair', () => {
     }
     for (const name of ['ann', 'cid', 'dan', 'eve', 'fay']) expect(same(await world.get(world.live.get(name)!, id), bytes)).toBe(true);
     await world.clock.advance(30_000);
-    // Those who tried to read from it, or asked what it has, know better.
+    // Members that tried to read from it, or queried its holdings, have corrected their index.
     const late = await world.open('late');
     expect(same(await world.get(late, id), bytes)).toBe(true);
     await world.kill('cid', 'dan');
@@ -231,7 +231,7 @@ describe('repair', () => {
     expect(same(await world.get(late, id), bytes)).toBe(true);
   }, 120_000);
 
-  it('makes a lone tab’s objects safe as soon as others come', async () => {
+  it('replicates the objects of a lone tab as soon as others join', async () => {
     world = new DispersalGroup('alone');
     const ann = await world.open('ann');
     const [large, small] = [bytesOf(300_000), bytesOf(900)];
@@ -247,8 +247,8 @@ describe('repair', () => {
   }, 60_000);
 });
 
-describe('a coding for more people', () => {
-  it('is made when they have stayed, is checked by those who drop the old one, and is read without it', async () => {
+describe('a re-coding for a larger group', () => {
+  it('is made once the group is stable, is verified before the old coding is dropped, and is readable alone', async () => {
     world = new DispersalGroup('grown');
     const [ann] = await world.start('ann', 'bea', 'cid');
     const bytes = bytesOf(300_000);
@@ -263,18 +263,18 @@ describe('a coding for more people', () => {
       const whole = await Promise.all(world.peers.map(async ({ storage }) => sizeOf(unwrap(await storage.entries('slices', '')))));
       return whole.filter((size) => size >= bytes.length).length;
     };
-    // Ann put it, and keeps it whole for convenience; the other two let go of their copies.
+    // Ann uploaded it and keeps a cached copy; the other two drop theirs.
     await world.clock.until(async () => (await copies()) === 1, 300_000, 'the copies dropped');
     await world.kill('ann', 'bea', 'cid', 'dan');
     const late = await world.open('late');
     expect(same(await world.get(late, id), bytes)).toBe(true);
   }, 120_000);
 
-  it('that is a lie makes nobody drop what they have, and names who signed it', async () => {
+  it('that is forged makes no store drop data, and its signer is reported', async () => {
     world = new DispersalGroup('liar');
     const [ann] = await world.start('ann', 'bea', 'cid', 'dan', 'eve');
     const bytes = bytesOf(300_000);
-    // As if it had been put by three.
+    // As if it had been uploaded in a group of three.
     await world.kill('dan', 'eve');
     await world.clock.advance(15_000);
     const id = await world.put(ann!, bytes);
@@ -315,8 +315,8 @@ const sizeOf = (entries: readonly (readonly [string, unknown])[]) =>
   entries.reduce((sum, [, value]) => sum + (value instanceof Uint8Array ? value.length : 0), 0);
 
 describe('many small objects', () => {
-  it('put by a group that has just met are held four times, not more', async () => {
-    // What comes to be known of members in the first seconds has all objects looked at, those put just now among them.
+  it('uploaded in a newly formed group get exactly four copies', async () => {
+    // Membership changes in the first seconds trigger a scan of all objects, including new ones.
     world = new DispersalGroup('manyc');
     await world.start('ann', 'bea', 'cid', 'dan', 'eve', 'fay', 'gus');
     const ann = world.live.get('ann')!;
@@ -327,7 +327,7 @@ describe('many small objects', () => {
     expect(new Set(held)).toEqual(new Set([4]));
   });
 
-  it('lose no copy when a member goes, in few messages and little time', async () => {
+  it('regain their copies quickly and in few messages when a member leaves', async () => {
     world = new DispersalGroup('many');
     await world.start('ann', 'bea', 'cid', 'dan', 'eve', 'fay', 'gus');
     const count = 4_000;

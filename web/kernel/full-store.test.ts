@@ -1,4 +1,4 @@
-// Whole kernels: a store that takes long to read keeps nobody from their tab, nor the tab from its work in the end.
+// A store that is slow to load delays neither the tab's start nor, in the end, its work. Uses full kernels.
 import { expect, it } from 'vitest';
 import { storeReadMsMax } from './limits.ts';
 import type { Storage } from './platform.ts';
@@ -6,7 +6,7 @@ import { ledgerContract } from './protocol/contracts/ledger.ts';
 import { schedulerContract } from './protocol/contracts/scheduler.ts';
 import { TestGroup } from './testing/test-group.ts';
 
-it('a tab whose store takes half a minute to read is there before, knows no less of its jobs after, and works again', async () => {
+it('a tab whose store takes half a minute to load starts early, then has all its jobs and resumes work', async () => {
   const group = new TestGroup({ seed: 'full store', script: (index) => ({ ms: 200, value: index }) });
   const submitter = await group.start('submitter');
   const [steady, other] = [await group.start('steady'), await group.start('other')];
@@ -31,7 +31,7 @@ it('a tab whose store takes half a minute to read is there before, knows no less
   // Blocks and the ledger, one after the other.
   expect(group.clock.now() - startedMs).toBeLessThan(2 * storeReadMsMax + 1_000);
   await group.donate(again);
-  // Asking it would wait for its ledger.
+  // A request would wait for its ledger.
   let known: number | undefined;
   again.kernel.bus.watch(ledgerContract, 'jobs', ({ jobs }) => (known ??= jobs.find(({ id }) => id === job)?.committed ?? 0));
   await group.clock.advance(100);
@@ -39,7 +39,7 @@ it('a tab whose store takes half a minute to read is there before, knows no less
   let parts = 0;
   again.kernel.bus.watch(schedulerContract, 'given', (given) => (parts = given.parts));
   await group.clock.until(() => Promise.resolve(known !== undefined), 4 * readMs, 'its ledger read');
-  // What it had itself, and not what others have told it since.
+  // From its own store, not synchronised from other tabs since.
   expect(known).toBeGreaterThanOrEqual(before);
   await group.clock.until(() => Promise.resolve(parts > 0), 60_000, 'a part given');
   expect((await group.ended(submitter, job, 300_000)).state).toBe('done');

@@ -1,4 +1,4 @@
-// Whole kernels: a donor with one long part shares it with whoever has nothing to do, and nothing is lost or doubled whoever crashes.
+// Work shedding with full kernels: a donor shares a long part with idle donors, and no crash loses or duplicates a result.
 import { describe, expect, it } from 'vitest';
 import { unwrap } from './lib/outcome.ts';
 import { decodeValue } from './lib/value-codec.ts';
@@ -35,7 +35,7 @@ async function longFunction(
 }
 
 describe('a donor with one long part', () => {
-  it('takes its whole time alone', async () => {
+  it('takes the full time alone', async () => {
     const { group, submitter, job } = await longFunction('alone');
     const began = group.clock.now();
     await group.ended(submitter, job, 60_000);
@@ -43,7 +43,7 @@ describe('a donor with one long part', () => {
     expect(await results(group, submitter, job)).toEqual(expected);
   });
 
-  it('shares it with a second that joins, and the job takes as much less', async () => {
+  it('shares it with a donor that joins, which shortens the job accordingly', async () => {
     const { group, submitter, donor, job } = await longFunction('joins');
     const began = group.clock.now();
     await group.clock.advance(4_000);
@@ -70,7 +70,7 @@ describe('a donor with one long part', () => {
     expect((await surplusOf(group, donor, job)).surplus).toBe(0);
   });
 
-  it('gives a part it has not begun away whole', async () => {
+  it('sheds an unstarted part entirely', async () => {
     const { group, submitter, job } = await (async () => {
       const made = new TestGroup({ seed: 'ahead', script });
       const watcher = await made.start('submitter');
@@ -97,13 +97,13 @@ describe('a donor with one long part', () => {
   });
 
   it.each([0, 1, 2, 3, 4, 5, 6, 7])(
-    'or the one who took its tail may crash at any time: every item has one result (seed %i)',
+    'or the donor that took its tail may crash at any time: every item has one result (seed %i)',
     async (seed) => {
       const { group, submitter, donor, job } = await longFunction(`crash ${seed}`);
       await group.clock.advance(2_000);
       const second = await group.start('second');
       await group.donate(second);
-      // Gifts begin about a second after the second has joined: a crash before, while and after it is under way.
+      // Shedding starts about a second after the second donor joins, so this crashes before, during and after it.
       await group.clock.advance(900 + 180 * seed);
       await group.crash(seed % 2 === 0 ? donor : second);
       const third = await group.start('third');

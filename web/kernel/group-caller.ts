@@ -1,4 +1,4 @@
-// Calls another group through any of its members. It stays with the member that answered last, so that one link serves all calls.
+// Calls another group through any of its members. It sticks to the member that last responded, so that one link serves all calls.
 import { forgetOldest } from './lib/forget-oldest.ts';
 import type { GroupId, PeerId } from './lib/ids.ts';
 import { failure, type Outcome } from './lib/outcome.ts';
@@ -13,7 +13,7 @@ export class GroupCaller {
 
   constructor(private readonly bus: Bus) {}
 
-  /** Suggests a member to try first, if none is known. */
+  /** Suggests a member to try first, unless a contact is already cached. */
   suggest(group: GroupId, peer: PeerId | undefined): void {
     if (peer === undefined || this.#contacts.has(group)) return;
     this.#contacts.set(group, peer);
@@ -28,7 +28,7 @@ export class GroupCaller {
     if (outcome.ok) return outcome;
     const found = await this.bus.ask(trackerContract, 'contacts', 'get', { group });
     const others = found.ok ? found.value.body.contacts.filter((peer) => peer !== cached) : [];
-    // Without the server the old contact may be the only way there.
+    // Without the server, the old contact may be the only route.
     if (found.ok && found.value.body.online) this.#contacts.delete(group);
     for (const peer of others.slice(0, contactsTriedMax)) {
       outcome = await request(peer);

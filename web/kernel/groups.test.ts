@@ -1,4 +1,4 @@
-// Several groups of whole kernels on the virtual clock: bridges, their re-election, and groups that merge and split under a running job.
+// Several groups of full kernels: bridges, their re-election, and groups that merge and split while a job runs.
 import { describe, expect, test } from 'vitest';
 import { bridgesPerNeighbour } from './limits.ts';
 import { unwrap } from './lib/outcome.ts';
@@ -50,7 +50,7 @@ class Town extends TestGroup {
     return seen.flatMap(({ peer, view }) => view.neighbours.map((neighbour) => ({ peer, view, neighbour })));
   }
 
-  /** Until every tab sees every other group up, with as many bridges as are due, and knows all of its members. Answers how long it took. */
+  /** Waits until every tab sees every other group up, with all its bridges and members. Returns the elapsed time. */
   async bridged(withinMs: number): Promise<number> {
     const since = this.clock.now();
     const complete = async () => {
@@ -67,7 +67,7 @@ class Town extends TestGroup {
     return this.clock.now() - since;
   }
 
-  /** Kills a bridge of `group`; until all that is left of it sees two others in its place. Answers how long it took. */
+  /** Kills a bridge of `group`, and waits until the remaining members see two bridges again. Returns the elapsed time. */
   async replaced(group: GroupId, withinMs: number): Promise<number> {
     const since = this.clock.now();
     const { neighbours } = await this.view(this.inGroup(group)[0]!);
@@ -97,13 +97,13 @@ class Town extends TestGroup {
 const bugsOf = (town: Town) => town.peers.flatMap(({ bugs }) => bugs);
 
 describe('three groups of five', () => {
-  test('have bridges between all of them within seconds, every member knows of them, and there are few', async () => {
+  test('are connected by a few bridges within seconds, which every member sees', async () => {
     const town = new Town('three groups');
     await town.open(15);
     expect(town.groups).toHaveLength(3);
     const tookMs = await town.bridged(12_000);
     console.info(`bridges between three groups of five after ${tookMs} ms`);
-    // Who stood in meanwhile gives way, and two bridges end at two tabs.
+    // Temporary bridges step down, leaving two bridges to two tabs.
     const atTwo = (ends: readonly PeerId[]) => new Set(ends).size === bridgesPerNeighbour;
     const tidy = async () =>
       (await town.neighbours()).every(
@@ -135,12 +135,12 @@ describe('three groups of five', () => {
     expect(bugsOf(town)).toEqual([]);
   }, 60_000);
 
-  test('keep their view and replace bridges while signaling is away', async () => {
+  test('keep their view and replace bridges while the signaling server is down', async () => {
     const town = new Town('signaling away');
     await town.open(15);
     await town.bridged(12_000);
     town.directory.down();
-    // Nor does anybody meet anybody but through members and bridges.
+    // New links can then open only through members and bridges.
     town.network.introduce(false);
     await town.clock.advance(30_000);
     await town.bridged(1_000);
@@ -155,11 +155,11 @@ describe('three groups of five', () => {
   }, 60_000);
 });
 
-describe('a job goes on', () => {
+describe('a job continues', () => {
   const items = 300;
   const squares = Array.from({ length: items }, (_, index) => encodeValue(index * index));
 
-  /** All tabs donate; one of the last group submits. Until a tenth is done. */
+  /** All tabs donate, and one of the last group submits. Waits until a tenth is done. */
   const underWay = async (town: Town): Promise<{ readonly submitter: TestPeer; readonly job: JobId }> => {
     for (const peer of town.peers) await town.donate(peer);
     await town.clock.advance(4_000);
@@ -178,7 +178,7 @@ describe('a job goes on', () => {
     expect(bugsOf(town)).toEqual([]);
   };
 
-  test('when its group is merged into another, which then answers for it', async () => {
+  test('when its group is merged into another, which then takes responsibility for it', async () => {
     const town = new Town('merge', 100);
     await town.open(groupPeersMax + 3);
     const { submitter, job } = await underWay(town);
@@ -212,7 +212,7 @@ describe('a job goes on', () => {
     await finished(town, submitter, job);
   }, 120_000);
 
-  test('when its group is merged while signaling goes away at once after it', async () => {
+  test('when the signaling server goes down right after its group is merged', async () => {
     const town = new Town('merge and dark', 100);
     await town.open(groupPeersMax + 3);
     const { submitter, job } = await underWay(town);
@@ -223,7 +223,7 @@ describe('a job goes on', () => {
   }, 120_000);
 });
 
-test('a job submitted while its tab was alone is at home in the group that the tab comes to', async () => {
+test('a job submitted by a lone tab moves its home to the group that the tab joins', async () => {
   const town = new Town('alone first', 100);
   await town.open(3);
   for (const peer of town.peers) await town.donate(peer);
@@ -246,7 +246,7 @@ test('a job submitted while its tab was alone is at home in the group that the t
   expect(bugsOf(town)).toEqual([]);
 }, 60_000);
 
-test('who is not told of what a group absorbed by the directory hears it from its members', async () => {
+test('a tab learns from other members which groups were absorbed, if the directory does not say', async () => {
   const town = new Town('forgetful directory');
   await town.open(groupPeersMax + 1);
   const [large, small] = [town.peers[0]!.kernel.self.group(), town.peers.at(-1)!.kernel.self.group()];
@@ -268,7 +268,7 @@ test.each([
   ['the submitter', true],
   ['the donor', false],
 ])(
-  'a job goes on where two groups shrink to a tab each and %s moves to the other, though the two lose their link for a while',
+  'a job continues when two groups shrink to one tab each and %s moves to the other, despite a temporary link loss',
   async (_, submitterMoves) => {
     const items = 240;
     const town = new Town(`shrunk ${submitterMoves}`, 400, 4);
@@ -289,14 +289,14 @@ test.each([
     town.network.heal();
     const atMerge = await committed();
     expect(atMerge).toBeLessThan(items - 40);
-    // One worker has the rest to do, and 400 ms for each.
+    // One worker computes the remaining items, at 400 ms each.
     expect(await town.ended(submitter!, job, (items - atMerge) * 400 + 30_000)).toMatchObject({ state: 'done', committed: items });
     expect(bugsOf(town)).toEqual([]);
   },
   60_000,
 );
 
-test('who opens an object of a neighbouring group hears how it is held there, and that nobody holds it when those who do are gone', async () => {
+test('a lookup reports the health of an object in a neighbouring group, and no holders once they are gone', async () => {
   const town = new Town('held abroad', 200, 2);
   const [one, other] = (await town.open(4)) as [TestPeer, TestPeer, TestPeer, TestPeer];
   await town.donate(one);
@@ -313,7 +313,7 @@ test('who opens an object of a neighbouring group hears how it is held there, an
   };
   await town.clock.advance(20_000);
   expect(await held(true)).toEqual({ k: 1, online: 2 });
-  // What this group can do by itself is another question.
+  // The health within this group alone is reported separately.
   expect(await held(false)).toEqual({ k: 1, online: 0 });
   for (const peer of [one, other]) await town.gone(peer);
   expect(await held(true)).toEqual({ k: 1, online: 0 });

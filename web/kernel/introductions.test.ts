@@ -1,4 +1,4 @@
-// Meeting others while the meeting point is away: whole kernels that introduce each other.
+// Full kernels introduce each other while the signaling server is down.
 import { expect, test } from 'vitest';
 import type { PeerId } from './lib/ids.ts';
 import { unwrap } from './lib/outcome.ts';
@@ -7,7 +7,7 @@ import { TestGroup, type TestPeer } from './testing/test-group.ts';
 
 const peerOf = ({ kernel }: TestPeer) => kernel.self.peer;
 
-/** Tabs of one group, each with a link to each, whose meeting point has gone away. */
+/** Fully linked tabs of one group, with the signaling server down. */
 async function withoutMeetingPoint(seed: string, names: readonly string[]) {
   const group = new TestGroup({ seed, script: () => ({ ms: 1, value: 0 }) });
   const peers: TestPeer[] = [];
@@ -24,7 +24,7 @@ async function withoutMeetingPoint(seed: string, names: readonly string[]) {
   return { group, peers, links, mesh, bugs };
 }
 
-test('members who lost their link meet again through another', async () => {
+test('members that lost their link reconnect through another member', async () => {
   const { group, peers, mesh, bugs } = await withoutMeetingPoint('lost link', ['ann', 'bob', 'cyd', 'dan']);
   const [ann, bob] = peers as [TestPeer, TestPeer];
   const openedAt = async () => {
@@ -38,10 +38,10 @@ test('members who lost their link meet again through another', async () => {
   expect(bugs()).toEqual([]);
 });
 
-test('a tab that two neighbours lie between is met as well; who is reached by nobody is not', async () => {
+test('a tab behind two neighbours can be dialled; one that no neighbour reaches cannot', async () => {
   const { group, peers, links, bugs } = await withoutMeetingPoint('three links', ['ann', 'bob', 'cyd', 'dan']);
   const [ann, bob, cyd, dan] = peers as [TestPeer, TestPeer, TestPeer, TestPeer];
-  // A line: ann, bob, cyd, dan. What is not next to each other is cut off.
+  // A chain: ann, bob, cyd, dan. All other pairs are cut.
   for (const [one, other] of [[ann, cyd], [ann, dan], [bob, dan]] as const) group.network.cut(peerOf(one), peerOf(other)); // prettier-ignore
   const line = async () => (await links(ann)).join() === peerOf(bob) && (await links(dan)).join() === peerOf(cyd);
   await group.clock.until(line, 40_000, 'the line');
@@ -52,7 +52,7 @@ test('a tab that two neighbours lie between is met as well; who is reached by no
   expect(bugs()).toEqual([]);
 }, 30_000);
 
-test('an offer is carried only for the tab that made it, and to where there is a way; nonsense is not answered', async () => {
+test('an offer is forwarded only for its author and to a reachable target; an invalid one is not answered', async () => {
   const { group, peers, bugs } = await withoutMeetingPoint('refused', ['ann', 'bob', 'cyd']);
   const [ann, bob, cyd] = peers.map(peerOf) as [PeerId, PeerId, PeerId];
   const nobody = `${'f'.repeat(32)}-${'0'.repeat(16)}` as PeerId;

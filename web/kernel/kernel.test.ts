@@ -85,7 +85,7 @@ test('a boot document without a binding gives a local tab whose services work', 
   });
 });
 
-test('services start in the order of their needs and stop in the reverse; stopping twice is once', async () => {
+test('services start in dependency order and stop in reverse; stop is idempotent', async () => {
   const { clock, platform } = setUp();
   const order: string[] = [];
   const recorder =
@@ -109,7 +109,7 @@ test('services start in the order of their needs and stop in the reverse; stoppi
   expect(order).toEqual(['+first', '+second', '+third', '-third', '-second', '-first']);
 });
 
-test('a service that fails to start, or hangs, takes the others down and says so', async () => {
+test('a service that fails or hangs at start stops the others and yields a fault', async () => {
   const { clock, platform, reports } = setUp();
   const order: string[] = [];
   const make =
@@ -145,7 +145,7 @@ test('a broken boot document is refused with its line and nothing is started', a
 
 const siteDocument = readFileSync(new URL('../../public/boot.xml', import.meta.url), 'utf8');
 
-test('the document of the site without its binding boots every service of the site in a tab alone', async () => {
+test('the boot document of the site, without its binding, starts every service in a local tab', async () => {
   const { clock, platform, reports } = setUp();
   const kernel = await clock.finish(startKernel(platform, { bootDocument: siteDocument.replace(/<binding[^>]*>/, ''), network: 'public' }));
   if (!kernel.ok) throw new Error(kernel.fault.message);
@@ -158,7 +158,7 @@ test('the document of the site without its binding boots every service of the si
   expect(reports).toEqual(['info: No protocol binding is listed: the network manager was unloaded and this tab runs alone.']);
 });
 
-test('two tabs of the site meet through the directory, and one that leaves is gone from the other at once', async () => {
+test('two tabs meet through the directory, and a departure is seen immediately', async () => {
   const clock = new VirtualClock();
   const net = new MemoryNetwork(clock, seededRandom('net'));
   const meeting = new MemoryDirectory(clock, seededRandom('directory'));
@@ -183,7 +183,7 @@ test('two tabs of the site meet through the directory, and one that leaves is go
   expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);
 });
 
-test('a browser whose driver does not start still gives a tab that works, and says what is missing', async () => {
+test('a tab whose network driver fails still works, and reports the cause', async () => {
   const { clock, platform } = setUp();
   const transport = {
     start: () => Promise.resolve(failure('refused', 'This browser cannot connect tabs.')),

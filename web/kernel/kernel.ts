@@ -1,4 +1,4 @@
-// One tab's kernel: brings up what the boot document lists, in its order, and takes it down in the reverse.
+// One tab's kernel: starts what the boot document lists, in order, and stops it in reverse order.
 import { hexOf } from './lib/bytes.ts';
 import { groupId, identityId, isHex64, makePeerId, type GroupId } from './lib/ids.ts';
 import { networkIdOf, trackerSaltOf } from './lib/network-key.ts';
@@ -24,31 +24,31 @@ export interface KernelOptions {
   readonly bootDocument: string;
   /** The network's name: 'public' unless an invite was followed. */
   readonly network: string;
-  /** Of a private network, whose name is `networkIdOf` it: what is let in has it too. */
+  /** The key of a private network, whose name is `networkIdOf(key)`. Only peers with the key are admitted. */
   readonly networkKey?: Uint8Array | undefined;
   readonly catalogue?: ServiceCatalogue;
-  /** What a boot document may list; those of tabs where absent. */
+  /** The bindings that a boot document may list. Defaults to msgpack and SOAP. */
   readonly bindings?: readonly Binding[];
 }
 
 export interface Kernel {
   readonly bus: Bus;
   readonly self: Self;
-  /** The local services that run, in the order they were started. */
+  /** The running services, in start order. */
   readonly services: readonly string[];
-  /** True where no binding was listed: the tab runs alone. */
+  /** True if no binding is listed, so the tab runs alone. */
   readonly local: boolean;
-  /** Why this tab reaches nobody though a binding is listed (no WebRTC, say), for a person; null where all is well. */
+  /** A message for the user if the network driver failed to start (no WebRTC, for example); otherwise null. */
   networkNotice(): string | null;
-  /** Stops all that runs, the last started first. May be called twice. */
+  /** Stops everything in reverse start order. Idempotent. */
   stop(): Promise<void>;
 }
 
-/** The driver is the platform's transport, whatever it is made of there. */
+/** 'webrtc' stands for the platform's transport, however that is implemented. */
 const drivers = ['webrtc'];
 const bindingsOfTabs: readonly Binding[] = [msgpackBinding, soapBinding];
 
-/** Faults: 'malformed' and 'too-large' for the boot document; the first fault of a service that did not start. Nothing runs then. */
+/** Faults: 'malformed' or 'too-large' for the boot document, or the fault of the first service that fails to start. After a fault nothing is running. */
 export async function startKernel(platform: Platform, options: KernelOptions): Promise<Outcome<Kernel>> {
   const catalogue = options.catalogue ?? serviceCatalogue;
   const bindings = options.bindings ?? bindingsOfTabs;
@@ -59,9 +59,9 @@ export async function startKernel(platform: Platform, options: KernelOptions): P
   });
   if (!plan.ok) return plan;
   const { network, networkKey } = options;
-  // Under a private network's name a tab without its key would let anybody in.
+  // A tab that used a private network's name without its key would admit anyone.
   const due = networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
-  if (due === undefined ? isHex64(network) : due !== network) return failure('refused', 'The key is not that of the network.');
+  if (due === undefined ? isHex64(network) : due !== network) return failure('refused', 'The network key does not match the network.');
   const trackerSalt = networkKey && (await trackerSaltOf(platform.digest.sha256, networkKey));
   return new Boot(platform, network, networkKey, trackerSalt, catalogue, bindings).run(plan.value);
 }
@@ -119,7 +119,7 @@ class Boot {
     });
   }
 
-  /** Loads the network manager; where no binding is listed it is unloaded again, and the tab runs alone. */
+  /** Loads the network manager. If no binding is listed, it is unloaded again and the tab runs alone. */
   async #startNetwork(plan: BootPlan, dispatcher: Dispatcher, security: SecurityManager): Promise<Outcome<void>> {
     const context = dispatcher.context(networkContract);
     const manager = new NetworkManager({
@@ -127,7 +127,7 @@ class Boot {
       self: this.#self,
       security,
       networkKey: this.networkKey,
-      // Those that are not listed are spoken too, where the other side prefers them.
+      // Unlisted bindings are supported too, in case the remote peer prefers them.
       bindings: [
         ...plan.bindings.map((name) => this.bindings.find((binding) => binding.name === name)!),
         ...this.bindings.filter(({ name }) => !plan.bindings.includes(name)),
@@ -156,7 +156,7 @@ class Boot {
         registered.value.remove();
       },
     });
-    // Not waited for: a meeting point that is away is no reason to keep the person from a tab that works alone.
+    // Not awaited: the tab must be usable alone while the signaling server is down.
     manager.start().then(
       (up) => {
         if (up.ok) return;
@@ -174,8 +174,8 @@ class Boot {
       const factory = this.catalogue.get(name)!;
       service = factory(dispatcher.contextOf(name));
     } catch (error) {
-      this.platform.report('bug', `${name} could not be made`, error);
-      return failure('internal', `The service "${name}" could not be made.`);
+      this.platform.report('bug', `${name} could not be created`, error);
+      return failure('internal', `The service "${name}" could not be created.`);
     }
     const registered = dispatcher.register(service);
     if (!registered.ok) return registered;
@@ -189,7 +189,7 @@ class Boot {
     return this.#within(serviceStartMsMax, `The service "${name}" did not start`, async () => service.start());
   }
 
-  /** Runs `work`; a throw is a bug of ours and is reported, a wait past `ms` is answered 'too-late'. */
+  /** Runs `work`. An exception is reported as a bug; exceeding `ms` yields 'too-late'. */
   #within(ms: number, what: string, work: () => Promise<void>): Promise<Outcome<void>> {
     return new Promise((resolve) => {
       const cancel = this.platform.clock.after(ms, () => resolve(failure('too-late', `${what} within ${ms / 1_000} s.`)));
@@ -218,7 +218,7 @@ class Boot {
   }
 }
 
-/** Whom the operator of the site has denied takes no part here: no link to them stays, and none comes. */
+/** Closes and refuses links to identities on the operator's deny list. */
 function shutOutDenied(bus: Bus, security: SecurityManager): Cancel {
   return bus.watch(abuseContract, 'denied', ({ entries }) => {
     security.shutOut(entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])));
@@ -231,7 +231,7 @@ function shutOutDenied(bus: Bus, security: SecurityManager): Cancel {
 
 const noBinding = failure('unreachable', 'This tab runs alone: no network binding is loaded.');
 
-/** The platform of a tab that runs alone: nothing of it reaches the network. */
+/** The platform of a tab that runs alone: transport and directory are stubs. */
 function alone(platform: Platform): Platform {
   return {
     ...platform,

@@ -29,7 +29,7 @@ test('the largest job fits its ledgers even if every shard is as small as allowe
   }
   expect(eventsLeft).toBeGreaterThan(0);
   expect(shards + limits.directEventsMax).toBeLessThan(limits.manifestsMax);
-  // With one item a part, and a seal and an answer from each voter.
+  // With one item a part, and a seal and a result from each voter.
   expect(largest * 2 * limits.redundancyMax).toBeLessThan(limits.eventsPerIdentityMax);
   expect(exportedSpansMax * limits.redundancyMax).toBeLessThan(limits.bundleObjectsMax);
 });

@@ -1,9 +1,9 @@
-// Every limit of the kernel, with its unit last in the name. Both sides of a link rely on some of them: changing those changes the protocol.
+// The kernel's limits, with the unit in each name. Both ends of a link rely on some of them: changing those changes the protocol.
 
-/** Wire versions spoken: N and N-1. */
+/** Supported wire versions: N and N-1. */
 export const wireVersion = 1;
 export const wireVersionMin = 1;
-/** The wire version and the latest manifest version. A kernel in Node joins only a site that has the same. */
+/** The wire version and the latest manifest version. A kernel in Node joins only a site with the same value. */
 export const protocolVersion = `${wireVersion}.3`;
 
 // Group and membership (rule 15 of docs/architecture.md, as every "rule N" in the code)
@@ -19,9 +19,9 @@ export const connectTimeoutMs = 8_000;
 // Groups
 /** Members of a group that keep a link to each neighbouring group. */
 export const bridgesPerNeighbour = 2;
-/** How often the two ends of a bridge talk. */
+/** Heartbeat interval between the two ends of a bridge. */
 export const bridgeBeatMs = 2_000;
-/** A bridge that has heard nothing for this long is given up. */
+/** A bridge that has received nothing for this long is considered lost. */
 export const bridgeLostMs = 3 * bridgeBeatMs;
 /** If a member that should be a bridge has not become one after this time, the next member becomes one too. */
 export const bridgeGraceMs = 6_000;
@@ -29,7 +29,7 @@ export const bridgeGraceMs = 6_000;
 export const neighbourNewsEveryMs = 10_000;
 /** With fewer reachable neighbours than this, neighbours of neighbours are used as well. */
 export const neighboursMin = 2;
-/** When to forget a neighbour that the directory no longer names and nobody hears from. */
+/** When to evict a neighbour that is silent and no longer listed by the directory. */
 export const neighbourForgottenMs = 60_000;
 /** When to close an unused link to another group. */
 export const foreignLinkIdleMs = 30_000;
@@ -37,12 +37,12 @@ export const foreignLinkIdleMs = 30_000;
 // Boot
 /** The tab starts after this time even if a service is still reading its store, which may hold ten thousand jobs. */
 export const storeReadMsMax = 8_000;
-/** On a busy machine reading a store takes seconds. */
+/** On a busy machine, reading a store takes seconds. */
 export const serviceStartMsMax = 20_000;
 export const serviceStopMsMax = 3_000;
 
 // Messages
-/** An encoded control message. It is sent in pieces when the channel takes less. */
+/** An encoded control message. It is fragmented if it exceeds the channel's message size. */
 export const bodyBytesMax = 4 * 1024 * 1024;
 export const buffersPerMessageMax = 64;
 export const bufferBytesMax = 64 * 1024 * 1024;
@@ -50,21 +50,21 @@ export const bufferBytesMax = 64 * 1024 * 1024;
 export const inboundBytesPerLinkMax = 128 * 1024 * 1024;
 /** The same over all links of a tab. */
 export const inboundBytesMax = 512 * 1024 * 1024;
-/** How many bytes a sender may stream before the other side agrees, on each link. */
+/** Bytes that a sender may stream on one link before the receiver has admitted the transfer. */
 export const eagerBytesMax = 1024 * 1024;
 export const requestsPerLinkMax = 512;
 export const outboundMessagesPerLinkMax = 2_048;
 export const outboundControlBytesMax = 32 * 1024 * 1024;
 export const callTimeoutMs = 5_000;
 export const callTimeoutMsMax = 600_000;
-/** For data that may come over a slow line. If nothing moves any more, the call fails much sooner. */
+/** The timeout for data that may cross a slow connection. A stalled transfer fails much sooner. */
 export const slowLineMsMax = callTimeoutMsMax;
 export const dataChunkBytes = 64 * 1024;
 /** A chunk is as long as what the link sends in `dataChunkMs`, within these limits, starting with `dataChunkBytesStart`. */
 export const dataChunkMs = 50;
 export const dataChunkBytesMin = 8 * 1024;
 export const dataChunkBytesStart = 16 * 1024;
-/** How full the data channel is kept: as much as it sends in `dataBufferedMs`, within these limits, starting with `dataBufferedBytesStart`. */
+/** The send window of a data channel: what it sends in `dataBufferedMs`, within these limits, starting with `dataBufferedBytesStart`. */
 export const dataBufferedMs = 200;
 export const dataBufferedBytesMin = 256 * 1024;
 export const dataBufferedBytesStart = 1024 * 1024;
@@ -74,10 +74,10 @@ export const controlBufferedBytesLow = 256 * 1024;
 
 // Links
 export const linksMax = groupPeersMax * 4;
-/** Links that are not proven yet. */
+/** Links whose handshake is in progress. */
 export const handshakesMax = 64;
 export const handshakeTimeoutMs = 5_000;
-/** What may arrive on a link before its handshake is done. */
+/** What is buffered on a link before its handshake completes. */
 export const heldBytesMax = 4 * 1024 * 1024;
 export const heldMessagesMax = 1_024;
 /** How long to wait before closing a link, so that the goodbye gets through. */
@@ -90,17 +90,17 @@ export const redialAfterMs = 1_000;
 export const framesPerLinkPerSecondMax = 10_000;
 export const framesPerLinkBurstMax = 20_000;
 
-// Introductions by members, while the server is away
-/** Of an offer or an answer: a session description. */
+// Introductions by members, while the signaling server is down
+/** The length of an offer or answer (a session description). */
 export const offerCharsMax = 16 * 1024;
-/** How long to wait for a neighbour to say whether it reaches somebody. */
+/** How long to wait for a neighbour to report whether it can reach a peer. */
 export const reachTimeoutMs = 1_000;
-/** How many offers a tab carries or answers at once, and how many of them for one neighbour. */
+/** Offers that a tab forwards or answers concurrently, in total and for one neighbour. */
 export const introductionsMax = 32;
 export const introductionsPerPeerMax = 8;
 
 // Relay by one hop
-/** Buffers of one relayed message, all together: the largest segment. */
+/** Total size of one relayed message's buffers: the largest segment. */
 export const relayBytesMax = 16 * 1024 * 1024;
 /** For larger buffers a direct link is tried first. */
 export const relayFirstBytesMax = 64 * 1024;
@@ -108,7 +108,7 @@ export const relayBytesPerSecondMax = 4 * 1024 * 1024;
 export const relayFramesPerSecondMax = 500;
 export const relayTransferMsMax = 30_000;
 export const relaySendersMax = 4_096;
-/** By how many places relayed frames of one sender may overtake each other. */
+/** The replay window: how far one sender's relayed frames may be reordered. */
 export const relayWindowFrames = 1_024;
 export const relayedRequestsPerPeerMax = 64;
 
@@ -117,39 +117,39 @@ export const segmentBytes = 1024 * 1024;
 /** A segment that holds one very large item may be this long. */
 export const segmentBytesMax = 16 * 1024 * 1024;
 export const objectSegmentsMax = 4_096;
-/** Slices of one segment: what GF(16) reaches. */
+/** Slices of one segment, limited by the size of GF(16). */
 export const slicesPerSegmentMax = 16;
-/** Stores a manifest names. */
+/** Stores listed in one manifest. */
 export const objectHoldersMax = 16;
-/** Codings of one object that are remembered: the original one, the one it is being moved from, and the one it is being moved to. */
+/** Codings stored for one object: the original, and the source and target of a re-coding. */
 export const codingsPerObjectMax = 3;
-/** Objects up to this size are copied whole: for them messages cost more than bytes. */
+/** Objects up to this size are replicated instead of coded: for them, messages cost more than bytes. */
 export const smallBytesMax = 64 * 1024;
 /** Bytes are hashed in leaves of this length. */
 export const leafBytes = 256 * 1024;
 /** How many segments of one put are sent to their stores at the same time. */
 export const putSegmentsInFlightMax = 4;
-/** Of a small object (k = 1). */
+/** Replicas of a small object (k = 1). */
 export const copiesMax = 6;
 export const bundleObjectsMax = 20_000;
 export const bundleHeaderBytesMax = 32 * 1024 * 1024;
 
-/** Objects that one store knows. */
+/** Objects in one store. */
 export const manifestsMax = 50_000;
 
 // Holdings, repair and re-coding
-/** How many slots others remember for one identity, for all identities together, and how many are reserved for each. */
+/** Remote slots that a tab indexes: per identity, in total, and reserved for each identity. */
 export const holdingsPerIdentityMax = 100_000;
 export const holdingsAllMax = 400_000;
 export const holdingsPerIdentityShare = 8_192;
-/** How often to check with each member that what we know of its store is right. A lost message usually shows earlier, with the next change. */
+/** How often to verify the index of each member's holdings. A lost update is usually detected sooner, with the next one. */
 export const holdingsCheckEveryMs = 60_000;
-/** How fast repair may send and fetch, so that jobs' data goes first; and how much at once. */
+/** The rate and burst of repair traffic, limited so that job data has priority. */
 export const repairBytesPerSecond = 8 * 1024 * 1024;
 export const repairBurstBytes = 2 * 1024 * 1024;
-/** How long the group must have been large enough for a higher k before objects are coded anew. */
+/** How long the group must have been large enough for a higher k before objects are re-coded. */
 export const recodeUpAfterMs = 600_000;
-/** How long a slot must have been unneeded before it is dropped: whoever made it unneeded may leave again. */
+/** How long a slot must have been surplus before it is dropped: the holder that made it surplus may leave again. */
 export const releaseAfterMs = 60_000;
 
 // Queue (rules 2 to 7)
@@ -162,7 +162,7 @@ export const holdersLostMs = 5_000;
 export const claimRetryMsMax = 120;
 export const recordsPerJobMax = 100_000;
 export const recordItemsMax = 1_000_000;
-/** What a part is sized for. */
+/** The target duration of a part. */
 export const partTargetMs = 1_000;
 export const partBytesMax = 8 * 1024 * 1024;
 
@@ -198,49 +198,49 @@ export const actorsPerIdentityMax = 256;
 /** How much of all ledgers one identity may fill. */
 export const ledgerBytesPerIdentityMax = ledgerBytesMax / 2;
 export const jobsPerIdentityMax = 1_000;
-/** How many of them may be unfinished when their submitter brings another. */
+/** How many of them may be unfinished when the same identity submits another. */
 export const jobsInFlightPerIdentityMax = 700;
-/** Parts of one submitter's jobs that a tab keeps labels of, whoever appended them. */
+/** Parts of one submitter's jobs whose labels a tab stores, whoever appended them. */
 export const partsPerSubmitterMax = 60_000;
 /** Events written within this time are sent together. */
 export const eventBatchMs = 3;
 export const eventsPerBatchMax = 128;
 export const batchesInFlightMax = 16;
-/** How long to wait for acknowledgements before going on with those that came. */
+/** How long to wait for acknowledgements before continuing with those received. */
 export const ackWaitMs = 4_000;
 export const jobsPublishEveryMs = 100;
 export const jobsMax = 10_000;
 export const jobItemsMax = 10_000_000;
 /** Files that all items of a job may read. */
 export const sharedFilesMax = 500;
-/** Columns of a table that a manifest names, and the letters of all their names. */
+/** Columns of a table that a manifest lists, and the total length of their names. */
 export const tableColumnsMax = 2_000;
 export const tableColumnCharsMax = 16_000;
-/** What a job is for, in a sentence or two. */
+/** A job's description: a sentence or two. */
 export const purposeCharsMax = 300;
 export const jobNameCharsMax = 200;
 export const seedCharsMax = 200;
-/** The highest priority of a job among its submitter's own, and the lowest below 0. */
+/** A job's priority among its submitter's own jobs ranges from minus this to this. */
 export const priorityMax = 100;
 
 // Shards (rule 13)
 /** Beyond these, a job is sharded even in a single group, so that its root ledger never fills up. */
 export const directEventsMax = Math.min(eventsPerJobMax / 20, manifestsMax / 5);
 export const directActorsMax = actorsPerJobMax / 4;
-/** What a part of a sharded job is sized for. Longer parts would make small jobs wait. */
+/** The target duration of a part of a sharded job. Longer parts would make small jobs wait. */
 export const shardPartTargetMs = 5_000;
 /** A group loses its leases after this long without a heartbeat. */
 export const heartbeatTimeoutMs = 30_000;
-/** The first standby takes over after this long without an answer from home, the second after twice as long, then a reader. */
+/** The first standby takes over after this long without a response from home, the second after twice as long, then a reader. */
 export const takeoverAfterMs = 20_000;
 
 // Execution
 export const itemAttemptsMax = 3;
-/** After this many failures an item fails for good, whoever ran it. */
+/** After this many failures an item fails permanently, whoever ran it. */
 export const itemAttemptsOfAnyMax = 9;
 
-// Answers that are checked against each other (rule 14)
-/** The most people that a job may ask to agree on an item. */
+// Results that are checked against each other (rule 14)
+/** The most donors that a job may require to agree on an item. */
 export const redundancyMax = 5;
 /** A disputed part is split into at most this many. */
 export const splitFanOut = 16;
@@ -255,39 +255,39 @@ export const wrongMaxDefault = 0.01;
 export const wrongMaxRange = [0.0001, 0.5] as const;
 /** How many donors the audit of one job excludes. */
 export const auditExcludedMax = 512;
-/** After so many answers that all differ, an item fails. */
+/** An item fails after this many results that all differ. */
 export const differingMax = 5;
-/** Who has agreed with others in this many parts of a job is believed alone there, and how many of them may be with one and the same person. */
+/** A donor is trusted alone in a job after agreeing with others on this many parts, and how many of those may be with the same partner. */
 export const agreedMin = 10;
 export const agreedWithOneMax = 5;
-/** The share of lone answers that somebody else computes as well, drawn by chance. */
+/** The share of unconfirmed results that is drawn at random and recomputed by another donor. */
 export const checkedShare = 0.1;
-/** How many sealed answers a tab keeps while it waits for others. With more, it computes nothing further of such jobs. */
+/** Sealed results that a tab holds while it waits for other donors. At this limit it computes no more parts of such jobs. */
 export const sealedAheadMax = 256;
-/** One person's work on an item is cut into at most this many intervals, and at least half as many if it has enough checkpoints. */
+/** One donor's work on an item is cut into at most this many intervals, and at least half as many if it has enough checkpoints. */
 export const intervalsMax = 48;
-/** How often such an item is saved: of two minutes, one interval and the rest after the last checkpoint are then 5 %. */
+/** How often such an item is checkpointed. For a two-minute item, one interval plus the tail after the last checkpoint is then 5 %. */
 export const intervalMs = 4_000;
 /** A submitter's module that compares results. It is part of the manifest. */
 export const comparatorCharsMax = 16_000;
-/** How many people a manifest may name as known. */
+/** Identities that a manifest may list as `known`. */
 export const knownPeopleMax = 64;
 
 export const itemMsDefault = 60_000;
 export const itemMsMax = 24 * 3_600_000;
 /** The longest total time a job may ask for: a hundred years. */
 export const jobTotalMsMax = 100 * 365 * 24 * 3_600_000;
-/** How large a WebAssembly memory may grow when the job does not say, and the most that it may say. */
+/** The default and the maximum size of a WebAssembly memory. */
 export const wasmMiBDefault = 1_024;
 export const memoryMiBMax = 16_384;
-/** After taking down this many sandboxes on one machine, code is no longer run there. */
+/** Code that has crashed this many sandboxes on one machine is no longer run there. */
 export const takedownsMax = 3;
 /** After this many interruptions an item goes only to members that usually stay idle for longer than it has run. */
 export const interruptionsMax = 3;
 export const resultItemBytesMax = 16 * 1024 * 1024;
-/** The state of an unfinished item, or what has changed since the one before. An item with more is not saved. */
+/** The full state of an unfinished item, or one increment. A larger state is not saved. */
 export const stateBytesMax = 256 * 1024 * 1024;
-/** A whole state, and what has changed since: after so many pieces the next one has to be whole. */
+/** Length of a checkpoint chain (one full state plus increments). The next checkpoint must then be a full state. */
 export const statePiecesMax = 64;
 export const logBytesPerPartMax = 64 * 1024;
 export const jobLifeMsDefault = 14 * 24 * 3_600_000;
@@ -295,13 +295,13 @@ export const jobLifeMsMax = 90 * 24 * 3_600_000;
 export const afterLifeMs = 24 * 3_600_000;
 
 // Abuse
-/** What an operator may deny at once. */
+/** Entries in the operator's deny list. */
 export const denyEntriesMax = 2_000;
 export const denyListBytesMax = 512 * 1024;
-/** A report of a donor, before it is signed. */
+/** A donor's abuse report, without its signature. */
 export const reportBytesMax = 8 * 1024;
-/** How many reports wait for the server; beyond that the oldest is dropped. */
+/** Reports queued for the server; beyond this the oldest is dropped. */
 export const reportsWaitingMax = 64;
-/** How often a tab asks the server for the deny list, and how often another tab. */
+/** How often a tab requests the deny list from the server, and from another tab. */
 export const denyListFetchEveryMs = 300_000;
 export const denyListAskEveryMs = 60_000;

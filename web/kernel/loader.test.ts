@@ -10,7 +10,7 @@ const document = (
   network = '<drivers><driver name="webrtc"/></drivers><network-manager><binding name="msgpack"/></network-manager>',
 ) => `<lull version="1">${managers}${network}<services>${services}</services></lull>`;
 
-test('the document of the site is good, and lists every service that the first release knew, and no other', () => {
+test('the boot document of the site is valid, and lists every service except the unlisted ones', () => {
   const text = readFileSync(new URL('../../public/boot.xml', import.meta.url), 'utf8');
   const plan = parseBootDocument(text, { drivers: ['webrtc'], bindings: ['msgpack'], services: [...serviceCatalogue.keys()] });
   if (!plan.ok) throw new Error(plan.fault.message);
@@ -18,7 +18,7 @@ test('the document of the site is good, and lists every service that the first r
   expect(plan.value.services.toSorted()).toEqual([...serviceCatalogue.keys()].filter((name) => !unlisted.includes(name)).toSorted());
 });
 
-test('services come after what they need, otherwise as written', () => {
+test('services are ordered after their dependencies, otherwise as written', () => {
   const plan = parseBootDocument(document('<service name="c" needs="b a"/><service name="a"/><service name="b" needs=" a "/>'), known);
   expect(plan).toEqual({ ok: true, value: { drivers: ['webrtc'], bindings: ['msgpack'], services: ['a', 'b', 'c'] } });
 });
@@ -40,7 +40,7 @@ test('without a binding, or without a network manager at all, the plan is a loca
 const refusals: readonly (readonly [what: string, text: string, place: string, reason: string])[] = [
   ['nothing', '', 'line 1, column 1', 'root element'],
   ['only a comment', '<!-- later -->', 'line 1, column', 'root element'],
-  ['something that is no XML', 'boot, please', 'line 1, column', 'not well formed'],
+  ['text that is not XML', 'boot, please', 'line 1, column', 'not well formed'],
   ['a tag that is never closed', '<lull version="1">\n  <security-manager>\n</lull>', 'line 3, column', 'not well formed'],
   ['a document cut off', '<lull version="1">\n  <security-man', 'line 2, column', 'not well formed'],
   ['an entity', `<!DOCTYPE lull [<!ENTITY a "b">]>\n${document('')}`, 'line 1, column', 'document type'],
@@ -50,20 +50,20 @@ const refusals: readonly (readonly [what: string, text: string, place: string, r
   ['another root', '<system version="1"/>', 'line 1, column 1', '<lull>'],
   ['no version', `<lull>${managers}<services/></lull>`, 'line 1, column 1', 'version="1"'],
   ['another version', `<lull version="2">${managers}<services/></lull>`, 'line 1, column 1', 'version="1"'],
-  ['an unknown tag', `<lull version="1">\n  <virus-scanner/></lull>`, 'line 2, column 3', '<virus-scanner> is not known inside <lull>'],
+  ['an unknown tag', `<lull version="1">\n  <virus-scanner/></lull>`, 'line 2, column 3', '<virus-scanner> is not allowed inside <lull>'],
   [
     'an unknown tag inside',
     `<lull version="1">${managers}\n <services><driver name="a"/></services></lull>`,
     'line 2, column 12',
-    '<driver> is not known inside <services>',
+    '<driver> is not allowed inside <services>',
   ],
   [
     'a tag inside a manager',
     `<lull version="1"><security-manager>\n<binding name="msgpack"/></security-manager></lull>`,
     'line 2, column 1',
-    'not known inside <security-manager>',
+    'not allowed inside <security-manager>',
   ],
-  ['a tag too deep', document('<service name="a">\n<service name="b"/></service>'), 'line 2, column 1', 'not known inside <service>'],
+  ['a tag too deep', document('<service name="a">\n<service name="b"/></service>'), 'line 2, column 1', 'not allowed inside <service>'],
   ['an unknown attribute', document('\n<service name="a" priority="1"/>'), 'line 2, column 1', 'no attribute "priority"'],
   ['an attribute of a section', `<lull version="1">\n<dispatcher fast="yes"/></lull>`, 'line 2, column 1', 'no attribute "fast"'],
   ['an attribute twice', document('\n<service name="a" name="b"/>'), 'line 2, column', 'not well formed'],
@@ -79,7 +79,7 @@ const refusals: readonly (readonly [what: string, text: string, place: string, r
     'line 2, column 1',
     'must come before <services>',
   ],
-  ['a section twice', `<lull version="1">${managers}\n<dispatcher/></lull>`, 'line 2, column 1', 'there twice'],
+  ['a section twice', `<lull version="1">${managers}\n<dispatcher/></lull>`, 'line 2, column 1', 'appears twice'],
   [
     'a missing manager',
     `<lull version="1"><security-manager/><dispatcher/><services/></lull>`,
@@ -89,13 +89,13 @@ const refusals: readonly (readonly [what: string, text: string, place: string, r
   ['missing services', `<lull version="1">${managers}</lull>`, 'line 1, column', '<services/> is missing'],
   ['a service without a name', document('\n<service/>'), 'line 2, column 1', 'needs a name'],
   ['a service with an empty name', document('\n<service name=""/>'), 'line 2, column 1', 'needs a name'],
-  ['an unknown service', document('<service name="a"/>\n<service name="mining"/>'), 'line 2, column 1', 'There is no service "mining"'],
-  ['an unknown driver', document('', '<drivers>\n<driver name="radio"/></drivers>'), 'line 2, column 1', 'There is no driver "radio"'],
+  ['an unknown service', document('<service name="a"/>\n<service name="mining"/>'), 'line 2, column 1', 'Unknown service "mining"'],
+  ['an unknown driver', document('', '<drivers>\n<driver name="radio"/></drivers>'), 'line 2, column 1', 'Unknown driver "radio"'],
   [
     'an unknown binding',
     document('', '<drivers><driver name="webrtc"/></drivers><network-manager>\n<binding name="morse"/></network-manager>'),
     'line 2, column 1',
-    'There is no binding "morse"',
+    'Unknown binding "morse"',
   ],
   ['a service twice', document('<service name="a"/>\n<service name="a"/>'), 'line 2, column 1', 'listed twice'],
   ['a need that is not listed', document('\n<service name="a" needs="b"/>'), 'line 2, column 1', 'needs "b", which is not listed'],
@@ -110,11 +110,11 @@ const refusals: readonly (readonly [what: string, text: string, place: string, r
     'a binding without a driver',
     document('', '<drivers/><network-manager>\n<binding name="msgpack"/></network-manager>'),
     'line 2, column 1',
-    'no driver to carry it',
+    'needs a driver, but none is listed',
   ],
 ];
 
-test.each(refusals)('%s is refused with its place and the reason', (_, text, place, reason) => {
+test.each(refusals)('%s is rejected with its position and the reason', (_, text, place, reason) => {
   const outcome = parseBootDocument(text, known);
   expect(outcome).toMatchObject({ ok: false, fault: { code: 'malformed' } });
   const message = outcome.ok ? '' : outcome.fault.message;
@@ -122,6 +122,6 @@ test.each(refusals)('%s is refused with its place and the reason', (_, text, pla
   expect(message).toContain(reason);
 });
 
-test('a document beyond its bound is refused unread', () => {
+test('an oversized document is rejected without parsing', () => {
   expect(parseBootDocument(' '.repeat(bootDocumentCharsMax + 1), known)).toMatchObject({ ok: false, fault: { code: 'too-large' } });
 });

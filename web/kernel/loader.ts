@@ -1,5 +1,4 @@
-// Reads the boot document (public/boot.xml) into a plan: which managers, drivers, bindings and services to bring up, in which
-// order. Pure. Whatever is wrong is refused with its line, its column and the reason, so that the page can say so.
+// Parses the boot document (public/boot.xml) into a plan: which drivers, bindings and services to start, in which order. Pure. Errors carry a line, a column and a reason for the page to show.
 import { SaxesParser } from 'saxes';
 import { failure, success, type Outcome } from './lib/outcome.ts';
 
@@ -16,7 +15,7 @@ export interface BootPlan {
   readonly drivers: readonly string[];
   /** Wire bindings in order of preference. Empty: the tab runs alone. */
   readonly bindings: readonly string[];
-  /** In the order to start them: what a service needs comes before it; otherwise as written. */
+  /** In start order: dependencies first, otherwise as written. */
   readonly services: readonly string[];
 }
 
@@ -42,7 +41,7 @@ interface Named {
   readonly offset: number;
 }
 
-/** The sections of `<lull>`, in the only order that works: each needs those before it. */
+/** The sections of `<lull>`, in their required order: each depends on those before it. */
 const sections = ['security-manager', 'uri-manager', 'dispatcher', 'drivers', 'network-manager', 'services'] as const;
 type Section = (typeof sections)[number];
 const itemOf: { readonly [S in Section]?: { readonly tag: string; readonly attributes: readonly string[] } } = {
@@ -51,7 +50,7 @@ const itemOf: { readonly [S in Section]?: { readonly tag: string; readonly attri
   services: { tag: 'service', attributes: ['name', 'needs'] },
 };
 
-/** Faults: 'too-large', 'malformed'; the message says the line, the column and the reason, for a person. */
+/** Faults: 'too-large', 'malformed'. The message gives the line, the column and the reason. */
 export function parseBootDocument(text: string, known: BootKnowledge): Outcome<BootPlan> {
   if (text.length > bootDocumentCharsMax)
     return failure('too-large', `The boot document has more than ${bootDocumentCharsMax} characters.`);
@@ -60,7 +59,7 @@ export function parseBootDocument(text: string, known: BootKnowledge): Outcome<B
   } catch (error) {
     if (!(error instanceof BootError)) throw error;
     const { line, column } = positionOf(text, error.offset);
-    return failure('malformed', `The boot document is wrong in line ${line}, column ${column}: ${error.reason}`);
+    return failure('malformed', `Invalid boot document at line ${line}, column ${column}: ${error.reason}`);
   }
 }
 
@@ -90,14 +89,14 @@ function read(text: string, known: BootKnowledge): BootPlan {
     if (open.length === 1) {
       if (tag.name !== 'lull') throw new BootError(tag.offset, `The document must begin with <lull>, not with <${tag.name}>.`);
       takeAttributes(tag, ['version']);
-      if (tag.attributes['version'] !== '1') throw new BootError(tag.offset, 'Only version="1" of the boot document is known.');
+      if (tag.attributes['version'] !== '1') throw new BootError(tag.offset, 'Only version="1" of the boot document is supported.');
       return;
     }
     if (open.length === 2) return enterSection(tag);
     const section = parent?.name as Section;
     const item = itemOf[section];
     if (open.length > 3 || item === undefined || item.tag !== tag.name) {
-      throw new BootError(tag.offset, `<${tag.name}> is not known inside <${parent?.name}>.`);
+      throw new BootError(tag.offset, `<${tag.name}> is not allowed inside <${parent?.name}>.`);
     }
     takeAttributes(tag, item.attributes);
     found[section].push(named(tag, section));
@@ -105,9 +104,9 @@ function read(text: string, known: BootKnowledge): BootPlan {
 
   const enterSection = (tag: Tag) => {
     const section = sections.find((name) => name === tag.name);
-    if (section === undefined) throw new BootError(tag.offset, `<${tag.name}> is not known inside <lull>.`);
+    if (section === undefined) throw new BootError(tag.offset, `<${tag.name}> is not allowed inside <lull>.`);
     takeAttributes(tag, []);
-    if (seen.includes(section)) throw new BootError(tag.offset, `<${section}> is there twice.`);
+    if (seen.includes(section)) throw new BootError(tag.offset, `<${section}> appears twice.`);
     const later = seen.find((name) => sections.indexOf(name) > sections.indexOf(section));
     if (later !== undefined) throw new BootError(tag.offset, `<${section}> must come before <${later}>.`);
     seen.push(section);
@@ -117,10 +116,10 @@ function read(text: string, known: BootKnowledge): BootPlan {
     const name = tag.attributes['name'];
     if (name === undefined || name === '') throw new BootError(tag.offset, `<${tag.name}> needs a name.`);
     if (found[section].some((other) => other.name === name)) throw new BootError(tag.offset, `The ${tag.name} "${name}" is listed twice.`);
-    if (found[section].length >= namesMax) throw new BootError(tag.offset, `At most ${namesMax} may be listed in <${section}>.`);
+    if (found[section].length >= namesMax) throw new BootError(tag.offset, `At most ${namesMax} entries may be listed in <${section}>.`);
     const needs = (tag.attributes['needs'] ?? '').split(/\s+/).filter((need) => need !== '');
     const vocabulary = section === 'drivers' ? known.drivers : section === 'network-manager' ? known.bindings : known.services;
-    if (!vocabulary.includes(name)) throw new BootError(tag.offset, `There is no ${tag.name} "${name.slice(0, 64)}".`);
+    if (!vocabulary.includes(name)) throw new BootError(tag.offset, `Unknown ${tag.name} "${name.slice(0, 64)}".`);
     return { name, needs, offset: tag.offset };
   };
 
@@ -144,7 +143,7 @@ function read(text: string, known: BootKnowledge): BootPlan {
         `"${run.trim().slice(0, 40)}" is text, and only tags are allowed here.`,
       );
   });
-  // The event comes when the name and the character after it have been read.
+  // The event fires after the name and the following character have been read.
   parser.on('opentagstart', ({ name }) => (tagOffset = parser.position - name.length - 2));
   parser.on('opentag', ({ name, attributes }) => enter({ name, offset: tagOffset, attributes }));
   parser.on('closetag', () => void open.pop());
@@ -155,7 +154,7 @@ function read(text: string, known: BootKnowledge): BootPlan {
   }
   const binding = found['network-manager'][0];
   if (binding !== undefined && found.drivers.length === 0) {
-    throw new BootError(binding.offset, `The binding "${binding.name}" has no driver to carry it.`);
+    throw new BootError(binding.offset, `The binding "${binding.name}" needs a driver, but none is listed.`);
   }
   return {
     drivers: found.drivers.map(({ name }) => name),
@@ -169,7 +168,7 @@ function takeAttributes(tag: Tag, allowed: readonly string[]): void {
   if (stranger !== undefined) throw new BootError(tag.offset, `<${tag.name}> has no attribute "${stranger}".`);
 }
 
-/** Depth first in the order written; the path so far tells a cycle by name. */
+/** Topological sort, depth first in document order. `path` is used to report a cycle. */
 function inOrder(services: readonly Named[]): string[] {
   const byName = new Map(services.map((service) => [service.name, service]));
   const done: string[] = [];
@@ -178,7 +177,7 @@ function inOrder(services: readonly Named[]): string[] {
     if (done.includes(service.name)) return;
     if (path.includes(service.name)) {
       const cycle = [...path.slice(path.indexOf(service.name)), service.name].join(' needs ');
-      throw new BootError(service.offset, `These services wait for each other: ${cycle}.`);
+      throw new BootError(service.offset, `Circular dependency between services: ${cycle}.`);
     }
     path.push(service.name);
     for (const need of service.needs) {

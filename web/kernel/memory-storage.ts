@@ -1,4 +1,4 @@
-// Storage that ends with the page: for a browser that refuses IndexedDB, and for tests. It offers nothing to others (`durable`).
+// In-memory `Storage`, for tests and for browsers that refuse IndexedDB. It is not `durable` by default, so it stores nothing for other peers.
 import { hexOf } from './lib/bytes.ts';
 import { storeId } from './lib/ids.ts';
 import { failure, success } from './lib/outcome.ts';
@@ -29,7 +29,7 @@ export function memoryStorage(random: Random, options: MemoryStorageOptions = {}
       let after = usedBytes;
       for (const op of ops) after += ('delete' in op ? 0 : sizeOf(op.value)) - sizeOf(of(op.table).get(op.key));
       if (after > quotaBytes) {
-        const fault = { code: 'storage', message: 'The memory Lull may use is full.', full: true } as const;
+        const fault = { code: 'storage', message: 'The in-memory store is full.', full: true } as const;
         return Promise.resolve({ ok: false, fault });
       }
       usedBytes = after;
@@ -46,5 +46,5 @@ export function memoryStorage(random: Random, options: MemoryStorageOptions = {}
   };
 }
 
-/** Bytes count as they are, anything else as a small record. */
+/** Byte arrays count by length, any other value as a small record. */
 const sizeOf = (value: unknown) => (value === undefined ? 0 : value instanceof Uint8Array ? value.length : 256);

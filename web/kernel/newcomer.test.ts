@@ -1,4 +1,4 @@
-// A donor that comes to a job in a group of whole kernels: how soon it has something to show.
+// How soon a donor that joins a running job commits its first results. Uses full kernels.
 import { expect, test } from 'vitest';
 import { unwrap } from './lib/outcome.ts';
 import { ledgerContract } from './protocol/contracts/ledger.ts';
@@ -19,9 +19,9 @@ async function groupWithJob(seed: string) {
   return { group, submitter, keeper, job, given };
 }
 
-test('hands in what is finished of its first part after a moment, and every item once', async () => {
+test('a new donor commits the finished items of its first part early, and every item once', async () => {
   const { group, submitter, job, given } = await groupWithJob('first part');
-  // Long enough for parts to be of a second.
+  // Long enough for parts to grow to one second.
   await group.clock.advance(10_000);
   const donor = await group.start('dan');
   await group.donate(donor);
@@ -33,7 +33,7 @@ test('hands in what is finished of its first part after a moment, and every item
   expect(early).toBeGreaterThan(0);
   expect(early * itemMs).toBeLessThan(500);
   expect(tookMs).toBeLessThan(500);
-  // The rest of that part is no part of its own, and the next ones are handed in whole.
+  // The rest of that part does not become a new part, and later parts are committed in full.
   await group.clock.until(async () => (await given(donor)).partsDone === 2, 10_000, 'a second part');
   expect((await given(donor)).itemsDone * itemMs).toBeGreaterThan(1_000);
   const told = unwrap(await group.clock.finish(submitter.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job }))).body;

@@ -1,4 +1,4 @@
-// What people call themselves gets about by whole kernels: in the group, next door, and never to a tab that would not know what it is.
+// Display names spread within the group and to its neighbours, but not to tabs that lack the service. Uses full kernels.
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import { encodeWire } from './lib/wire-codec.ts';
@@ -8,7 +8,7 @@ import { TestGroup, type TestPeer } from './testing/test-group.ts';
 
 const quick = () => ({ ms: 5, value: 1 });
 
-/** What `peer` calls others, by the names of their tabs. */
+/** The display names that `peer` has for other tabs, by tab name. */
 function namesAt(peer: TestPeer, all: readonly TestPeer[]): Promise<Record<string, string>> {
   return new Promise((resolve) => {
     const cancel = peer.kernel.bus.watch(namesContract, 'names', ({ names }) => {
@@ -22,7 +22,7 @@ function namesAt(peer: TestPeer, all: readonly TestPeer[]): Promise<Record<strin
 const call = async (group: TestGroup, peer: TestPeer, name: string) =>
   unwrap(await group.clock.finish(peer.kernel.bus.ask(namesContract, 'own', 'replace', { name, at: Math.floor(group.clock.wall()) })));
 
-test('a name reaches who is there, who comes later and the group next door; the last one counts, and a tab without such names works on', async () => {
+test('a name reaches current members, later ones and neighbours; the latest wins, and a tab without the service keeps working', async () => {
   const group = new TestGroup({ seed: 'names', script: quick, directory: { groupPeersMax: 3 } });
   const ann = await group.start('ann');
   const old = await group.start('old', { without: ['names'] });
@@ -50,7 +50,7 @@ test('a name reaches who is there, who comes later and the group next door; the 
   expect(all.flatMap(({ bugs }) => bugs)).toEqual([]);
 });
 
-test('nobody is named by anybody else', async () => {
+test('a peer cannot set the name of another', async () => {
   const group = new TestGroup({ seed: 'forged names', script: quick });
   const [ann, eve, ben] = [await group.start('ann'), await group.start('eve'), await group.start('ben')];
   await group.joined([ann, eve, ben], 0);

@@ -1,5 +1,4 @@
-// The ports. Everything that may differ between two runs of the kernel comes through here: time, randomness, network, storage. Each port has a
-// contract suite (web/kernel/testing/*-contract.ts) that the real, the in-memory and the simulated version all pass.
+// The kernel's ports. Everything non-deterministic comes through them: time, randomness, network, storage. Contract suites (web/kernel/testing/*-contract.ts) check the real, in-memory and simulated implementations.
 import type { Outcome } from './lib/outcome.ts';
 import type { GroupId, IdentityId, PeerId, StoreId } from './lib/ids.ts';
 import type { LinkRoute, Obstacle } from './protocol/contracts/network.ts';
@@ -14,15 +13,15 @@ export type Cancel = () => void;
 
 /** Time. A callback never runs before `after` has returned; callbacks due at the same time run in the order in which they were set. */
 export interface Clock {
-  /** Milliseconds on a clock that only moves forward and starts anywhere. */
+  /** Monotonic milliseconds, from an arbitrary origin. */
   now(): number;
-  /** Milliseconds since 1970 by the person's clock, which may be wrong: for display and expiry only. */
+  /** Milliseconds since 1970 on the user's clock, which may be wrong: for display and expiry only. */
   wall(): number;
   /** Runs `run` once, after at least `ms`. Cancelling twice, or after it has run, does nothing. */
   after(ms: number, run: () => void): Cancel;
 }
 
-/** Randomness. `bytes` is fit for ids and keys. */
+/** Randomness. `bytes` is suitable for ids and keys. */
 export interface Random {
   bytes(length: number): Uint8Array<ArrayBuffer>;
   /** Uniform in [0, 1): for pauses and choices, not for secrets. */
@@ -34,46 +33,36 @@ export interface Digest {
   sha256(bytes: Uint8Array): Promise<Uint8Array<ArrayBuffer>>;
 }
 
-/**
- * Erasure coding (lib/erasure). The caller checks sizes and gives enough slices. Rejects with a FaultError when coding cannot run here, or takes too
- * long.
- */
+/** Erasure coding (lib/erasure). The caller checks sizes and passes enough slices. Rejects with a FaultError if coding is unavailable or takes too long. */
 export interface Coder {
-  /**
-   * The n slices of a segment, each `sliceBytes(segment.length, k)` long: 0..k-1 are the segment cut and filled up with zeros, the rest
-   * parity. The segment is not changed; slices may be views of it, and of buffers they share. Slice i depends on the segment, k and i
-   * alone while n <= 16, and again beyond.
-   */
+  /** The n slices of a segment, each `sliceBytes(segment.length, k)` long: 0..k-1 are the zero-padded segment, the rest parity. The segment is not modified; slices may be views of it or share buffers. Slice i does not depend on n, except on whether n exceeds 16. */
   encode(segment: Uint8Array, k: number, n: number): Promise<Uint8Array[]>;
-  /** From exactly k slices by index, the slices at `wanted` indexes (data or parity), in that order. What was given is not changed, and may be given back. */
+  /** Recovers the slices at the `wanted` indexes (data or parity), in that order, from exactly k slices. The inputs are not modified, and may be returned. */
   recover(slices: ReadonlyMap<number, Uint8Array>, k: number, n: number, wanted: readonly number[]): Promise<Uint8Array[]>;
 }
 
-/** The identity's key. `sign` uses a working key that cannot be read out. Signatures are 64 bytes (Ed25519). */
+/** The identity's key. `sign` uses a non-extractable key. Signatures are 64 bytes (Ed25519). */
 export interface Signer {
   readonly identity: IdentityId;
   sign(bytes: Uint8Array): Promise<Uint8Array<ArrayBuffer>>;
   verify(identity: IdentityId, bytes: Uint8Array, signature: Uint8Array): Promise<boolean>;
 }
 
-/**
- * One plane of a link. Messages arrive whole, once and in order, until the link closes; what is sent after that is dropped. A message above
- * `messageBytesMax` is our own bug and throws. The sender may reuse its buffer as soon as `send` has returned; the listener owns what arrives.
- */
+/** One plane of a link. Messages arrive intact, once and in order until the link closes; later ones are dropped. Sending more than `messageBytesMax` is a bug and throws. The sender may reuse its buffer once `send` returns; the listener owns what it receives. */
 export interface Channel {
   readonly messageBytesMax: number;
   send(message: Uint8Array): void;
   /** Bytes accepted by `send` and not yet handed to the network. */
   bufferedBytes(): number;
-  /** Calls `run` once when `bufferedBytes` has fallen to `low` or less (at once, asynchronously, if it is; and when the link closes). */
+  /** Calls `run` once, asynchronously, when `bufferedBytes` is at most `low` or the link closes. */
   whenBelow(low: number, run: () => void): void;
-  /** One listener; what arrives before it is set is kept. */
+  /** Sets the only listener. Earlier messages are buffered for it. */
   onMessage(listen: (message: Uint8Array) => void): void;
 }
 
-/** A connection between two peers, with two planes. The transport proves only `binding`; who is at the other end is for the handshake to prove. */
+/** A connection between two peers, with two planes. The transport proves only `binding`; the handshake authenticates the peer. */
 export interface Link {
-  /** The address dialled, or claimed by the dialler: proven later by the handshake. */
+  /** The address that was dialled, or that the dialler claims. The handshake verifies it. */
   readonly remote: PeerId;
   /** True on the side that dialled. */
   readonly dialled: boolean;
@@ -81,10 +70,10 @@ export interface Link {
   readonly binding: Uint8Array;
   readonly control: Channel;
   readonly data: Channel;
-  /** Which way it takes now; null while that is not known. Absent where the transport has but one. */
+  /** The current route; null while unknown. Absent if the transport has only one kind of route. */
   route?(): Promise<LinkRoute | null>;
   close(): void;
-  /** Runs once, asynchronously, on both sides, also when the other side vanished or the link was closed already. */
+  /** Runs once, asynchronously, on both sides, even if the remote peer vanished or the link is already closed. */
   onClose(run: () => void): void;
 }
 
@@ -93,16 +82,13 @@ export interface Transport {
   start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>>;
   /** An open link, or a fault within `connectTimeoutMs`. */
   dial(peer: PeerId): Promise<Outcome<Link>>;
-  /** Whether `dial` can reach somebody new now. Existing links do not depend on it. */
+  /** Whether `dial` can currently reach a new peer. Existing links do not depend on it. */
   introduces(): boolean;
-  /**
-   * Like `dial`, but other members carry the offer to the far side and bring back its answer. They can spoil the link but not take it over, because
-   * the handshake proves who is at its end.
-   */
+  /** Like `dial`, but other members carry the offer and the answer. They can break the link but not hijack it, because the handshake authenticates its ends. */
   dialThrough(peer: PeerId, carry: (offer: string) => Promise<Outcome<string>>): Promise<Outcome<Link>>;
-  /** The answer to an offer that members carried here. The link comes to `onLink` once it is open. */
+  /** Answers an offer that members forwarded here. The link is passed to `onLink` once it is open. */
   answer(peer: PeerId, offer: string): Promise<Outcome<string>>;
-  /** Why the last link that found no way to a tab found none; null where nothing is known. */
+  /** Why the last dial that found no route failed; null if unknown. */
   obstacle?(): Obstacle | null;
   stop(): void;
 }
@@ -117,13 +103,13 @@ export interface DirectoryJoin {
   readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly store: StoreId | null;
-  /** The group that this store was in last; the directory puts it there again. */
+  /** The store's previous group, to which the directory returns it. */
   readonly lastGroup: GroupId | null;
-  /** Signs the directory's challenge, so that nobody joins under another's id. */
+  /** Signs the directory's challenge, so that no peer can join under another's id. */
   prove(challenge: Uint8Array): Promise<Uint8Array>;
 }
 
-/** What surrounds a group. */
+/** A group's relation to other groups. */
 export interface Neighbourhood {
   /** Groups that were merged into this one. */
   readonly absorbed: readonly GroupId[];
@@ -132,11 +118,11 @@ export interface Neighbourhood {
 }
 
 export interface DirectoryListener {
-  /** After every (re)connection: which group, and who of it is online now (without self). */
+  /** Called after every connection, with the group and its other online members. */
   welcome(group: GroupId, members: readonly DirectoryEntry[], siteVersion: string, around: Neighbourhood): void;
   /** The group was merged into another, or split: this tab is in `group` from now on. */
   moved(group: GroupId, members: readonly DirectoryEntry[], around: Neighbourhood): void;
-  /** The neighbours have changed: these replace those told before. */
+  /** The neighbourhood has changed; this replaces the previous one. */
   around(around: Neighbourhood): void;
   joined(entry: DirectoryEntry): void;
   /** That peer's socket closed. It may still be alive: probe it. */
@@ -158,7 +144,7 @@ export interface TrackerPort {
   send(request: TrackerRequest): void;
 }
 
-/** The signaling server's group directory. It reconnects by itself; without it everything that runs goes on. */
+/** The signaling server's group directory. It reconnects automatically, and running work continues without it. */
 export interface Directory {
   readonly tracker?: TrackerPort;
   start(join: DirectoryJoin, listener: DirectoryListener): void;
@@ -186,7 +172,7 @@ export type WriteOp =
  */
 export interface Storage {
   readonly store: StoreId;
-  /** False when nothing outlives the page, as in a private window: then this peer offers no storage. */
+  /** False if nothing outlives the page, as in a private window. Such a peer offers no storage. */
   readonly durable: boolean;
   get(table: Table, key: string): Promise<Outcome<unknown>>;
   /** Entries whose key starts with `prefix`, by key order. */
@@ -199,46 +185,40 @@ export interface Storage {
   close(): void;
 }
 
-/** A place where foreign code runs: one frame, one Worker, one job. It can be killed at any time. */
+/** Runs untrusted code: one frame, one Worker, one job. It can be killed at any time. */
 export interface SandboxInstance {
-  /** Runs the items of `span` in order; one span at a time. Events come through `onEvent` given at opening. */
+  /** Runs the items of `span` in order, one span at a time. Events go to the `SandboxHost`. */
   run(span: SandboxSpan): void;
   /** A hint, between spans: the next one's `restored` will begin with these very arrays, so they can be copied in now. */
   preload?(pieces: readonly Uint8Array[]): void;
-  /**
-   * The state of the item that runs, of a job whose programs can be stopped. Undefined where there is none: the item has ended meanwhile, it is too large, or the job
-   * saves by itself. With `stay` the item stands still from then on; a sandbox where it does not do so at once is killed.
-   */
+  /** Saves the state of the running item of a stoppable program. Undefined if the item has ended, its state is too large, or the job saves its own state. With `stay` the item remains paused; a sandbox that does not pause promptly is killed. */
   save(stay: boolean): Promise<SavedPiece | undefined>;
-  /** From now on these stand between the job's programs and their machine, also of the item that runs. Only for compiled programs. */
+  /** Replaces the layers between the job's programs and their machine, also for the running item. Only for compiled programs. */
   setLayers(layers: readonly Layer[]): void;
-  /** When this returns, nothing of it runs any more, and no event follows. May be called twice. */
+  /** After this returns, nothing runs and no event follows. Idempotent. */
   kill(): void;
 }
 
-/** What whoever opens a sandbox does for it. */
+/** The callbacks of a sandbox's owner. */
 export interface SandboxHost {
   event(event: SandboxEvent): void;
-  /** What spans measure of the processor. Foreign code runs on the same thread and could fake that. */
+  /** Processor measurements taken during spans. Untrusted code runs on the same thread and could fake them. */
   probe?(reading: ProbeReading): void;
-  /** A piece of one of the job's shared files, in parts that nobody may change. Absent where the job has none. */
+  /** Reads a range of one of the job's shared files, as chunks that must not be modified. Absent if the job has none. */
   read?(range: FileRange): Promise<Outcome<readonly Uint8Array[]>>;
 }
 
 export interface Sandbox {
-  /**
-   * Loads the job's code; the first event is 'ready' or 'failed'. Faults: 'overloaded', 'internal'; 'not-found' where the site has nothing
-   * that runs such code, 'unreachable' where it does not answer.
-   */
+  /** Loads the job's code; the first event is 'ready' or 'failed'. Faults: 'overloaded', 'internal'; 'not-found' if the site has no engine for the code, 'unreachable' if the site does not respond. */
   open(job: SandboxJob, host: SandboxHost): Promise<Outcome<SandboxInstance>>;
   /** Keeps one empty frame warm, or drops it. */
   warm(on: boolean): void;
-  /** Starts an engine in the warm frame, for the next job of this kind. No foreign code runs until that job is opened. */
+  /** Starts an engine in the warm frame, for the next job of this kind. No untrusted code runs until that job is opened. */
   prestart?(kind: EngineKind): void;
 }
 
 export interface MachineListener {
-  /** Any input in any tab of this profile. Called at once, not batched. */
+  /** User input in any tab of this profile. Called immediately, not batched. */
   input(): void;
   visible(visible: boolean): void;
   /** `signals()` has changed. */
@@ -247,10 +227,10 @@ export interface MachineListener {
   slow(ms: number): void;
 }
 
-/** What the machine tells about itself. Browsers differ: what is optional may be missing. */
+/** Information about the machine. Optional members are missing in some browsers. */
 export interface Machine {
   readonly cores: number;
-  /** null where the browser does not tell. */
+  /** Null if the browser does not report it. */
   readonly memoryMiB: number | null;
   /** One listener at a time. */
   watch(listener: MachineListener): Cancel;
@@ -259,17 +239,17 @@ export interface Machine {
   signals?(): MachineSignals;
   /** Minutes by which the machine's own time is ahead of UTC. */
   utcOffsetMinutes?(): number;
-  /** Computes for `ms` on a spare thread, to see how much of the processor one more worker would get. undefined when that failed. */
+  /** Computes for `ms` on a spare thread, to measure how much processor time one more worker would get. Undefined on failure. */
   scout?(ms: number): Promise<ProbeReading | undefined>;
 }
 
-/** The operator of the site, as a tab meets them. The caller checks what comes from here. */
+/** A tab's client for the site's operator. The caller verifies what it returns. */
 export interface OperatorDesk {
   /** Signs the deny list and the access list. */
   readonly key: IdentityId;
-  /** The list that the site hands out now; null where it has none. Faults: 'unreachable', 'malformed'. */
+  /** The site's current list; null if it has none. Faults: 'unreachable', 'malformed'. */
   fetchList(kind: ListKind): Promise<Outcome<SignedDenyList | null>>;
-  /** Hands a report in. Faults: 'unreachable' and 'overloaded', where it may be tried again later; 'refused', where it may not. */
+  /** Submits an abuse report. Faults: 'unreachable' and 'overloaded' may be retried; 'refused' may not. */
   sendReport(report: SignedReport): Promise<Outcome<void>>;
 }
 
@@ -286,11 +266,8 @@ export interface Platform {
   readonly machine: Machine;
   /** Absent when the site has no operator: then nothing is denied, and there are no reports. */
   readonly operator?: OperatorDesk;
-  /**
-   * 'second' when another tab speaks for this profile's store: then this one keeps nothing and does not donate. 'store' for a store node,
-   * which keeps the data of every group without donating.
-   */
+  /** 'speaker' is the leader tab of this profile's store. 'second' is any other tab of the profile, which neither stores nor donates. 'store' is a store node, which stores the data of every group without donating. */
   readonly profileRole?: 'speaker' | 'second' | 'store';
-  /** Writes down our bugs and the world's surprises. Never throws. */
+  /** Logs a bug or an unexpected external event. Never throws. */
   report(level: 'info' | 'warning' | 'bug', message: string, detail?: unknown): void;
 }

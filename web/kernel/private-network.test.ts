@@ -1,4 +1,4 @@
-// Whole kernels of several networks on one transport and one directory, and of one identity in two places.
+// Full kernels of several networks on one transport and directory, and one identity on two machines.
 import { expect, it } from 'vitest';
 import { equalBytes } from './lib/bytes.ts';
 import { networkIdOf } from './lib/network-key.ts';
@@ -35,7 +35,7 @@ async function seen(peer: TestPeer) {
 }
 const peersOf = (peers: readonly TestPeer[]) => peers.map((peer) => peer.kernel.self.peer).toSorted();
 
-it('two networks on one transport never meet: neither members nor links nor jobs', async () => {
+it('two networks on one transport share no members, links or jobs', async () => {
   const group = new TestGroup({ seed: 'two networks', script: quick });
   const network = await made(1);
   const inside = [await group.start('ann', { network }), await group.start('ben', { network }), await group.start('cat', { network })];
@@ -60,7 +60,7 @@ it('two networks on one transport never meet: neither members nor links nor jobs
   expect([...inside, ...outside].flatMap((peer) => peer.bugs)).toEqual([]);
 });
 
-it('a tab that lies about its key, though it knows the name of the network, links to nobody and sees no job', async () => {
+it('a tab with the name of the network but a false key gets no links and sees no job', async () => {
   const group = new TestGroup({ seed: 'liar', script: quick });
   const network = await made(1);
   const wrong = new Uint8Array(32).fill(2);
@@ -82,7 +82,7 @@ it('a tab that lies about its key, though it knows the name of the network, link
   }
 });
 
-it('an identity that was brought to another machine finds its jobs there and collects them', async () => {
+it('an identity imported on another machine finds its jobs and collects their results', async () => {
   const group = new TestGroup({ seed: 'moved', script: quick });
   const submitter = await group.start('submitter');
   const donors = [await group.start('donor 0'), await group.start('donor 1')];
@@ -96,10 +96,10 @@ it('an identity that was brought to another machine finds its jobs there and col
   expect(valuesOf(await group.results(elsewhere, job))).toEqual(doubled(300));
 });
 
-it('a kernel does not start under the name of a private network without its key, nor with another', async () => {
+it('a kernel does not start in a private network with a missing or wrong key', async () => {
   const { network, networkKey } = await made(1);
   const group = new TestGroup({ seed: 'keyless', script: quick });
-  const refusal = 'The key is not that of the network.';
+  const refusal = 'The network key does not match the network.';
   await expect(group.start('no key', { network: { network } })).rejects.toThrow(refusal);
   await expect(group.start('another key', { network: { network, networkKey: new Uint8Array(32) } })).rejects.toThrow(refusal);
   await expect(group.start('public', { network: { network: 'public', networkKey } })).rejects.toThrow(refusal);

@@ -1,4 +1,4 @@
-// Knows identities and what each may do; asked before every registration, every inbound message and every job.
+// Tracks the capabilities of identities, and authorises registrations and inbound messages.
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import type { IdentityId } from './lib/ids.ts';
 import type { Caller } from './dispatcher.ts';
@@ -15,12 +15,12 @@ export class SecurityManager {
 
   constructor(private readonly self: IdentityId) {}
 
-  /** Replaces what an identity may do; an empty list shuts it out. */
+  /** Replaces an identity's capabilities; an empty list bans it. */
   grant(identity: IdentityId, allowed: readonly Capability[]): void {
     this.#granted.set(identity, new Set(allowed));
   }
 
-  /** These, and no others any more, may take no part: those whom the operator of the site has denied. */
+  /** Replaces the set of identities that the site's operator has denied. */
   shutOut(identities: readonly IdentityId[]): void {
     this.#shutOut = new Set(identities);
   }
@@ -31,24 +31,24 @@ export class SecurityManager {
     return (this.#granted.get(identity) ?? memberDefault).has(capability);
   }
 
-  /** Only this tab's own code registers services; the managers' names cannot be taken. */
+  /** Only local code may register services, and only the kernel may use reserved names. */
   approveRegistration(by: Caller, preferred: string | undefined): Outcome<void> {
-    if (!by.local) return failure('refused', 'Only this tab registers its services.');
+    if (!by.local) return failure('refused', 'A remote peer cannot register a service.');
     if (preferred !== undefined && by.kernel !== true && reservedNames.has(preferred))
-      return failure('refused', `The name "${preferred}" belongs to the kernel.`);
+      return failure('refused', `The name "${preferred}" is reserved for the kernel.`);
     return success(undefined);
   }
 
-  /** `access` is the operation's; a local caller is this tab itself. */
+  /** `access` is the operation's access level. Local callers are always allowed. */
   approveMessage(from: Caller, access: Access): Outcome<void> {
     if (from.local) return success(undefined);
-    if (access === 'local') return failure('refused', 'Only the tab itself may ask for this.');
-    if (!this.may(from.identity, 'join')) return failure('refused', 'This identity may not take part here.');
+    if (access === 'local') return failure('refused', 'This operation is not available to remote peers.');
+    if (!this.may(from.identity, 'join')) return failure('refused', 'This identity is not allowed to join this network.');
     return success(undefined);
   }
 
   approveJob(submitter: IdentityId): Outcome<void> {
-    return this.may(submitter, 'submit') ? success(undefined) : failure('refused', 'This identity may not submit jobs here.');
+    return this.may(submitter, 'submit') ? success(undefined) : failure('refused', 'This identity is not allowed to submit jobs.');
   }
 }
 

@@ -15,15 +15,12 @@ import { shardsService } from './services/shards/service.ts';
 import { trackerService } from './services/tracker/service.ts';
 import { usageService } from './services/usage/service.ts';
 
-/** What every factory is to the loader: each is only ever given the context of its own contract, so that may be forgotten here. */
+/** A factory with its contract type erased. That is safe because each factory only gets the context of its own contract. */
 // oxlint-disable-next-line typescript/no-explicit-any -- contracts are invariant: no common type but any holds them all
 export type AnyServiceFactory = ServiceFactory<any>;
 export type ServiceCatalogue = ReadonlyMap<string, AnyServiceFactory>;
 
-/**
- * Started behind those that the boot document lists. A page of the first release may be handed today's document, by a server that was just
- * restarted, and refuses one with a service that it does not know: so what came later is not in it.
- */
+/** Started after the services that the boot document lists. An older page may get the current document from a restarted server, and rejects services that it does not know, so newer services are not listed there. */
 export const unlisted: readonly string[] = ['names', 'apps', 'usage', 'tracker', 'shards'];
 /** An older boot document may still name these, which is ignored. */
 export const retired: readonly string[] = ['lending'];

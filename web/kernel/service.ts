@@ -1,4 +1,4 @@
-// What a service is, and what it is given. Services reach each other only through `ask` and `watch`.
+// The interface of a service and of its context. Services reach each other only through the bus.
 import type { GroupId, IdentityId, PeerId } from './lib/ids.ts';
 import type { Outcome } from './lib/outcome.ts';
 import type { Cancel, Platform } from './platform.ts';
@@ -8,7 +8,7 @@ import type { Answer, Verb } from './protocol/message.ts';
 export interface Call {
   readonly from: PeerId;
   readonly identity: IdentityId;
-  /** True where the caller is in this tab. */
+  /** True if the caller is in this tab. */
   readonly local: boolean;
   /** What follows the resource in the URI. */
   readonly path: readonly string[];
@@ -16,7 +16,7 @@ export interface Call {
   readonly trace: string;
 }
 
-/** A handler answers with the body of the reply, or with a body and buffers. It refuses by throwing a FaultError. */
+/** A reply with buffers. A handler returns this or a plain body, and refuses by throwing a FaultError. */
 export class WithBuffers<T> {
   constructor(
     readonly body: T,
@@ -35,7 +35,7 @@ export type Handlers<C extends Contract> = {
 };
 
 export interface AskOptions {
-  /** Whom to ask. Absent or 'self': this tab. 'group': any member that offers the service, this tab first. */
+  /** The target. Absent or 'self': this tab. 'group': any member that offers the service, this tab first. */
   readonly peer?: PeerId | 'self' | 'group';
   readonly buffers?: readonly Uint8Array[];
   /** Default `callTimeoutMs`. */
@@ -65,10 +65,7 @@ export interface Bus {
     request: RequestOf<C, R, V>,
     options?: AskOptions,
   ): Promise<Outcome<Answer<ReplyOf<C, R, V>>>>;
-  /**
-   * Sends something that needs no answer. Nobody learns whether it arrived, and no link is opened for it. Use it for hints, and for news that is
-   * also found in another way.
-   */
+  /** Sends a one-way message. Delivery is not confirmed, and no link is opened for it. Use it for hints, and for updates that also spread in another way. */
   tell<C extends Contract, R extends keyof C['resources'] & string, V extends keyof C['resources'][R] & Verb>(
     contract: C,
     resource: R,
@@ -98,5 +95,5 @@ export interface Service<C extends Contract = Contract> {
   stop(): Promise<void> | void;
 }
 
-/** Makes the service. It must do nothing before `start`. */
+/** Creates the service, which must do nothing before `start`. */
 export type ServiceFactory<C extends Contract> = (context: ServiceContext<C>) => Service<C>;

@@ -1,4 +1,4 @@
-// How a job stands, as any member of a group of whole kernels tells it, and which members its steward lets it use.
+// A job's status as any member reports it, and which members its steward allocates to it. Uses full kernels.
 import { describe, expect, test } from 'vitest';
 import type { JobId } from './lib/ids.ts';
 import { unwrap } from './lib/outcome.ts';
@@ -21,8 +21,8 @@ async function groupAtWork(seed: string) {
   return { group, peers, job, standing };
 }
 
-describe('the state of a job', () => {
-  test('is told by any member: by the kernel of each, who runs it, who does not and why, joined to the ledger', async () => {
+describe('the status of a job', () => {
+  test('is reported by any member: the ledger state, who runs the job, and why the others do not', async () => {
     const { peers, standing } = await groupAtWork('standing');
     for (const at of peers) {
       const { members, state, items, committed, waiting, claimed } = unwrap(await standing(at)).body;
@@ -41,7 +41,7 @@ describe('the state of a job', () => {
     expect(await standing(peers[0]!, 'f'.repeat(64) as JobId)).toMatchObject({ ok: false, fault: { code: 'not-found' } });
   }, 60_000);
 
-  test('names whoever has not answered', async () => {
+  test('lists members that have not responded', async () => {
     const { group, peers, standing } = await groupAtWork('silent');
     await group.crash(peers[1]!);
     const { members } = unwrap(await standing(peers[0]!)).body;
@@ -50,7 +50,7 @@ describe('the state of a job', () => {
   }, 60_000);
 });
 
-test('a member that may run nothing any more is let go within two heartbeats, and used again when it may', async () => {
+test('a member that stops computing is deallocated within two heartbeats, and reallocated when it resumes', async () => {
   const { group, peers, job, standing } = await groupAtWork('let go');
   const allocated = async (peer: TestPeer) =>
     unwrap(await group.clock.finish(peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job }))).body.allocated;
@@ -65,7 +65,7 @@ test('a member that may run nothing any more is let go within two heartbeats, an
   expect(unwrap(await standing(peers[2]!)).body.state).toBe('running');
 }, 60_000);
 
-test('a member whose person will not have the job is not counted on: it says so, and others are chosen', async () => {
+test('a member whose user declines the job reports that, and others are allocated', async () => {
   const { group, peers, job } = await groupAtWork('declined');
   const submitter = peers[3]!.kernel.self.identity;
   const standingAt = async (peer: TestPeer, of: JobId) =>
@@ -76,7 +76,7 @@ test('a member whose person will not have the job is not counted on: it says so,
   unwrap(await never([submitter]));
   await group.clock.advance(probeEveryMs);
   expect(await standingAt(peers[0]!, job)).toMatchObject({ allocated: false, excludedBy: 'not-chosen' });
-  // What its steward says of the next job comes to the same, wherever the steward is.
+  // The next job's allocation is the same, whichever member is its steward.
   for (const other of [peers[3]!, peers[1]!]) {
     const next = await group.submit(other, 200);
     await group.clock.advance(4_000);

@@ -1,4 +1,4 @@
-// Has the store nodes keep a job or an object, and tells whether one of them has it on disk.
+// Backs up a job or an object on the store nodes, and reports whether one of them has it on disk.
 import type { JobId, ObjectId, PeerId } from './lib/ids.ts';
 import { atMost } from './lib/at-most.ts';
 import { success, type Fault, type Outcome } from './lib/outcome.ts';
@@ -9,11 +9,11 @@ import { ledgerContract } from './protocol/contracts/ledger.ts';
 import type { Bus } from './service.ts';
 import { findStoreNodes } from './store-nodes.ts';
 
-/** Anybody can claim to be a store node, so an upload waits only as long as an honest one would need. */
+/** Any peer can claim to be a store node, so an upload waits only as long as an honest one would need. */
 const waitMsMin = 10_000;
 const bytesPerMsMin = 500;
 
-/** Resolves with the first success. The other attempts go on. */
+/** Resolves with the first success. The other attempts continue. */
 const anySucceeds = (attempts: readonly Promise<boolean>[]): Promise<boolean> =>
   Promise.any(attempts.map(async (attempt) => (await attempt) || Promise.reject(new Error('refused')))).catch(() => false);
 
@@ -37,7 +37,7 @@ export async function copyJobToStores(bus: Bus, job: JobId, objects: readonly Ob
   return anySucceeds(attempts);
 }
 
-/** 'full' if none has taken it, and one had no room. */
+/** Returns 'full' if no store node took the object and at least one was out of space. */
 export async function copyObjectToStores(bus: Bus, clock: Clock, object: ObjectId, size: number): Promise<'copied' | 'full' | 'none'> {
   let status: 'copied' | 'full' | 'none' = 'none';
   const attempts = (await findStoreNodes(bus)).map(async ({ peer }) => {

@@ -13,7 +13,7 @@ export interface StoreNode {
   readonly peer: PeerId;
 }
 
-/** Those of this group, and one of each other group that the tracker names. Never this peer. */
+/** The store nodes of this group, and one of each other group that the tracker lists. Never includes this peer. */
 export async function findStoreNodes(bus: Bus): Promise<StoreNode[]> {
   const [view, found] = await Promise.all([
     bus.ask(membershipContract, 'members', 'query', {}),

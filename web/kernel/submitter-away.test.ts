@@ -1,4 +1,4 @@
-// Whole kernels: the submitter goes, and is back later on another machine.
+// The submitter leaves, and returns later on another machine. Uses full kernels.
 import { expect, it } from 'vitest';
 import type { JobId } from './lib/ids.ts';
 import { unwrap } from './lib/outcome.ts';
@@ -28,7 +28,7 @@ async function left(seed: string, items: number) {
   return { group, submitter, donors, job };
 }
 
-it('what was taken on another machine while the job ran is the same at its end, there and where it was submitted', async () => {
+it('results read on another machine during the job are the same at its end, there and on the submitting machine', async () => {
   const { group, submitter, donors, job } = await left('taken', 800);
   await group.clock.until(async () => ((await group.summary(donors[0]!, job))?.committed ?? 0) > 100, 30_000);
   await group.crash(submitter);
@@ -66,13 +66,13 @@ it('what was taken on another machine while the job ran is the same at its end, 
   );
 });
 
-it('results are there until the job expires, whoever is away; a day after that nobody keeps anything of it', async () => {
+it('results stay available until the job expires, whoever is offline, and are deleted a day later', async () => {
   const { group, submitter, donors, job } = await left('expires', 200);
   await group.ended(submitter, job, 5 * minute);
   const results = [...new Set((await spansAt(submitter, job)).map(({ result }) => result))];
   await group.crash(submitter);
 
-  // Wall clocks alone say when something expires: an hour of it goes by, of which nobody sees more than a minute.
+  // Expiry depends only on wall clocks, so an hour passes on them while the tabs run for only a minute.
   const wall = group.clock.wall.bind(group.clock);
   group.clock.wall = () => wall() + 55 * minute;
   await group.clock.advance(1.1 * minute);
@@ -83,7 +83,7 @@ it('results are there until the job expires, whoever is away; a day after that n
     const { k, online } = unwrap(
       await group.clock.finish(elsewhere.kernel.bus.ask(blocksContract, 'objects', 'lookup', { id }, { timeoutMs: 20_000 })),
     ).body;
-    // One more than it takes: another donor may go.
+    // One more than needed, so that another donor may leave.
     expect(online).toBeGreaterThan(k);
   }
 
@@ -98,7 +98,7 @@ it('results are there until the job expires, whoever is away; a day after that n
   }
 });
 
-it('a donor’s browser that becomes the submitter goes on with its store: it computes, keeps what it kept, and collects', async () => {
+it('a donor that imports the identity of the submitter keeps its store, keeps computing, and collects the results', async () => {
   const { group, submitter, donors, job } = await left('becomes', 600);
   await group.clock.until(async () => ((await group.summary(donors[0]!, job))?.committed ?? 0) > 50, 30_000);
   const kept = unwrap(await donors[0]!.storage.keys('slices', '')).length;
@@ -112,7 +112,7 @@ it('a donor’s browser that becomes the submitter goes on with its store: it co
   expect((await group.results(became, job)).map((bytes) => decodeValue(bytes as Uint8Array))).toEqual(
     Array.from({ length: 600 }, (_, index) => index * 2),
   );
-  // Others know it by its new name, and that it still donates.
+  // Others see its new identity, and that it still donates.
   await group.joined([became, donors[1]!, donors[2]!], 3);
   const done = unwrap(await donors[1]!.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job })).body.contributors;
   expect(done.map(({ identity }) => identity)).toEqual(

@@ -1,4 +1,4 @@
-// A job that may take so much of processors and no more, over whole kernels.
+// The limit on a job's total processor time, with full kernels.
 import { expect, test } from 'vitest';
 import { unwrap } from './lib/outcome.ts';
 import { executorContract } from './protocol/contracts/executor.ts';
@@ -14,13 +14,13 @@ async function groupOf(seed: string): Promise<{ group: TestGroup; submitter: Tes
   return { group, submitter, donors };
 }
 
-test('a job that has used its processor time ends with that reason everywhere, with its results, and nothing more of it runs', async () => {
+test('a job that exceeds its processor time ends everywhere with that reason, keeps its results, and runs no more', async () => {
   const { group, submitter, donors } = await groupOf('total time');
   const job = await group.submit(submitter, 10_000, undefined, true, { totalMs: 20_000 });
   const summary = await group.ended(submitter, job, 120_000);
   const reason = 'It has used the 20 seconds of processor time that it was given.';
   expect([summary.state, summary.reason]).toEqual(['failed', reason]);
-  // What was under way when it ended is over by some parts at most.
+  // Work in flight at the end overshoots by a few parts at most.
   expect(summary.committed * itemMs).toBeGreaterThanOrEqual(18_000);
   expect(summary.committed * itemMs).toBeLessThan(40_000);
   await group.clock.advance(3_000);
@@ -30,7 +30,7 @@ test('a job that has used its processor time ends with that reason everywhere, w
   }
 }, 30_000);
 
-test('a job that needs less than it may take is done', async () => {
+test('a job within its processor time finishes', async () => {
   const { group, submitter } = await groupOf('time enough');
   const job = await group.submit(submitter, 20, undefined, true, { totalMs: 60_000 });
   expect((await group.ended(submitter, job, 60_000)).state).toBe('done');

@@ -1,4 +1,4 @@
-// The tracker through whole kernels: the service, the port and the server's core together.
+// The tracker with full kernels: the service, the port and the server's core together.
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { jobId, type GroupId } from './lib/ids.ts';
 import { networkIdOf } from './lib/network-key.ts';

@@ -1,4 +1,4 @@
-// Names of services: a name is bound to a port in the mapping table; a listener takes that port's messages.
+// The registry of service names: it maps each name to a port, and each port to its listener.
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import type { Caller, Listener } from './dispatcher.ts';
 import type { SecurityManager } from './security-manager.ts';
@@ -18,14 +18,14 @@ export class UriManager {
 
   constructor(private readonly security: SecurityManager) {}
 
-  /** Binds a service that asks for `preferred`, or for any unique name. Faults: 'refused', 'conflict', 'overloaded'. */
+  /** Registers a listener under `preferred`, or under a generated name. Faults: 'refused', 'conflict', 'overloaded'. */
   register(by: Caller, preferred: string | undefined, listener: Listener): Outcome<Registration> {
     if (this.#portOfName.size >= servicesMax) return failure('overloaded', `This tab already runs ${servicesMax} services.`);
     const approval = this.security.approveRegistration(by, preferred);
     if (!approval.ok) return approval;
     const port = this.#nextPort++;
     const name = preferred ?? `service-${port}`;
-    if (!/^[a-z][a-z0-9-]{0,63}$/.test(name)) return failure('malformed', `"${name.slice(0, 64)}" is not a service name.`);
+    if (!/^[a-z][a-z0-9-]{0,63}$/.test(name)) return failure('malformed', `"${name.slice(0, 64)}" is not a valid service name.`);
     if (this.#portOfName.has(name)) return failure('conflict', `The name "${name}" is taken.`);
     this.#portOfName.set(name, port);
     this.#listenerOfPort.set(port, listener);

@@ -37,7 +37,7 @@ const frames: readonly Frame[] = [
   { t: 'bye', code: 'leaving', message: '' } as unknown as Frame,
 ];
 
-test.each(frames)('a frame comes back as the compact binding gives it: $t', (frame) => {
+test.each(frames)('a frame round-trips as it does with msgpack: $t', (frame) => {
   const compact = msgpackBinding.decode(msgpackBinding.encode(frame).slice());
   expect(soapBinding.decode(soapBinding.encode(frame))).toEqual(compact);
 });
@@ -51,7 +51,7 @@ test('a fault is a SOAP fault, and buffers are named in the header', () => {
   expect(JSON.stringify(header)).toContain('70000');
 });
 
-test('an envelope that another program wrote, in UTF-8 and with its own prefixes, is a frame', () => {
+test('decodes an envelope from another program, in UTF-8 and with other prefixes', () => {
   const text = `<?xml version="1.0" encoding="UTF-8"?>
     <s:Envelope xmlns:s="http://www.w3.org/2003/05/soap-envelope" xmlns:w="urn:lull:wire:1">
       <s:Header><w:answer><w:map><w:entry><w:string>re</w:string><w:number>7</w:number></w:entry></w:map></w:answer></s:Header>
@@ -68,7 +68,7 @@ test.each([
   `${'<a>'.repeat(200)}${'</a>'.repeat(200)}`,
   '<Envelope xmlns="http://www.w3.org/2003/05/soap-envelope"><Body/></Envelope>',
   `<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/">${escaped('é')}</Envelope>`,
-])('what is no frame is none: %j', (text) => {
+])('rejects input that is not a frame: %j', (text) => {
   expect(soapBinding.decode(new TextEncoder().encode(text))).toBeUndefined();
 });
 
@@ -88,7 +88,7 @@ const shelf: ServiceFactory<typeof shelfContract> = () => ({
   stop: () => undefined,
 });
 
-test('a tab that lists SOAP speaks it with one that does not, buffers and all', async () => {
+test('a tab that lists SOAP uses it with one that does not, including buffers', async () => {
   const encode = vi.spyOn(soapBinding, 'encode');
   const compact = vi.spyOn(msgpackBinding, 'encode');
   try {

@@ -1,4 +1,4 @@
-// A frame as a SOAP 1.2 envelope: the header has all that a dispatcher reads, its buffers by reference; the body is the body, or a SOAP fault.
+// Encodes a frame as a SOAP 1.2 envelope. The header has the routing fields and references to the buffers; the body has the message body or a SOAP fault.
 import { bytesOfHex, concatBytes, hexOf } from '../lib/bytes.ts';
 import { child, envelope, escaped, readEnvelope, soapFault, type XmlElement } from '../lib/soap.ts';
 import { decodeWire } from '../lib/wire-codec.ts';
@@ -7,7 +7,7 @@ import type { Binding } from './binding.ts';
 
 const namespace = 'urn:lull:wire:1';
 const depthMax = 32;
-/** The faults of those who asked; all others are the receiver's. */
+/** Faults caused by the sender; all others are attributed to the receiver. */
 const ofSender = new Set(['unknown-uri', 'refused', 'malformed', 'too-large', 'not-found', 'conflict']);
 
 export const soapBinding: Binding = {
@@ -41,7 +41,7 @@ export const soapBinding: Binding = {
   },
 };
 
-/** The wire's other decoder knows UTF-8; the kernel has none of the host's. */
+/** Decodes UTF-8 as a MessagePack string, because the kernel has no `TextDecoder`. */
 function textOf(bytes: Uint8Array): string {
   const head = new Uint8Array(5);
   head[0] = 0xdb;
@@ -57,11 +57,11 @@ function faultIn(fault: XmlElement) {
   };
 }
 
-/** What XML has no letters for. */
+/** Characters that XML cannot represent. */
 const unwritable = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
 
 function written(value: unknown, depth: number): string {
-  if (depth > depthMax) throw new Error('This is nested too deeply for SOAP.');
+  if (depth > depthMax) throw new Error('The value is nested too deeply for SOAP.');
   switch (typeof value) {
     case 'string':
       return unwritable.test(value) ? `<string units="${unitsOf(value)}"/>` : `<string>${escaped(value)}</string>`;
@@ -81,7 +81,7 @@ function written(value: unknown, depth: number): string {
     case 'function':
     case 'symbol':
     case 'undefined':
-      throw new Error(`SOAP has no word for a ${typeof value}.`);
+      throw new Error(`SOAP cannot encode a ${typeof value}.`);
   }
 }
 
@@ -109,6 +109,6 @@ function read({ name, text, attributes, children }: XmlElement): unknown {
     case 'map':
       return Object.fromEntries(children.map(({ children: [key, value] }) => [read(key!), read(value!)]));
     default:
-      throw new Error(`There is no <${name}>.`);
+      throw new Error(`Unknown element <${name}>.`);
   }
 }

@@ -1,18 +1,14 @@
-// A wire binding: how frames are written as bytes on the control channel. The two sides of a link agree on one by name, in the hello.
-// Buffers do not pass through it.
+// A wire binding encodes frames as bytes on the control channel. The two ends of a link negotiate one by name, in the hello. Buffers bypass it.
 import type { Frame } from '../protocol/frame.ts';
 
 export interface Binding {
   readonly name: string;
   /**
-   * The bytes may be overwritten by the next call. @throws Error if a body cannot be written in this binding, because it is nested too
-   * deeply or is no plain data
+   * The next call may overwrite the returned bytes.
+   * @throws Error if the body is nested too deeply or is not plain data
    */
   encode(frame: Frame): Uint8Array;
-  /**
-   * Decodes what has arrived into a tree that is not trusted yet. The session checks it against the schema of frames. Undefined if it is
-   * not even a tree.
-   */
+  /** Returns an untrusted tree, which the session validates against the frame schema, or undefined if the bytes cannot be decoded. */
   decode(bytes: Uint8Array): unknown;
 }
 

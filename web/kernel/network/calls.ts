@@ -1,5 +1,4 @@
-// Requests to all other peers and their answers, over a direct link or over one hop. Both sides keep the deadlines, everything under way is
-// limited, and what comes too late is dropped.
+// Tracks requests to and from other peers and their responses, over a direct link or one relay hop. Both sides enforce deadlines, calls in flight are bounded, and late responses are dropped.
 import type { Caller } from '../dispatcher.ts';
 import type { IdentityId, PeerId } from '../lib/ids.ts';
 import { failure, success, type Fault } from '../lib/outcome.ts';
@@ -11,9 +10,9 @@ import type { Self } from '../service.ts';
 import { isServiceName, makeUri, pathOf, type Uri } from '../protocol/uri.ts';
 import { whileMoving } from './while-moving.ts';
 
-/** Something that was given to a carrier. */
+/** A frame that was passed to a carrier. */
 export interface Carriage {
-  /** Nothing more of it needs to be sent. May be called at any time, even after everything was sent. */
+  /** Stops sending. May be called at any time, even after everything was sent. */
   cancel(): void;
 }
 
@@ -24,52 +23,48 @@ export interface Carrier {
   /** The binding's name, for the header. */
   readonly binding: string;
   readonly relayed: boolean;
-  /** How many bytes of buffers, anybody's, were given to the link, have left this tab, and have arrived. */
-  readonly moved: Moved;
-  /**
-   * Sends a frame and its buffers, without copying them. If it cannot be sent, `failed` is called once, perhaps during the call:
-   * 'too-large', 'overloaded', 'unreachable', 'malformed' (the body cannot be written). `done` is called when the last buffer was sent,
-   * which does not prove that it has arrived.
-   */
+  /** Buffer bytes of all calls on the link. */
+  readonly counters: Moved;
+  /** Sends a frame and its buffers without copying them. On failure `failed` is called once, possibly synchronously, with 'too-large', 'overloaded', 'unreachable' or 'malformed' (the body cannot be encoded). `done` is called when the last buffer has been sent, which does not prove that it arrived. */
   carry(frame: CallFrame, buffers: readonly Uint8Array[], failed: (fault: Fault) => void, done?: () => void): Carriage;
 }
 
 export interface Moved {
-  given(): number;
-  gone(): number;
-  come(): number;
+  enqueued(): number;
+  sent(): number;
+  received(): number;
 }
 
-/** A frame that has arrived. Its buffers may still be on their way. */
+/** A received frame whose buffers may still be in transit. */
 export interface Incoming {
   arrived(buffers: readonly Uint8Array[]): void;
-  /** Its buffers will not come. */
+  /** The buffers will not arrive. */
   failed(fault: Fault): void;
-  /** Calls `run` when nobody waits for the buffers any more. */
-  whenGivenUp(run: () => void): void;
+  /** Calls `run` when the buffers are no longer needed. */
+  onAbandoned(run: () => void): void;
 }
 
 interface Pending {
   readonly carrier: Carrier;
   readonly settle: (reply: Reply) => void;
   readonly waitMs: number;
-  /** The time at which it ends, however much data is moving. */
+  /** The hard deadline, which applies even while data is flowing. */
   readonly endsAt: number;
   readonly late: () => void;
-  /** The buffers of an answer are on their way, so another answer changes nothing. */
-  answered: boolean;
-  stopWaiting: Cancel;
+  /** A response's buffers are in transit, so further responses are ignored. */
+  responded: boolean;
+  cancelTimeout: Cancel;
   sent: Carriage | undefined;
-  givenUp: (() => void) | undefined;
+  abandon: (() => void) | undefined;
 }
 
-/** A request from another peer, from its frame to the last byte of the answer. */
+/** A request from another peer, from its frame until the last byte of the response. */
 interface Serving {
   readonly carrier: Carrier;
-  answered: boolean;
+  responded: boolean;
   answer: Carriage | undefined;
-  stopWaiting: Cancel;
-  givenUp: (() => void) | undefined;
+  cancelTimeout: Cancel;
+  abandon: (() => void) | undefined;
 }
 
 const sentenceCharsMax = 1_000;
@@ -91,24 +86,23 @@ export class Calls {
     const { header, body } = message;
     const count = this.#pendingOf.get(carrier.peer) ?? 0;
     if (count >= requestsPerLinkMax)
-      return Promise.resolve(failure('overloaded', `${count} requests to that tab already wait for an answer.`));
-    if (this.#pending.has(header.id)) throw new Error(`the request ${header.id} is already under way`);
+      return Promise.resolve(failure('overloaded', `Too many pending requests to the other tab (${count}).`));
+    if (this.#pending.has(header.id)) throw new Error(`the request ${header.id} is already in flight`);
     return new Promise((resolve) => {
       const settle = (reply: Reply) => {
         if (!this.#pending.delete(header.id)) return;
-        pending.stopWaiting();
+        pending.cancelTimeout();
         lower(this.#pendingOf, carrier.peer);
-        pending.givenUp?.();
+        pending.abandon?.();
         pending.sent?.cancel();
         resolve(reply);
       };
-      // The other side knows the deadline too, so if it has not answered, it need not be told that nobody waits. If the buffers of its
-      // answer are on their way, giving them up tells it.
-      const late = () => settle(failure('too-late', `No answer within ${Math.round(waitMs)} ms from ${header.to}.`));
+      // No cancel frame is needed: the remote peer knows the deadline too, and abandoning a response's buffers notifies it.
+      const late = () => settle(failure('too-late', `No response within ${Math.round(waitMs)} ms from ${header.to}.`));
       const buffers = header.buffers.map((buffer) => buffer.bytes);
       const moves = sizeOf(buffers) > 0;
       const { clock } = this.platform;
-      const gone = new Outgoing(carrier);
+      const upload = new Outgoing(carrier);
       const endsAt = clock.now() + Math.max(waitMs, callTimeoutMsMax);
       const pending: Pending = {
         carrier,
@@ -116,10 +110,10 @@ export class Calls {
         waitMs,
         endsAt,
         late,
-        answered: false,
-        stopWaiting: moves ? whileMoving(clock, waitMs, endsAt, () => gone.moved(), late) : clock.after(waitMs, late),
+        responded: false,
+        cancelTimeout: moves ? whileMoving(clock, waitMs, endsAt, () => upload.moved(), late) : clock.after(waitMs, late),
         sent: undefined,
-        givenUp: undefined,
+        abandon: undefined,
       };
       this.#pending.set(header.id, pending);
       raise(this.#pendingOf, carrier.peer);
@@ -138,21 +132,19 @@ export class Calls {
         frame,
         buffers,
         (fault) => settle({ ok: false, fault }),
-        () => gone.all(),
+        () => upload.all(),
       );
       if (!this.#pending.has(header.id)) pending.sent.cancel();
     });
   }
 
-  /** Sends a request that nobody waits for. */
+  /** Sends a one-way request. */
   tell(carrier: Carrier, { header, body }: Message): void {
     const { id, to, from, verb, trace } = header;
     carrier.carry({ t: 'request', id, to: pathOf(to), from: pathOf(from), verb, deadline: 0, trace, body }, [], ignore);
   }
 
-  /**
-   * A frame has come from the peer of `carrier`, which is proven. Undefined if nothing more is to be done, and its buffers are not wanted.
-   */
+  /** Handles a frame from the authenticated peer of `carrier`. Returns undefined if handling is complete and its buffers are not needed. */
   begin(frame: CallFrame, carrier: Carrier): Incoming | undefined {
     switch (frame.t) {
       case 'request':
@@ -165,41 +157,41 @@ export class Calls {
         return undefined;
       case 'answer': {
         const pending = this.#pendingFrom(carrier.peer, frame.re);
-        if (pending === undefined || pending.answered) return undefined;
+        if (pending === undefined || pending.responded) return undefined;
         if (hasBuffers(frame)) {
-          pending.answered = true;
-          pending.stopWaiting();
-          pending.stopWaiting = whileMoving(this.platform.clock, pending.waitMs, pending.endsAt, carrier.moved.come, pending.late);
+          pending.responded = true;
+          pending.cancelTimeout();
+          pending.cancelTimeout = whileMoving(this.platform.clock, pending.waitMs, pending.endsAt, carrier.counters.received, pending.late);
         }
         return {
           arrived: (buffers) => {
-            pending.givenUp = undefined;
+            pending.abandon = undefined;
             pending.settle(success({ body: frame.body, buffers }));
           },
           failed: (fault) => {
-            pending.givenUp = undefined;
+            pending.abandon = undefined;
             pending.settle({ ok: false, fault });
           },
-          whenGivenUp: (run) => (pending.givenUp = run),
+          onAbandoned: (run) => (pending.abandon = run),
         };
       }
     }
   }
 
-  /** Refuses a request that could not be read, except for its id. */
+  /** Rejects a request of which only the id could be parsed. */
   refuse(id: number, carrier: Carrier, fault: Fault): void {
     carrier.carry({ t: 'fault', re: id, code: fault.code, message: fault.message.slice(0, sentenceCharsMax) }, [], ignore);
   }
 
-  /** `gone` says whether a carrier is gone. Whatever waits for it gets 'unreachable' at once. */
+  /** Immediately fails all calls on closed carriers with 'unreachable'. */
   lost(gone: (carrier: Carrier) => boolean): void {
     for (const { carrier, settle } of this.#pending.values()) {
-      if (gone(carrier)) settle(failure('unreachable', 'The link closed before the answer came.'));
+      if (gone(carrier)) settle(failure('unreachable', 'The link closed before the response arrived.'));
     }
     for (const [key, { carrier }] of this.#serving) if (gone(carrier)) this.#forget(key);
   }
 
-  /** Whether anything is under way on `carrier`, or relayed through it. */
+  /** Whether any call is in flight on `carrier`, or relayed through it. */
   uses(carrier: Carrier): boolean {
     return [...this.#pending.values(), ...this.#serving.values()].some(
       (call) => call.carrier === carrier || ('via' in call.carrier && call.carrier.via === carrier),
@@ -217,61 +209,59 @@ export class Calls {
     const refuse = (fault: Fault) => this.refuse(frame.id, carrier, fault);
     if (this.#serving.has(key)) return undefined;
     if (count >= (carrier.relayed ? relayedRequestsPerPeerMax : requestsPerLinkMax)) {
-      refuse({ code: 'overloaded', message: 'That tab already has as many requests of this one as it takes.' });
+      refuse({ code: 'overloaded', message: 'The other tab is already serving too many requests from this one.' });
       return undefined;
     }
     if (!isServiceName(frame.from)) {
-      refuse({ code: 'malformed', message: 'The header names no sender.' });
+      refuse({ code: 'malformed', message: 'The request header has no valid sender.' });
       return undefined;
     }
     if (frame.deadline === 0) return this.#beginTold(frame, carrier);
     const { clock } = this.platform;
-    // After the deadline nobody waits, neither for the handler nor for the rest of the answer's buffers.
+    // After the deadline the caller waits neither for the handler nor for the rest of the response's buffers.
     const late = () => {
-      if (!serving.answered) refuse({ code: 'too-late', message: 'That tab did not answer before the deadline.' });
+      if (!serving.responded) refuse({ code: 'too-late', message: 'The other tab did not respond before the deadline.' });
       this.#forget(key);
     };
     const some = hasBuffers(frame);
     const endsAt = clock.now() + Math.max(frame.deadline, callTimeoutMsMax);
     const serving: Serving = {
       carrier,
-      answered: false,
+      responded: false,
       answer: undefined,
-      givenUp: undefined,
-      stopWaiting: some ? whileMoving(clock, frame.deadline, endsAt, carrier.moved.come, late) : clock.after(frame.deadline, late),
+      abandon: undefined,
+      cancelTimeout: some ? whileMoving(clock, frame.deadline, endsAt, carrier.counters.received, late) : clock.after(frame.deadline, late),
     };
     this.#serving.set(key, serving);
     raise(this.#servingOf, carrier.peer);
     return {
       arrived: (buffers) => {
-        serving.givenUp = undefined;
+        serving.abandon = undefined;
         if (this.#serving.get(key) !== serving) return;
         if (some) {
-          serving.stopWaiting();
-          serving.stopWaiting = clock.after(frame.deadline, late);
+          serving.cancelTimeout();
+          serving.cancelTimeout = clock.after(frame.deadline, late);
         }
         void this.#serve(key, serving, frame, buffers, endsAt, late);
       },
       failed: (fault) => {
-        serving.givenUp = undefined;
+        serving.abandon = undefined;
         if (this.#serving.get(key) !== serving) return;
         this.#forget(key);
         refuse(fault);
       },
-      whenGivenUp: (run) => (serving.givenUp = run),
+      onAbandoned: (run) => (serving.abandon = run),
     };
   }
 
-  /**
-   * Nobody waits for an answer, so none is sent, not even a fault. The request counts among those of the peer until it has been handled.
-   */
+  /** A one-way request gets no response, not even a fault. It counts against the peer's limit until it has been handled. */
   #beginTold(frame: RequestFrame, carrier: Carrier): Incoming {
     raise(this.#servingOf, carrier.peer);
     const finished = () => lower(this.#servingOf, carrier.peer);
     return {
       arrived: (buffers) => void this.#deliver(frame, carrier, buffers, 0).then(finished),
       failed: finished,
-      whenGivenUp: ignore,
+      onAbandoned: ignore,
     };
   }
 
@@ -293,7 +283,7 @@ export class Calls {
       return await this.deliver(message, { peer: carrier.peer, identity: carrier.identity, local: false });
     } catch (error) {
       this.platform.report('bug', 'delivering a message threw', error);
-      return failure('internal', 'That tab has a bug.');
+      return failure('internal', 'Internal error in the other tab.');
     }
   }
 
@@ -308,7 +298,7 @@ export class Calls {
     const { carrier } = serving;
     const reply = await this.#deliver(frame, carrier, buffers, frame.deadline);
     if (this.#serving.get(key) !== serving) return;
-    serving.answered = true;
+    serving.responded = true;
     if (!reply.ok) {
       this.#forget(key);
       return this.refuse(frame.id, carrier, reply.fault);
@@ -316,8 +306,8 @@ export class Calls {
     const answer = reply.value.buffers;
     const some = sizeOf(answer) > 0;
     if (some) {
-      serving.stopWaiting();
-      serving.stopWaiting = whileMoving(this.platform.clock, frame.deadline, endsAt, carrier.moved.gone, late);
+      serving.cancelTimeout();
+      serving.cancelTimeout = whileMoving(this.platform.clock, frame.deadline, endsAt, carrier.counters.sent, late);
     }
     const failed = this.#unanswered(key, frame.id, carrier);
     const done = () => {
@@ -325,7 +315,7 @@ export class Calls {
       this.#forget(key);
     };
     const carriage = carrier.carry({ t: 'answer', re: frame.id, body: reply.value.body, buffers: lengthsOf(answer) }, answer, failed, done);
-    // The deadline or a cancel may stop buffers. Without buffers there is nothing to stop.
+    // A deadline or a cancel may still stop the buffers. Without buffers there is nothing to stop.
     if (some) serving.answer = carriage;
     else this.#forget(key);
   }
@@ -334,10 +324,7 @@ export class Calls {
     return makeUri(this.self.group(), peer, path);
   }
 
-  /**
-   * A method of its own, because the function is kept for as long as the answer may fail, and must not keep anything else of the call in
-   * memory.
-   */
+  /** A separate method, so that the closure, which lives as long as the response may fail, retains nothing else of the call. */
   #unanswered(key: string, id: number, carrier: Carrier): (fault: Fault) => void {
     return (fault) => {
       this.#forget(key);
@@ -350,32 +337,32 @@ export class Calls {
     if (serving === undefined) return;
     this.#serving.delete(key);
     lower(this.#servingOf, serving.carrier.peer);
-    serving.stopWaiting();
-    serving.givenUp?.();
+    serving.cancelTimeout();
+    serving.abandon?.();
     serving.answer?.cancel();
   }
 }
 
-/** The buffers of one request. Once all of them have left the tab, further traffic is no sign that an answer is coming. */
+/** Upload progress of one request. Once its buffers have left the tab, further traffic on the link no longer extends its deadline. */
 class Outgoing {
   #until = Infinity;
 
   constructor(private readonly carrier: Carrier) {}
 
   moved(): number {
-    return Math.min(this.#until, this.carrier.moved.gone());
+    return Math.min(this.#until, this.carrier.counters.sent());
   }
 
-  /** The last of them was given to the link. */
+  /** Call when the last buffer has been passed to the link. */
   all(): void {
-    this.#until = this.carrier.moved.given();
+    this.#until = this.carrier.counters.enqueued();
   }
 }
 
 const hasBuffers = ({ buffers = [] }: { readonly buffers?: readonly number[] | undefined }) => buffers.some((length) => length > 0);
 const keyOf = (peer: PeerId, id: number) => `${peer} ${id}`;
 const ignore = () => undefined;
-/** Undefined if there are none, so that nothing is sent for them. */
+/** Undefined if there are no buffers, so that the field is omitted. */
 export const lengthsOf = (buffers: readonly Uint8Array[]) => (buffers.length === 0 ? undefined : buffers.map((buffer) => buffer.length));
 export const sizeOf = (buffers: readonly Uint8Array[]) => buffers.reduce((sum, buffer) => sum + buffer.length, 0);
 

@@ -1,5 +1,4 @@
-// The control channel of a link, as whole messages of up to `controlBytesMax`, in order. Messages that are too large for the channel are
-// sent in pieces. What the channel cannot take yet waits here, up to a limit.
+// A link's control channel: ordered messages of up to `controlBytesMax`. Messages that exceed the channel's message size are fragmented. What the channel cannot take yet is queued, up to a limit.
 import { concatBytes } from '../lib/bytes.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
@@ -17,7 +16,7 @@ const controlBytesMax = bodyBytesMax + 4 * 1024;
 
 export interface ControlListener {
   message(whole: Uint8Array): void;
-  /** The other side does not keep to the protocol. */
+  /** The remote peer violated the protocol. */
   garbage(reason: string): void;
 }
 
@@ -35,9 +34,10 @@ export class ControlPlane {
 
   /** Faults: 'too-large', 'overloaded'. */
   send(whole: Uint8Array): Outcome<void> {
-    if (whole.length > controlBytesMax) return failure('too-large', `A message may have at most ${bodyBytesMax} bytes beside its buffers.`);
+    if (whole.length > controlBytesMax)
+      return failure('too-large', `A message may have at most ${bodyBytesMax} bytes, excluding its buffers.`);
     if (this.#waiting.length >= outboundMessagesPerLinkMax || this.#waitingBytes + whole.length > outboundControlBytesMax) {
-      return failure('overloaded', 'Too much already waits to be sent to that tab.');
+      return failure('overloaded', 'The send queue to the other tab is full.');
     }
     const room = this.channel.messageBytesMax - 1;
     for (let at = 0; at < whole.length || at === 0; at += room) {
@@ -61,11 +61,10 @@ export class ControlPlane {
     else this.channel.whenBelow(controlBufferedBytesLow, () => this.whenSent(run));
   }
 
-  /** Takes a message from the channel. */
   receive(piece: Uint8Array): void {
     const kind = piece[0];
     if (piece.length < 2 || (kind !== pieceMore && kind !== pieceLast))
-      return this.listener.garbage('a control message is neither whole nor a piece');
+      return this.listener.garbage('a control message has an invalid fragment header');
     const part = piece.subarray(1);
     if (kind === pieceLast && this.#pieces.length === 0) return this.listener.message(part);
     this.#piecesBytes += part.length;

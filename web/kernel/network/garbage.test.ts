@@ -1,4 +1,4 @@
-// Whatever a stranger sends after a good handshake: no throw, no bug report, no effect on other links.
+// Whatever a peer sends after a valid handshake causes no exception, no bug report and no effect on other links.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { PeerId } from '../lib/ids.ts';
@@ -11,7 +11,7 @@ import { stranger, type Stranger } from '../testing/stranger.ts';
 import { testKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 
-/** A kernel `ada` with an honest neighbour, and a proven link of somebody who speaks the handshake and then anything. */
+/** A kernel `ada` with an honest neighbour, and an authenticated link to a misbehaving peer. */
 async function setUp() {
   const clock = new VirtualClock();
   const net = new MemoryNetwork(clock, seededRandom('garbage'));
@@ -126,7 +126,7 @@ test('random messages on both channels end at most their own link', async () => 
   );
 }, 60_000);
 
-test('a request that cannot be read, but whose id can, is answered malformed and the link lives', async () => {
+test('an invalid request with a readable id gets a malformed fault, and the link stays open', async () => {
   const { clock, mallory, linksOfAda, honestWorks } = await setUp();
   const { send, request, peer, heard } = await mallory();
   send({ t: 'request', id: 5, to: 'network/links', verb: 'steal' });
@@ -207,7 +207,7 @@ test.each<[string, string, (mallory: Stranger) => void]>([
   await honestWorks();
 });
 
-test('an announced buffer that never comes frees its room at the deadline', async () => {
+test('an announced buffer that never arrives frees its capacity at the deadline', async () => {
   const { clock, mallory, honestWorks } = await setUp();
   const { send, request, heard } = await mallory();
   const big = { buffers: [60 * 1024 * 1024] };

@@ -54,7 +54,7 @@ const both = <T>(clock: VirtualClock, a: Promise<T>, b: Promise<T>) => clock.fin
 const faultOf = (outcome: Outcome<Proven>) => (outcome.ok ? 'proven' : `${outcome.fault.code}: ${outcome.fault.message}`);
 const sent = (tree: unknown) => Uint8Array.from([pieceLast, ...encodeWire(tree)]);
 
-/** A hello as `signer` would say it over `link`, with whatever lies are wanted. */
+/** A hello as `signer` would send it over `link`, with optional falsified fields. */
 async function hello(link: Link, signer: Signer, self: Self, lies: Record<string, unknown> = {}, to: PeerId = link.remote) {
   const bytes = encodeWire({
     v: 1,
@@ -73,7 +73,7 @@ async function hello(link: Link, signer: Signer, self: Self, lies: Record<string
   });
 }
 
-test('each side learns who the other is, and they agree on version and binding', async () => {
+test('both sides authenticate each other, and agree on version and binding', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   const [a, b] = await both(
@@ -85,7 +85,7 @@ test('each side learns who the other is, and they agree on version and binding',
   expect(b).toMatchObject({ ok: true, value: { peer: ada.self.peer, identity: ada.self.identity, binding: 'soap', version: 1 } });
 });
 
-test('what comes before the handshake is done is kept, in order', async () => {
+test('messages that arrive during the handshake are buffered in order', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   near.control.send(await hello(near, ada.platform.signer, ada.self));
@@ -111,7 +111,7 @@ test('another network is refused on both sides', async () => {
   expect(outcomes.map(faultOf)).toEqual(Array(2).fill('refused: The other tab belongs to another network.'));
 });
 
-test('without a version in common both sides say so in words a person understands', async () => {
+test('without a common version, both sides report a readable reason', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   const [a, b] = await both(clock, shake(near, ada), shake(far, bob, { versions: { v: 3, vMin: 2 } }));
@@ -123,7 +123,7 @@ test('without a version in common both sides say so in words a person understand
   );
 });
 
-test('a far side that refuses first is heard, not mistaken for a broken link', async () => {
+test('a refusal by the remote peer is reported as such, not as a broken link', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   far.control.send(sent({ t: 'bye', code: 'version', sentence: 'anything at all' }));
@@ -133,21 +133,21 @@ test('a far side that refuses first is heard, not mistaken for a broken link', a
   expect(bob.self.peer).toBe(near.remote);
 });
 
-test('a hello made for one link is worth nothing on another', async () => {
+test('a hello cannot be replayed on another link', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [first] = await connect();
   const recorded = await hello(first, ada.platform.signer, ada.self);
   const [second, far] = await connect();
   expect(equalBytes(first.binding, second.binding)).toBe(false);
   second.control.send(recorded);
-  expect(faultOf(await clock.finish(shake(far, bob)))).toBe('refused: The other tab could not prove who it is.');
+  expect(faultOf(await clock.finish(shake(far, bob)))).toBe('refused: The other tab could not prove its identity.');
 });
 
-test('a hello sent back to its maker is refused', async () => {
+test('a hello reflected to its sender is refused', async () => {
   const { clock, ada, connect, shake } = await setUp();
   const [near, far] = await connect();
   far.control.onMessage((message) => far.control.send(message));
-  expect(faultOf(await clock.finish(shake(near, ada)))).toBe('refused: The other tab is not who it was called by.');
+  expect(faultOf(await clock.finish(shake(near, ada)))).toBe('refused: The other tab has an unexpected peer id.');
 });
 
 test.each<[string, (ada: Tab, link: Link) => Promise<Uint8Array>]>([
@@ -168,7 +168,7 @@ test.each<[string, (ada: Tab, link: Link) => Promise<Uint8Array>]>([
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   near.control.send(await lie(ada, near));
-  const reasons = ['refused: The other tab could not prove who it is.', 'refused: The other tab is not who it was called by.'];
+  const reasons = ['refused: The other tab could not prove its identity.', 'refused: The other tab has an unexpected peer id.'];
   expect(reasons).toContain(faultOf(await clock.finish(shake(far, bob))));
 });
 
@@ -186,7 +186,7 @@ test.each<[string, Uint8Array]>([
   expect(faultOf(await clock.finish(shake(far, bob)))).toMatch(/^malformed: The other tab does not speak Lull's protocol/);
 });
 
-test('a far side that says nothing, floods or goes away ends the handshake in time', async () => {
+test('the handshake ends in time if the remote peer is silent, floods or disconnects', async () => {
   const { clock, bob, connect, shake } = await setUp();
   const [, silent] = await connect();
   expect(faultOf(await clock.finish(shake(silent, bob)))).toMatch(/^too-late/);
@@ -199,7 +199,7 @@ test('a far side that says nothing, floods or goes away ends the handshake in ti
   expect(faultOf(await clock.finish(pending))).toMatch(/^unreachable/);
 });
 
-test('the security manager has the last word, and the far side is told', async () => {
+test('the security manager can refuse a peer, which is notified', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   const heard: unknown[] = [];
@@ -215,7 +215,7 @@ test('the security manager has the last word, and the far side is told', async (
 const networkKey = new Uint8Array(32).fill(7);
 const privateNetwork = ['a'.repeat(64), 'a'.repeat(64)] as const;
 
-/** A whole hello with a MAC by `key`, as `self` would say it over `link` if it were the far side's role. */
+/** A complete hello with a MAC under `key`, as `self` would send it over `link` in the remote role. */
 async function keyedHello(
   link: Link,
   { platform, self }: Tab,
@@ -227,7 +227,7 @@ async function keyedHello(
   return sent({ ...plainHello, mac });
 }
 
-test('in a private network two tabs that have its key find each other', async () => {
+test('two tabs with the key of a private network connect', async () => {
   const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
   const [near, far] = await connect();
   const [a, b] = await both(clock, shake(near, ada, { networkKey }), shake(far, bob, { networkKey }));
@@ -235,12 +235,12 @@ test('in a private network two tabs that have its key find each other', async ()
   expect(b).toMatchObject({ ok: true, value: { peer: ada.self.peer } });
 });
 
-const noKey = 'refused: The other tab could not show that it has the key of this network.';
+const noKey = 'refused: The other tab could not prove that it has the key of this network.';
 
 test.each<[string, Uint8Array | undefined]>([
   ['another key', new Uint8Array(32).fill(8)],
   ['no key', undefined],
-])('who calls itself of a private network and has %s is refused, whoever dialled', async (_, theirs) => {
+])('a peer that claims a private network and has %s is refused, whichever side dialled', async (_, theirs) => {
   const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
   const [near, far] = await connect();
   const [, b] = await both(clock, shake(near, ada, { networkKey: theirs }), shake(far, bob, { networkKey }));
@@ -250,7 +250,7 @@ test.each<[string, Uint8Array | undefined]>([
   expect(faultOf(a!)).toMatch(/^refused/);
 });
 
-test('who is dialled in a private network says nothing about itself to one without the key', async () => {
+test('a dialled tab in a private network reveals nothing to a peer without the key', async () => {
   const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
   const [near, far] = await connect();
   const heard: unknown[] = [];
@@ -261,12 +261,12 @@ test('who is dialled in a private network says nothing about itself to one witho
   expect(heard).toEqual([{ t: 'bye', code: 'network', sentence: expect.any(String) }]);
 });
 
-test('the MAC of one link is worth nothing on another, nor in the other role', async () => {
+test('a MAC cannot be replayed on another link or in the other role', async () => {
   const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
   const [first] = await connect();
   const recorded = decodeWire((await keyedHello(first, ada, networkKey)).subarray(1)) as { mac: Uint8Array };
   const [second, far] = await connect();
-  // A proof for this link, by whoever took the identity; but the key was never theirs.
+  // A valid proof for this link, from an attacker who stole the identity but not the network key.
   const fresh = decodeWire((await hello(second, ada.platform.signer, ada.self)).subarray(1)) as object;
   second.control.send(sent({ ...fresh, mac: recorded.mac }));
   expect(faultOf(await clock.finish(shake(far, bob, { networkKey })))).toBe(noKey);

@@ -1,11 +1,9 @@
-// Proves who is at the other end of a link. Each side sends its signed hello at once. The signature covers the link's binding (both DTLS
-// fingerprints), the role and both addresses, so it is useless on another link, for another peer, or in the other direction.
+// Authenticates the other end of a link. Each side immediately sends a signed hello. The signature covers the channel binding (both DTLS fingerprints), the role and both addresses, so it cannot be replayed on another link, to another peer, or in the other direction.
 //
-//     opened --hello sent--> waiting --far hello--> verifying --> proven
-//                               \-- bye, garbage, mismatch, close, timeout --> refused (bye sent, with the reason)
+//     opened --hello sent--> waiting --remote hello--> verifying --> authenticated
+//                               \-- bye, invalid data, mismatch, close, timeout --> refused (bye sent, with the reason)
 //
-// In a private network each hello also has a MAC over the same, made with the network's key. The side that was dialled says nothing about
-// itself before the dialler has shown that it has the key.
+// In a private network each hello also carries a MAC over the same data, made with the network key. The dialled side reveals nothing about itself until the dialler has proved that it has the key.
 import { equalBytes } from '../lib/bytes.ts';
 import { hmacSha256 } from '../lib/hmac.ts';
 import { peerBelongsTo, type IdentityId, type PeerId, type StoreId } from '../lib/ids.ts';
@@ -33,20 +31,20 @@ export interface Proven {
   readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly store: StoreId | null;
-  /** The name of the binding that was agreed on. */
+  /** The name of the negotiated binding. */
   readonly binding: string;
   readonly version: number;
-  /** Hands over both planes: first what has already arrived, then everything that comes. */
+  /** Attaches listeners to both planes. Buffered messages are delivered first. */
   listen(control: (message: Uint8Array) => void, data: (message: Uint8Array) => void): void;
 }
 
 export interface HandshakeOptions {
   readonly bindings: readonly string[];
-  /** This tab's own store; null if the tab does not speak for one. */
+  /** This tab's store; null unless the tab is its leader. */
   readonly store: StoreId | null;
-  /** The key of the private network that this tab is in. Nobody is let in without it. */
+  /** The key of this tab's private network. Peers without it are refused. */
   readonly networkKey?: Uint8Array | undefined;
-  /** Undefined to let them in, else the reason why not. */
+  /** Returns the reason for refusing the identity, or undefined to admit it. */
   admits(identity: IdentityId): string | undefined;
   /** For tests with different versions. */
   readonly versions?: { readonly v: number; readonly vMin: number };
@@ -55,19 +53,16 @@ export interface HandshakeOptions {
 type Refusal = {
   readonly code: ByeCode;
   readonly sentence: string;
-  /** The far side said so: nothing to tell it. */ readonly theirs?: true;
+  /** The remote peer refused, so no bye is sent. */ readonly theirs?: true;
 };
 
-/**
- * Keeps what arrives on a channel before anybody listens, up to a limit. Of the whole handshake, only this stays in memory for as long as
- * the link lives, because a tab has many links.
- */
+/** Buffers a channel's messages, up to a limit, until a listener is attached. A tab has many links, so this is the only handshake state that lives as long as the link. */
 class Pen {
   #bytes = 0;
   #held: Uint8Array[] | undefined;
   #listener: ((message: Uint8Array) => void) | undefined;
 
-  /** `first` gets the very first message, if it is given. */
+  /** `first`, if given, receives the very first message. */
   constructor(
     private flooded: (() => void) | undefined,
     private first?: (message: Uint8Array) => void,
@@ -95,7 +90,7 @@ class Pen {
   }
 }
 
-/** Reports the end of the link to whoever wants to know at the time. */
+/** Forwards the link's close event until it is detached, so that the link does not retain the handshake's closures. */
 class Ending {
   constructor(private tell: (() => void) | undefined) {}
 
@@ -114,10 +109,7 @@ function watched(link: Link, control: Pen, data: Pen, ending: Ending): void {
   link.control.onMessage((message) => control.take(message));
 }
 
-/**
- * Never rejects. Faults: 'refused' (another version, network or identity; the sentence says which), 'malformed', 'too-late', 'unreachable'
- * (the link has closed). After a fault the link is closed.
- */
+/** Never rejects. Faults: 'refused' (wrong version, network or identity; the message says which), 'malformed', 'too-late', 'unreachable' (the link closed). After a fault the link is closed. */
 export function handshake(link: Link, platform: Platform, self: Self, options: HandshakeOptions): Promise<Outcome<Proven>> {
   return new Promise((resolve) => {
     let settled = false;
@@ -135,7 +127,7 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
       if (theirs) link.close();
       else sayBye(link, platform, code, sentence);
     };
-    const flooded = () => refuse({ code: 'overloaded', sentence: 'Too much came before the other tab had proven who it is.' });
+    const flooded = () => refuse({ code: 'overloaded', sentence: 'The other tab sent too much data before the handshake completed.' });
     const heardFirst = (message: Uint8Array) => {
       judge(message, link, platform, self, options).then(
         (judged) => {
@@ -150,7 +142,7 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
         },
         (error: unknown) => {
           platform.report('bug', 'the handshake threw', error);
-          refuse({ code: 'refused', sentence: 'The link could not be checked.' });
+          refuse({ code: 'refused', sentence: 'The handshake failed with an internal error.' });
         },
       );
     };
@@ -160,9 +152,9 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
     const secretive = options.networkKey !== undefined && !link.dialled;
     const heard = secretive ? new Promise<void>((resolve) => (admitted = resolve)) : undefined;
     const cancelTimer = platform.clock.after(handshakeTimeoutMs, () =>
-      refuse({ code: 'too-late', sentence: 'The other tab did not introduce itself in time.' }),
+      refuse({ code: 'too-late', sentence: 'The other tab did not complete the handshake in time.' }),
     );
-    const ending = new Ending(() => settle(failure('unreachable', 'The link closed before the other tab had introduced itself.')));
+    const ending = new Ending(() => settle(failure('unreachable', 'The link closed during the handshake.')));
     watched(link, control, data, ending);
     const sign = () => signHello(link, platform, self, options);
     const introduced = (heard === undefined ? sign() : heard.then(sign)).then(
@@ -171,7 +163,7 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
       },
       (error: unknown) => {
         platform.report('bug', 'the hello could not be signed', error);
-        refuse({ code: 'refused', sentence: 'This tab could not introduce itself.' });
+        refuse({ code: 'refused', sentence: 'This tab could not sign its handshake.' });
       },
     );
   });
@@ -204,14 +196,14 @@ async function judge(message: Uint8Array, link: Link, platform: Platform, self: 
   if (!signed.success) {
     const bye = parse(byeSchema, tree);
     if (bye.success) return { ok: false, refusal: { code: bye.output.code, sentence: said(bye.output), theirs: true } };
-    return notOurs('its first message is no hello');
+    return notOurs('its first message is not a hello');
   }
 
   const inside = decodeWire(signed.output.hello);
   const parsed = parse(helloSchema, inside);
-  // In another version the hello may look different, but it always names its versions.
+  // Another version's hello may have a different shape, but it always lists its versions.
   const range = parsed.success ? parsed : parse(helloVersionsSchema, inside);
-  if (!range.success) return notOurs('its hello names no version');
+  if (!range.success) return notOurs('its hello has no version');
   const { v: newest, vMin: oldest } = { v: wireVersion, vMin: wireVersionMin, ...options.versions };
   const version = Math.min(newest, range.output.v);
   if (version < Math.max(oldest, range.output.vMin)) {
@@ -222,26 +214,26 @@ async function judge(message: Uint8Array, link: Link, platform: Platform, self: 
       `The other tab speaks another protocol version (${spell(range.output.vMin, range.output.v)}; ${ours}). ${older}`,
     );
   }
-  if (!parsed.success) return notOurs(`its hello does not fit (${parsed.message})`);
+  if (!parsed.success) return notOurs(`its hello is invalid (${parsed.message})`);
   const hello = parsed.output;
   if (hello.network !== self.network) return refused('network', 'The other tab belongs to another network.');
   if (hello.peer === self.peer || hello.peer !== link.remote || !peerBelongsTo(hello.peer, hello.identity)) {
-    return refused('identity', 'The other tab is not who it was called by.');
+    return refused('identity', 'The other tab has an unexpected peer id.');
   }
   const role = link.dialled ? 'dialled' : 'dialler';
   if (options.networkKey !== undefined) {
     const covered = macBytes(link.binding, role, hello.peer, self.peer, signed.output.hello);
     const due = await hmacSha256(platform.digest.sha256, options.networkKey, covered);
     if (signed.output.mac === undefined || !equalBytes(signed.output.mac, due))
-      return refused('network', 'The other tab could not show that it has the key of this network.');
+      return refused('network', 'The other tab could not prove that it has the key of this network.');
   }
   const bytes = proofBytes(link.binding, role, hello.peer, self.peer, signed.output.hello);
   if (!(await platform.signer.verify(hello.identity, bytes, signed.output.proof)))
-    return refused('identity', 'The other tab could not prove who it is.');
+    return refused('identity', 'The other tab could not prove its identity.');
   const why = options.admits(hello.identity);
   if (why !== undefined) return refused('refused', why);
   const binding = link.dialled ? chooseBinding(options.bindings, hello.bindings) : chooseBinding(hello.bindings, options.bindings);
-  if (binding === undefined) return refused('version', 'The other tab and this one have no way of writing messages in common.');
+  if (binding === undefined) return refused('version', 'The other tab and this one have no message encoding in common.');
   return { ok: true, proven: { peer: hello.peer, identity: hello.identity, store: hello.store, binding, version } };
 }
 
@@ -254,7 +246,7 @@ const whole = (bytes: Uint8Array) => {
   return piece;
 };
 
-/** What a bye from the other side means here. Its sentence is a stranger's, so only its code is used, to choose one of ours. */
+/** The message for a bye from the remote peer. Its own text is untrusted, so only its code is used. */
 export function said(bye: Bye): string {
   switch (bye.code) {
     case 'version':
@@ -264,21 +256,21 @@ export function said(bye: Bye): string {
     case 'identity':
       return "The other tab did not accept this tab's proof of identity.";
     case 'refused':
-      return 'The other tab does not let this one in.';
+      return 'The other tab refused the connection.';
     case 'duplicate':
-      return 'Another link to the same tab is kept.';
+      return 'The link duplicates another link to the same tab.';
     case 'malformed':
-      return 'The other tab could not read what this one sent.';
+      return 'The other tab could not parse a message from this one.';
     case 'overloaded':
-      return 'The other tab has too much to do.';
+      return 'The other tab is overloaded.';
     case 'too-late':
-      return 'The other tab did not hear from this one in time.';
+      return 'The other tab timed out waiting for this one.';
     case 'leaving':
       return 'The other tab is leaving.';
   }
 }
 
-/** Sends the reason, waits until it has left, then closes the link. */
+/** Sends the reason, and closes the link after a grace period. */
 export function sayBye(link: Link, platform: Platform, code: ByeCode, sentence: string): void {
   link.control.send(whole(encodeWire({ t: 'bye', code, sentence: sentence.slice(0, 300) } satisfies Bye)));
   platform.clock.after(byeGraceMs, () => link.close());

@@ -1,4 +1,4 @@
-// Chunks into buffers: in whatever order announcements and chunks come, and without a copy where a chunk is a whole buffer.
+// Reassembly of chunks into buffers: in any order of announcements and chunks, and without a copy if one chunk is the entire buffer.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { equalBytes } from '../lib/bytes.ts';
@@ -13,7 +13,7 @@ function world() {
 
 const numbered = (lengths: readonly number[]) => lengths.map((length, n) => Uint8Array.from({ length }, (_, i) => 31 * n + i));
 
-/** The messages that bring `buffers`, each in memory of its own, as a channel gives them. */
+/** The messages that carry `buffers`, each in its own memory, as a channel delivers them. */
 const messagesOf = (transfer: number, buffers: readonly Uint8Array[], payloadBytes: number): Uint8Array[] =>
   buffers.flatMap((bytes, buffer) =>
     Array.from({ length: Math.ceil(bytes.length / payloadBytes) }, (_, i) => {
@@ -22,7 +22,7 @@ const messagesOf = (transfer: number, buffers: readonly Uint8Array[], payloadByt
     }),
   );
 
-test('buffers come out as they went in, however they are cut and however many chunks come ahead of their announcement', () => {
+test('reassembles buffers however they are chunked, even if chunks precede their announcement', () => {
   fc.assert(
     fc.property(
       fc.array(fc.nat({ max: 40 }), { minLength: 1, maxLength: 6 }).filter((lengths) => lengths.some((length) => length > 0)),
@@ -48,7 +48,7 @@ test('buffers come out as they went in, however they are cut and however many ch
   );
 });
 
-test('a buffer that is one chunk stays where it came, and no two share memory', () => {
+test('a single-chunk buffer is not copied, and no two buffers share memory', () => {
   const { data } = world();
   const buffers = numbered([8, 8, 20, 8]);
   const messages = messagesOf(1, buffers, 8);
@@ -60,7 +60,7 @@ test('a buffer that is one chunk stays where it came, and no two share memory', 
   expect(new Set(come.map(({ buffer }) => buffer)).size).toBe(4);
 });
 
-test('room is given back when a transfer is whole, refused or dropped', () => {
+test('releases capacity when a transfer completes, is refused or is dropped', () => {
   const { data, budget } = world();
   data.admit(1, [600_000], () => undefined);
   expect(data.admit(2, [600_000], () => undefined)).toMatchObject({ ok: false, fault: { code: 'overloaded' } });

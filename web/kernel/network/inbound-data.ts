@@ -1,11 +1,9 @@
-// The receiving half of a link's data plane. It writes chunks straight into buffers of the announced lengths. The two channels are not
-// ordered relative to each other, so chunks may arrive before their announcement. As many are kept as the other side may send before it has
-// consent.
+// The receiving half of a link's data plane. It writes chunks directly into buffers of the announced lengths. The two channels are not ordered relative to each other, so up to `eagerBytesMax` of chunks may arrive before their announcement.
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import { eagerBytesMax, inboundBytesPerLinkMax } from '../limits.ts';
 import { decodeChunk, type Chunk } from '../protocol/frame.ts';
 
-/** How many bytes are being received over all links of the tab. */
+/** Limits the bytes being received over all of the tab's links. */
 export class InboundBudget {
   #bytes = 0;
   constructor(private readonly bytesMax: number) {}
@@ -51,21 +49,18 @@ export class InboundData {
     return number > this.#announced;
   }
 
-  /** Nobody here wants this transfer, so its chunks are dropped. */
+  /** Declines a transfer: its chunks are dropped. */
   skip(number: number): void {
     this.#announced = number;
     this.#takeEarly(number);
   }
 
-  /**
-   * Makes room for a transfer, and calls `done` with all its buffers, now or later. The caller has checked the lengths. Fault:
-   * 'overloaded'; its chunks are then dropped.
-   */
+  /** Reserves capacity for a transfer and calls `done` with its buffers, possibly synchronously. The caller has checked the lengths. Fault: 'overloaded', after which its chunks are dropped. */
   admit(number: number, lengths: readonly number[], done: (buffers: readonly Uint8Array[]) => void): Outcome<void> {
     const bytes = lengths.reduce((sum, length) => sum + length, 0);
     if (this.#bytes + bytes > inboundBytesPerLinkMax || !this.budget.take(bytes)) {
       this.skip(number);
-      return failure('overloaded', 'Too many buffers are already on their way to that tab.');
+      return failure('overloaded', 'The other tab is already receiving too much data.');
     }
     this.#bytes += bytes;
     this.#announced = number;
@@ -76,7 +71,7 @@ export class InboundData {
     return success(undefined);
   }
 
-  /** Forgets a transfer, and drops whatever still comes of it. True if it was open. */
+  /** Abandons a transfer and discards its remaining chunks. Returns true if it was open. */
   drop(number: number): boolean {
     const assembly = this.#open.get(number);
     if (assembly === undefined) return false;
@@ -85,13 +80,12 @@ export class InboundData {
     return true;
   }
 
-  /** Takes a message from the channel. */
   receive(message: Uint8Array): void {
     const chunk = decodeChunk(message);
-    if (chunk === undefined) return this.garbage('a data message is no chunk');
+    if (chunk === undefined) return this.garbage('a data message is not a valid chunk');
     if (chunk.transfer <= this.#announced) return this.#place(chunk);
     this.#earlyBytes += chunk.payload.length;
-    if (this.#earlyBytes > eagerBytesMax) return this.garbage('more buffers came ahead of their announcement than agreed');
+    if (this.#earlyBytes > eagerBytesMax) return this.garbage('too much data arrived before its announcement');
     this.#early.push(chunk);
   }
 
@@ -118,7 +112,7 @@ export class InboundData {
       chunk.offset !== assembly.offset ||
       chunk.offset + chunk.payload.length > length
     ) {
-      return this.garbage('a chunk is not the next one of its transfer');
+      return this.garbage('a chunk is out of sequence');
     }
     let buffer = assembly.buffers[assembly.buffer];
     if (buffer === undefined && chunk.payload.length === length) {
@@ -127,7 +121,7 @@ export class InboundData {
       return this.#passOn(chunk.transfer, assembly);
     }
     if (buffer === undefined) {
-      // Made only when its first chunk arrives, so that an announcement alone takes none of our memory.
+      // Allocated on the first chunk, so that an announcement alone costs no memory.
       try {
         buffer = new Uint8Array(length);
       } catch {
@@ -142,7 +136,7 @@ export class InboundData {
     this.#passOn(chunk.transfer, assembly);
   }
 
-  /** The latest buffer is complete. */
+  /** Call when the current buffer is complete. */
   #passOn(number: number, assembly: Assembly): void {
     assembly.buffer++;
     this.#passEmpty(assembly);

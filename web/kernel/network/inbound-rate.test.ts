@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { InboundRate } from './inbound-rate.ts';
 
-test('what came in the best second is remembered for minutes, and less of it each', async () => {
+test('remembers the peak rate, which decays over minutes', async () => {
   const clock = new VirtualClock();
   const rate = new InboundRate(clock);
   expect(rate.best()).toBe(0);

@@ -1,8 +1,8 @@
-// The most data that has recently come to this tab in one second, over all its links. This is the best estimate of its line's speed.
+// Estimates the tab's download bandwidth as the recent peak of bytes received in one second, over all links.
 import type { Clock } from '../platform.ts';
 
 const secondMs = 1_000;
-/** An old measurement counts less and less. */
+/** The half-life of the peak. */
 const halvedEveryMs = 60_000;
 
 export class InboundRate {
@@ -19,12 +19,12 @@ export class InboundRate {
     this.#lastAt = this.clock.now();
   }
 
-  /** How long ago data last came, from anybody; null if none has. */
+  /** Time since data last arrived on any link; null if none has. */
   quietMs(): number | null {
     return this.#lastAt === -Infinity ? null : this.clock.now() - this.#lastAt;
   }
 
-  /** The bytes of the best recent second. */
+  /** In bytes per second. */
   best(): number {
     this.#turn();
     return Math.max(this.#best, this.#bytes);

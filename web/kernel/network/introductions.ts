@@ -1,9 +1,8 @@
-// Connects to others through members that this tab has links to, when no server can introduce them. The offer for the connection is passed
-// along these links, and the answer comes back the same way. There are at most three links on the way:
+// Opens links through other members while the signaling server is down. The connection offer is forwarded over existing links, and the answer returns the same way. The path has at most three links:
 //
-//   dialler --link--> carrier --link--> (its neighbour) --link--> far side
+//   dialler --link--> carrier --link--> (its neighbour) --link--> target
 //
-// Nobody on the way has to be trusted. If they change or make up anything, the link fails, because the handshake binds it to both certificates.
+// The intermediaries need not be trusted. Tampering only makes the link fail, because the handshake binds it to both certificates.
 import type { PeerId } from '../lib/ids.ts';
 import { failure, FaultError, success, unwrap, type Outcome } from '../lib/outcome.ts';
 import { connectTimeoutMs, introductionsMax, introductionsPerPeerMax, reachTimeoutMs } from '../limits.ts';
@@ -11,11 +10,11 @@ import type { Link, Transport } from '../platform.ts';
 import { networkContract } from '../protocol/contracts/network.ts';
 import type { Bus, Call } from '../service.ts';
 
-/** What the network manager knows. */
+/** Implemented by the network manager. */
 export interface Ways {
   /** The peers that this tab has links to. */
   neighbours(): readonly PeerId[];
-  /** Whether it can be reached over a link, or over one neighbour. */
+  /** Whether `peer` is reachable directly or through one neighbour. */
   reaches(peer: PeerId): boolean;
 }
 
@@ -26,7 +25,7 @@ interface Offer {
 }
 
 export class Introductions {
-  /** How many are under way here, by the neighbour that asked for them. */
+  /** Introductions in progress, by the neighbour that requested them. */
   readonly #open = new Map<PeerId, number>();
   #count = 0;
 
@@ -36,25 +35,25 @@ export class Introductions {
     private readonly ways: Ways,
   ) {}
 
-  /** Opens a link to `peer` through others. 'unreachable' if no peer that this tab has a link to reaches it. */
+  /** Opens a link to `peer` through other members. Fault: 'unreachable' if no neighbour reaches it. */
   async dial(peer: PeerId): Promise<Outcome<Link>> {
     const carrier = this.ways.reaches(peer) ? peer : await this.#carrierTo(peer);
-    if (carrier === undefined) return failure('unreachable', 'The meeting point is away, and no member reaches that tab.');
+    if (carrier === undefined) return failure('unreachable', 'The signaling server is unreachable, and no member can reach the other tab.');
     return this.transport.dialThrough(peer, async (offer) => {
       const told = await this.#pass(carrier, { to: peer, from: this.bus.self.peer, offer });
       return told.ok ? success(told.value.body.answer) : told;
     });
   }
 
-  /** Answers an offer for this tab, or carries one that the neighbour has made itself. @throws FaultError */
+  /** Answers an offer addressed to this tab, or forwards one that the calling neighbour made itself. @throws FaultError */
   async take(request: Offer, call: Pick<Call, 'from'>): Promise<{ answer: string }> {
     const { to, from, offer } = request;
     const ours = to === this.bus.self.peer;
-    if (!ours && from !== call.from) throw new FaultError('refused', 'An offer is carried for the tab that made it.');
-    if (!ours && !this.ways.reaches(to)) throw new FaultError('unreachable', 'This tab does not reach that one either.');
+    if (!ours && from !== call.from) throw new FaultError('refused', 'An offer is forwarded only for the tab that made it.');
+    if (!ours && !this.ways.reaches(to)) throw new FaultError('unreachable', 'This tab cannot reach the target of the offer.');
     const mine = this.#open.get(call.from) ?? 0;
     if (this.#count >= introductionsMax || mine >= introductionsPerPeerMax)
-      throw new FaultError('overloaded', 'This tab introduces as many as it can.');
+      throw new FaultError('overloaded', 'This tab is already handling too many introductions.');
     this.#count++;
     this.#open.set(call.from, mine + 1);
     try {
@@ -71,7 +70,7 @@ export class Introductions {
     return this.bus.ask(networkContract, 'introductions', 'create', offer, { peer, timeoutMs: connectTimeoutMs });
   }
 
-  /** The first neighbour to say that it reaches `peer`. */
+  /** The first neighbour to report that it reaches `peer`. */
   #carrierTo(peer: PeerId): Promise<PeerId | undefined> {
     return new Promise((resolve) => {
       const asked = this.ways.neighbours().map(async (neighbour) => {

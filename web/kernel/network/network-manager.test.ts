@@ -11,7 +11,7 @@ import { seededRandom } from '../testing/seeded-random.ts';
 import { testKernel, type TestKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 
-/** Keeps what it is given, says what it is told, and may take its time. */
+/** A test service that stores its input, echoes requests, and may respond slowly. */
 const shelfContract = contract({
   name: 'shelf',
   resources: {
@@ -19,7 +19,7 @@ const shelfContract = contract({
       insert: operation('member', v.strictObject({ data: listOf(bufferIndex, 64) }), v.strictObject({ lengths: listOf(natural, 64) })),
       get: operation('member', v.strictObject({ bytes: natural }), v.strictObject({ data: bufferIndex })),
       query: operation('member', v.strictObject({ text: v.string() }), v.strictObject({ text: v.string() })),
-      /** Never answers. */
+      /** Never responds. */
       lookup: operation('member', empty, empty),
     },
     secrets: { get: operation('local', empty, empty) },
@@ -70,7 +70,7 @@ async function tabs(names: readonly string[], options: MemoryNetworkOptions = {}
   return { clock, net, kernels, link, linksOf };
 }
 
-test('a service of one tab is used from another by URI alone, as it would be used at home', async () => {
+test('a remote service is called by URI like a local one', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const ask = (peer?: PeerId) => ada.bus.ask(shelfContract, 'things', 'query', { text: 'hello' }, peer === undefined ? {} : { peer });
@@ -89,7 +89,7 @@ test('a service of one tab is used from another by URI alone, as it would be use
   expect(heard).toEqual(['one', 'two']);
 });
 
-test('what is told arrives and is not answered, by a hop too, and not even where it is refused', async () => {
+test('a one-way message is delivered without a response, also by relay and when refused', async () => {
   const { clock, kernels, link } = await tabs(['ada', 'bob', 'cy']);
   const { ada, bob, cy } = kernels as { ada: TestKernel; bob: TestKernel; cy: TestKernel };
   await link('ada', 'bob');
@@ -133,7 +133,7 @@ test('buffers arrive byte for byte, empty ones too, in both directions', async (
   });
 });
 
-test('unknown names, refusals, bad requests and missed deadlines are typed answers, and the tab goes on working', async () => {
+test('unknown names, refusals, bad requests and missed deadlines are typed faults, and the tab keeps working', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
@@ -152,7 +152,7 @@ test('unknown names, refusals, bad requests and missed deadlines are typed answe
   expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);
 });
 
-test('a body larger than one message of the channel goes in pieces and arrives whole', async () => {
+test('a body larger than a channel message is fragmented and reassembled', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob'], { messageBytesMax: 64 * 1024, bytesPerMs: 10_000 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const text = 'abcdefgh'.repeat(400_000);
@@ -164,7 +164,7 @@ test('a body larger than one message of the channel goes in pieces and arrives w
   expect(answers.map((answer) => answer.ok && answer.value.body.text.length)).toEqual([6, text.length, 5]);
 });
 
-test('requests past the bound are refused at once, and answered ones make room', async () => {
+test('requests beyond the limit are refused immediately, and responses free capacity', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
@@ -176,7 +176,7 @@ test('requests past the bound are refused at once, and answered ones make room',
   expect(await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: 'room' }, { peer }))).toMatchObject({ ok: true });
 });
 
-test('when a link closes, what waits on it is answered unreachable at once', async () => {
+test('pending calls fail as unreachable as soon as their link closes', async () => {
   const { clock, kernels, net } = await tabs(['ada', 'bob'], { noticeMs: 200 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
@@ -192,7 +192,7 @@ test('when a link closes, what waits on it is answered unreachable at once', asy
   });
 });
 
-test('a leaving tab says so, and nobody is alarmed', async () => {
+test('a leaving tab sends a bye, and causes no warning', async () => {
   const { clock, kernels, linksOf, link } = await tabs(['ada', 'bob']);
   await link('ada', 'bob');
   await clock.finish(kernels['bob']!.stop());
@@ -201,7 +201,7 @@ test('a leaving tab says so, and nobody is alarmed', async () => {
   expect(kernels['ada']!.reports).toEqual([]);
 });
 
-test('8 MiB over a slow link stay mostly here: the channel never holds more than its bound, and small buffers overtake', async () => {
+test('sending 8 MiB over a slow link respects the send window, and small buffers overtake', async () => {
   const { clock, kernels, net } = await tabs(['ada', 'bob'], { bytesPerMs: 4_000 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
@@ -230,7 +230,7 @@ test('8 MiB over a slow link stay mostly here: the channel never holds more than
   expect(most).toBeLessThan(1024 * 1024 + 2 * 64 * 1024);
 });
 
-test('buffers that keep moving are waited for, either way and several at once, however long they take', async () => {
+test('transfers that make progress do not time out, in either direction or concurrently', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob'], { bytesPerMs: 100 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const options = { peer: bob.self.peer, timeoutMs: 2_000 };
@@ -245,7 +245,7 @@ test('buffers that keep moving are waited for, either way and several at once, h
   expect(clock.now()).toBeGreaterThan(30_000);
 });
 
-test('once its buffers are through, a call is waited for no longer than any other, whatever else moves on the link', async () => {
+test('once its buffers are sent, a call times out normally despite other traffic', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob'], { bytesPerMs: 100 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
@@ -263,7 +263,7 @@ test('once its buffers are through, a call is waited for no longer than any othe
   expect(clock.now()).toBeGreaterThan(20_000);
 });
 
-test('what trickles is silence', async () => {
+test('a trickling transfer counts as stalled', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob'], { bytesPerMs: 0.5, messageBytesMax: 65_536 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const options = { peer: bob.self.peer, timeoutMs: 40_000, buffers: [pattern(1024 * 1024)] };
@@ -273,7 +273,7 @@ test('what trickles is silence', async () => {
   expect(clock.now() - startedAt).toBeLessThan(90_000);
 });
 
-test('a transfer whose asker gave up is stopped, and the link serves on', async () => {
+test('a transfer is stopped when its caller times out, and the link keeps working', async () => {
   const { clock, kernels, net } = await tabs(['ada', 'bob'], { bytesPerMs: 1_000 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
@@ -287,7 +287,7 @@ test('a transfer whose asker gave up is stopped, and the link serves on', async 
   expect(clock.now() - startedAt).toBeLessThan(3_000);
 });
 
-test('buffers beyond what a link may have in assembly are refused, and later ones are welcome', async () => {
+test('buffers beyond the inbound limit of a link are refused, and later ones are accepted', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob'], { bytesPerMs: 100_000 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
@@ -298,7 +298,7 @@ test('buffers beyond what a link may have in assembly are refused, and later one
   expect(await clock.finish(put(), 120_000)).toMatchObject({ ok: true });
 });
 
-test('tabs without a link of their own reach each other through a common neighbour, buffers and all', async () => {
+test('tabs without a direct link communicate through a common neighbour, including buffers', async () => {
   const { clock, kernels, net, link, linksOf } = await tabs(['ada', 'bob', 'cyd']);
   const { ada, bob, cyd } = kernels as { ada: TestKernel; bob: TestKernel; cyd: TestKernel };
   await link('ada', 'bob');
@@ -313,7 +313,7 @@ test('tabs without a link of their own reach each other through a common neighbo
   expect(put).toMatchObject({ ok: true, value: { body: { lengths: [30_000, 0] } } });
   const got = await clock.finish(ada.bus.ask(shelfContract, 'things', 'get', { bytes: 700_000 }, { peer }));
   expect(got.ok && Buffer.compare(got.value.buffers[0]!, pattern(700_000))).toBe(0);
-  // Large ones want a link of their own first; where none comes up they go through the neighbour too.
+  // Large buffers try a direct link first, and fall back to the relay.
   const large = ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { peer, buffers: [pattern(200_000)], timeoutMs: 20_000 });
   expect(await clock.finish(large)).toMatchObject({ ok: true, value: { body: { lengths: [200_000] } } });
   expect(await linksOf('ada')).toEqual([bob.self.peer]);
@@ -325,13 +325,13 @@ test('tabs without a link of their own reach each other through a common neighbo
   expect(heard).toEqual(['through bob']);
 });
 
-test('where the neighbour cannot pass a message on, the asker hears so at once', async () => {
+test('a call fails immediately if the relay cannot forward it', async () => {
   const { clock, kernels, net, link } = await tabs(['ada', 'bob', 'cyd']);
   const { ada, bob, cyd } = kernels as { ada: TestKernel; bob: TestKernel; cyd: TestKernel };
   await link('ada', 'bob');
   await link('bob', 'cyd');
   net.cut(ada.self.peer, cyd.self.peer);
-  // Bob loses cyd, and ada has not heard of it yet.
+  // Bob loses cyd, and ada does not know yet.
   await bob.bus.ask(networkContract, 'links', 'delete', { peer: cyd.self.peer });
   const startedAt = clock.now();
   const answer = await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer: cyd.self.peer, timeoutMs: 5_000 }));
@@ -339,7 +339,7 @@ test('where the neighbour cannot pass a message on, the asker hears so at once',
   expect(clock.now() - startedAt).toBeLessThan(100);
 });
 
-test('a tab that is sent something large is dialled, though a neighbour could pass it on', async () => {
+test('a large message dials a direct link even if a relay is available', async () => {
   const { clock, kernels, link, linksOf } = await tabs(['ada', 'bob', 'cyd']);
   const { ada, cyd } = kernels as { ada: TestKernel; cyd: TestKernel };
   await link('ada', 'bob');
@@ -350,7 +350,7 @@ test('a tab that is sent something large is dialled, though a neighbour could pa
   expect(await linksOf('ada')).toContain(cyd.self.peer);
 });
 
-test('two tabs that dial each other at once keep one and the same link, and no message is lost', async () => {
+test('simultaneous dials leave both tabs with the same link, and lose no message', async () => {
   const { clock, kernels, net, linksOf } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const asks = [
@@ -372,7 +372,7 @@ test('two tabs that dial each other at once keep one and the same link, and no m
   expect([...ada.reports, ...bob.reports]).toEqual([]);
 });
 
-test('a subscription outlives its link: when the two meet again it is asked for anew', async () => {
+test('a subscription is renewed when its link reopens', async () => {
   const { clock, kernels, link } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   await link('ada', 'bob');
@@ -387,7 +387,7 @@ test('a subscription outlives its link: when the two meet again it is asked for 
   expect(heard.at(-1)).toBe('again');
 });
 
-test("the name network is the kernel's, and its links are published on every change", async () => {
+test('the name "network" is reserved, and links are published on every change', async () => {
   const { clock, kernels, link } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const seen: number[] = [];

@@ -1,5 +1,4 @@
-// Carries messages to and from other peers. It keeps the proven links, opens one when it is needed, and goes through a common neighbour if
-// there is none.
+// Sends messages to other peers and receives theirs. It owns the authenticated links, dials on demand, and relays through a common neighbour when there is no direct link.
 import type { Caller, Remote } from '../dispatcher.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
@@ -36,33 +35,26 @@ export interface NetworkManagerOptions {
   readonly networkKey?: Uint8Array | undefined;
   /** In order of preference; at least one. */
   readonly bindings: readonly Binding[];
-  /** Takes a message from another peer. Never rejects. */
+  /** Delivers a message from another peer. Never rejects. */
   readonly deliver: (message: Message, from: Caller) => Promise<Reply>;
   /** The set of links has changed. */
   readonly changed: (links: readonly LinkInfo[]) => void;
   /** The first link to this peer is open, so subscriptions there can be renewed. */
   readonly linked: (peer: PeerId) => void;
-  /** Opens a link through peers that this tab has links to, when the transport cannot introduce anybody. */
+  /** Opens a link through other members, when the transport has no signaling server. */
   readonly introduced: (peer: PeerId) => Promise<Outcome<Link>>;
 }
 
-/**
- * If two links open within this time, both sides have dialled at once, and both keep the same one of the two. Later, the newer link wins.
- */
+/** Two links that open within this time count as a simultaneous dial, and both sides keep the same one. Later, the newer link wins. */
 const simultaneousMs = 5_000;
-/** A new neighbour is soon told which links this tab has, so that it can reach the group through it. */
+/** A new neighbour soon gets this tab's list of links, so that it can reach the group through it. */
 const tellFirstAfterMs = 20;
-/**
- * How long news of a new link waits before it is told to those who have no link to that tab themselves, so that several can be told
- * together. The wait grows while more keep coming.
- */
+/** Delay before a new link is advertised to neighbours without their own link to that peer, so that advertisements are batched. It grows while links keep opening. */
 const tellNeighboursAfterMs = 100;
 const tellNeighboursAfterMsMax = 1_000;
-/** How many ways to a tab over one neighbour are told at once, because one may end before it is used. */
+/** How many relay routes to a peer are advertised promptly. Several are needed because one may close before it is used. */
 const hopsTold = 3;
-/**
- * Everything else, such as links that have ended, can wait until a new tab has its own links. Whoever uses a hop that is gone is told so.
- */
+/** All other changes, such as closed links, can wait until a new tab has its own links. A peer that uses a stale route gets a fault. */
 const tellRestAfterMs = 15_000;
 
 /** A link is not evicted sooner than this after its last use, so that a new one gets to carry its first calls. */
@@ -70,7 +62,7 @@ const evictAfterMs = 1_000;
 /** After a failed dial, calls to that peer use a relay for this long instead of dialling again. */
 const preferRelayMs = 300_000;
 
-/** The reply to a message that nobody waits for. */
+/** The reply to a one-way message. */
 const untold = Promise.resolve(success({ body: undefined, buffers: [] }));
 const alone = (why: string) => failure('unreachable', why);
 
@@ -120,7 +112,7 @@ export class NetworkManager implements Remote {
     return this.#started;
   }
 
-  /** Says goodbye to every neighbour, waits until they can have heard it, then closes. */
+  /** Sends a bye to every neighbour, waits for it to get through, then stops the transport. */
   async stop(): Promise<void> {
     if (this.#state !== 'running') return;
     this.#state = 'stopped';
@@ -160,13 +152,13 @@ export class NetworkManager implements Remote {
 
   /** A direct link to `peer`, opened if there is none. Faults: 'unreachable', 'refused', 'too-late', 'malformed', 'overloaded'. */
   async open(peer: PeerId): Promise<Outcome<LinkInfo>> {
-    if (peer === this.options.self.peer) return failure('malformed', 'A tab has no link to itself.');
+    if (peer === this.options.self.peer) return failure('malformed', 'A tab cannot open a link to itself.');
     const session = await this.#dial(peer);
     return session.ok ? success(infoOf(session.value)) : session;
   }
 
   shut(peer: PeerId): void {
-    this.#sessions.get(peer)?.close('leaving', 'The other tab needs this link no more.');
+    this.#sessions.get(peer)?.close('leaving', 'The other tab no longer needs this link.');
   }
 
   pin(members: readonly PeerId[], bridgeEnds: readonly PeerId[]): void {
@@ -203,7 +195,7 @@ export class NetworkManager implements Remote {
     return [...this.#sessions.keys()];
   }
 
-  /** Whether it can be reached over a link, or over one neighbour. */
+  /** Whether `peer` is reachable directly or through one neighbour. */
   reaches(peer: PeerId): boolean {
     return this.#sessions.has(peer) || [...this.#sessions.values()].some((session) => session.neighbours.has(peer));
   }
@@ -225,8 +217,8 @@ export class NetworkManager implements Remote {
     const dialled = await this.#dialWithin(peer, hop === undefined ? waitMs : waitMs / 2);
     const carrier: Carrier | undefined = this.#sessions.get(peer) ?? this.#hopTo(peer);
     const leftMs = endsAt - clock.now();
-    if (carrier === undefined) return dialled.ok ? alone('The link closed again.') : dialled;
-    if (leftMs <= 0) return failure('too-late', `No link to that tab came up within ${Math.round(waitMs)} ms.`);
+    if (carrier === undefined) return dialled.ok ? alone('The link closed right after it opened.') : dialled;
+    if (leftMs <= 0) return failure('too-late', `Could not connect to the other tab within ${Math.round(waitMs)} ms.`);
     return this.#calls.request(carrier, message, leftMs);
   }
 
@@ -243,7 +235,7 @@ export class NetworkManager implements Remote {
 
   #tell(peer: PeerId, message: Message): Promise<Reply> {
     const carrier = this.#sessions.get(peer) ?? this.#hopTo(peer);
-    if (carrier === undefined) return Promise.resolve(alone('There is no way to that tab now.'));
+    if (carrier === undefined) return Promise.resolve(alone('There is no route to the other tab.'));
     this.#calls.tell(carrier, message);
     return untold;
   }
@@ -251,7 +243,7 @@ export class NetworkManager implements Remote {
   #hopTo(peer: PeerId): RelayCarrier | undefined {
     const vias = [...this.#sessions.values()].filter((session) => session.neighbours.has(peer));
     const via = vias[Math.floor(this.options.platform.random.fraction() * vias.length)];
-    // The answer is matched by the id of the peer that was asked, which its signature proves. So its identity is not needed for asking.
+    // A response is matched by the peer id, which its signature proves. So the peer's identity is not needed for sending.
     return via === undefined ? undefined : this.#relay.carrier(peer, via, this.options.self.identity);
   }
 
@@ -259,10 +251,10 @@ export class NetworkManager implements Remote {
     const { clock } = this.options.platform;
     const failedAt = this.#failedAt.get(peer);
     if (failedAt !== undefined && clock.now() - failedAt < redialAfterMs && !this.#dials.has(peer))
-      return alone('That tab could not be reached just now.');
+      return alone('The last attempt to reach the other tab has just failed.');
     return new Promise((resolve) => {
       const cancel = clock.after(waitMs, () =>
-        resolve(failure('too-late', `No link to that tab came up within ${Math.round(waitMs)} ms.`)),
+        resolve(failure('too-late', `Could not connect to the other tab within ${Math.round(waitMs)} ms.`)),
       );
       void this.#dial(peer).then((outcome) => {
         cancel();
@@ -293,7 +285,7 @@ export class NetworkManager implements Remote {
         .then(async (link) => (link.ok ? this.#prove(link.value) : link))
         .catch((error: unknown) => {
           this.options.platform.report('bug', 'dialling threw', error);
-          return failure('internal', 'Dialling failed by a bug of this tab.');
+          return failure('internal', 'Dialling failed with an internal error.');
         })
         .then((outcome) => {
           const session = this.#sessions.get(peer);
@@ -317,7 +309,7 @@ export class NetworkManager implements Remote {
     for (const [other, at] of this.#failedAt) if (now - at >= redialAfterMs) this.#failedAt.delete(other);
   }
 
-  /** Checks a new link, whichever side has dialled. */
+  /** Runs the handshake on a new link, whichever side dialled. */
   async #prove(link: Link): Promise<Outcome<Session>> {
     const { platform, self, security, bindings, networkKey } = this.options;
     if (this.#state !== 'running') {
@@ -325,7 +317,7 @@ export class NetworkManager implements Remote {
       return alone('This tab has left the network.');
     }
     const refuse = () => {
-      sayBye(link, platform, 'overloaded', 'This tab already has as many links as it can keep.');
+      sayBye(link, platform, 'overloaded', 'This tab has reached its limit of links.');
       return failure('overloaded', `This tab already has ${this.#all.size} links.`);
     };
     if (this.#handshakes >= handshakesMax || this.#isFull()) return refuse();
@@ -334,18 +326,18 @@ export class NetworkManager implements Remote {
       bindings: bindings.map(({ name }) => name),
       store: platform.storage.durable && platform.profileRole !== 'second' ? platform.storage.store : null,
       networkKey,
-      admits: (identity) => (security.may(identity, 'join') ? undefined : 'This identity may not take part here.'),
+      admits: (identity) => (security.may(identity, 'join') ? undefined : 'This identity is not allowed to join this network.'),
     });
     this.#handshakes--;
     if (!proven.ok) {
-      platform.report('warning', `A link to ${link.remote} did not come up: ${proven.fault.message}`);
+      platform.report('warning', `A link to ${link.remote} could not be opened: ${proven.fault.message}`);
       return proven;
     }
     if (this.#stopped()) {
       link.close();
       return alone('This tab has left the network.');
     }
-    // Only a proven peer may evict another.
+    // Only an authenticated peer may evict another.
     if (this.#all.size >= linksMax) this.#evictable()?.close('leaving', 'The other tab closed this idle link to make room for another.');
     return this.#all.size >= linksMax ? refuse() : success(this.#adopt(link, proven.value));
   }
@@ -368,7 +360,7 @@ export class NetworkManager implements Remote {
       this.#sessions.set(proven.peer, session);
       old?.retire();
     }
-    // Only now, so that messages that have already arrived find the session in place.
+    // Last, so that buffered messages find the session registered.
     session.listen(proven);
     this.#opened.get(proven.peer)?.(success(this.#sessions.get(proven.peer) ?? session));
     platform.clock.after(tellFirstAfterMs, () => {
@@ -401,7 +393,7 @@ export class NetworkManager implements Remote {
     this.#advertiseLater();
   }
 
-  /** Transient peers are not told about each other, or a tab that many groups call would become their relay. */
+  /** Transient peers are not advertised to each other, or a tab that many groups call would become their relay. */
   #advertise(sessions: Iterable<Session>, onlyIfNeeded = false): void {
     const all = new Set(this.#sessions.keys());
     const pinned = new Set([...all].filter((peer) => !this.#isTransient(peer)));
@@ -430,10 +422,7 @@ export class NetworkManager implements Remote {
     });
   }
 
-  /**
-   * Whether the peer of `session` should hear from this tab how to reach `peer`: it has no link there, as far as `peer` has told, and too
-   * few others with lower ids will tell it.
-   */
+  /** Whether to advertise the route to `peer` promptly on `session`: as far as `peer` has reported, the two have no link, and too few peers with lower ids will advertise one. */
   #needs(session: Session, peer: PeerId): boolean {
     const theirs = this.#sessions.get(peer)?.neighbours;
     if (theirs === undefined || theirs.has(session.peer)) return false;

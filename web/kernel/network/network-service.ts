@@ -1,4 +1,4 @@
-// Makes the network manager available by URI: links, the group of this tab, and its clock.
+// Exposes the network manager on the bus: links, routes, introductions, this tab's group and its clock.
 import type { GroupId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import type { Clock } from '../platform.ts';

@@ -1,4 +1,4 @@
-// Whose chunk goes next, seen on a channel that takes what it is given and empties when told.
+// Chunk scheduling, observed on a fake channel that the test drains.
 import { expect, test } from 'vitest';
 import {
   dataBufferedBytesMax,
@@ -18,7 +18,7 @@ const chunkPayload = dataChunkBytes - chunkHeaderBytes;
 
 class Sink implements Channel {
   readonly messageBytesMax = dataChunkBytes;
-  /** Transfers of the chunks, in the order in which they came, and what was in them. */
+  /** The transfer of each chunk in send order, and the bytes received. */
   readonly order: number[] = [];
   readonly payloads: Uint8Array[] = [];
   buffered = 0;
@@ -37,7 +37,7 @@ class Sink implements Channel {
     this.#low.push(run);
   }
   onMessage(): void {}
-  /** All is handed to the network, which takes so long. */
+  /** Drains the channel, which takes the given time. */
   empty(ms = 10): void {
     this.now += ms;
     this.buffered = 0;
@@ -62,7 +62,7 @@ function begun() {
   };
 }
 
-test('of several alike the oldest ends first, so that the next can be asked for while the others still come', () => {
+test('the oldest of equal transfers finishes first, so that requests can be pipelined', () => {
   const { sink, data } = begun();
   const ended: number[] = [];
   for (const number of [1, 2, 3, 4]) {
@@ -77,7 +77,7 @@ test('of several alike the oldest ends first, so that the next can be asked for 
   expect(endOf(3) - endOf(2)).toBeGreaterThan(10);
 });
 
-test('a small one does not wait for a large one that is under way', () => {
+test('a small transfer does not wait for a large one', () => {
   const { sink, data } = begun();
   data.stream(1, [full(1_000)], () => undefined);
   data.admitted(1);
@@ -91,7 +91,7 @@ test('a small one does not wait for a large one that is under way', () => {
   expect(sink.order.slice(before, before + 6).filter((number) => number === 2)).toHaveLength(2);
 });
 
-test('every one of many is served, however much the oldest still has', () => {
+test('no transfer starves, however large the oldest is', () => {
   const { sink, data } = begun();
   for (let number = 1; number <= 40; number++) {
     data.stream(number, [full(number === 1 ? 5_000 : 1)], () => undefined);
@@ -101,7 +101,7 @@ test('every one of many is served, however much the oldest still has', () => {
   expect(new Set(sink.order.slice(0, 200)).size).toBe(40);
 });
 
-test('chunks that wait in the channel are not written over by those behind them', () => {
+test('chunks queued in the channel are not overwritten by later ones', () => {
   const { sink, data } = begun();
   data.stream(1, [full(2, 7), full(1, 8)], () => undefined);
   const bytes = sink.payloads.flatMap((payload) => [...payload]);
@@ -109,7 +109,7 @@ test('chunks that wait in the channel are not written over by those behind them'
   expect(bytes.lastIndexOf(7)).toBe(2 * chunkPayload - 1);
 });
 
-test('before the far side has agreed only so much goes, and no more than the channel may hold at once', () => {
+test('respects the eager limit before admission, and the send window', () => {
   const { sink, data } = begun();
   data.stream(1, [full(1_000)], () => undefined);
   sink.emptyAll();
@@ -120,7 +120,7 @@ test('before the far side has agreed only so much goes, and no more than the cha
   expect(sink.buffered).toBeLessThanOrEqual(dataBufferedBytesMax + dataChunkBytes);
 });
 
-test('a fast link is kept fuller than a slow one, where what is sent next would wait behind it', () => {
+test('a fast link gets a larger send window than a slow one', () => {
   const { sink, data } = begun();
   data.stream(1, [full(10_000)], () => undefined);
   data.admitted(1);
@@ -132,7 +132,7 @@ test('a fast link is kept fuller than a slow one, where what is sent next would 
   expect(inBounds(sink.buffered, dataBufferedBytesMin)).toBe(true);
 });
 
-test('on a slow link chunks are small, because what the control channel has to say waits for the end of one', () => {
+test('a slow link gets small chunks, so that control messages wait less', () => {
   const { sink, data } = begun();
   data.stream(1, [full(10_000)], () => undefined);
   data.admitted(1);

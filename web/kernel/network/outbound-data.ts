@@ -1,7 +1,4 @@
-// The sending half of a link's data plane. It sends buffers in chunks, and never gives the channel more than will soon leave it
-// (send-depth.ts). Every other chunk belongs to the oldest transfer; the rest goes to all in turn. So a small transfer is not stuck behind
-// a large one, and equal ones finish one after the other, so that the other side can ask for the next while the others are still coming. Up
-// to `eagerBytesMax` are sent before the other side has said that it has room.
+// The sending half of a link's data plane. It sends buffers in chunks, within the channel's send window (send-depth.ts). Every other chunk goes to the oldest transfer, and the rest round robin. So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has admitted a transfer.
 import { dataChunkBytes, dataChunkMs, eagerBytesMax } from '../limits.ts';
 import type { Channel } from '../platform.ts';
 import { chunkHeaderBytes, encodeChunk } from '../protocol/frame.ts';
@@ -11,25 +8,23 @@ interface Transfer {
   readonly buffers: readonly Uint8Array[];
   buffer: number;
   offset: number;
-  /** How many bytes were sent before the other side agreed. */
+  /** Bytes sent before the receiver admitted the transfer. */
   eager: number;
   admitted: boolean;
-  /** Called once all is sent and the other side takes it. */
+  /** Called once everything is sent and the receiver has admitted it. */
   readonly done: () => void;
 }
 
-/**
- * Every chunk of every link is written here, because a channel copies what it sends. New memory for each chunk would cost more than that.
- */
+/** Scratch space for all chunks of all links. A channel copies what it sends, so allocating for each chunk would be wasted. */
 const room = new Uint8Array(chunkHeaderBytes + dataChunkBytes);
 
 export class OutboundData {
-  /** Transfers that are announced and not finished or stopped, the oldest first, because they are numbered in order. */
+  /** Announced transfers that have not finished or stopped, oldest first. */
   readonly #transfers = new Map<number, Transfer>();
-  /** The transfer whose turn was last. Next comes one with a higher number, or else the oldest. */
+  /** The transfer last served by the round robin. */
   #turn = 0;
   #oldestIsNext = true;
-  /** Everything is sent, but the other side has not agreed yet. */
+  /** Fully sent, but not yet admitted by the receiver. */
   readonly #unconfirmed = new Map<number, Transfer>();
   #eagerBytes = 0;
   #pausing = false;
@@ -53,7 +48,7 @@ export class OutboundData {
     this.#pump();
   }
 
-  /** The other side has room for all of it. */
+  /** The receiver has capacity for the entire transfer. */
   admitted(number: number): void {
     const sent = this.#unconfirmed.get(number);
     this.#confirm(number);
@@ -61,7 +56,7 @@ export class OutboundData {
     this.#pump();
   }
 
-  /** Sends nothing more of it. True if there was still something to send. */
+  /** Stops a transfer. Returns true if it had unsent data. */
   stop(number: number): boolean {
     this.#confirm(number);
     const stopped = this.#transfers.delete(number);
@@ -79,7 +74,7 @@ export class OutboundData {
     return this.#transfers.size === 0;
   }
 
-  /** What was sent early has been accepted or dropped, which makes room for others. */
+  /** The transfer's eager bytes were accepted or dropped, so others may use that allowance. */
   #confirm(number: number): void {
     const transfer = this.#unconfirmed.get(number) ?? this.#transfers.get(number);
     this.#unconfirmed.delete(number);

@@ -1,4 +1,4 @@
-// What a neighbour that passes messages on can do to them: drop them, and nothing else.
+// A relaying neighbour can drop messages, but not alter, forge or replay them.
 import { expect, test } from 'vitest';
 import { makePeerId, peerId, type PeerId } from '../lib/ids.ts';
 import { encodeWire } from '../lib/wire-codec.ts';
@@ -12,7 +12,7 @@ import { testKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { ReplayWindow } from './replay-window.ts';
 
-/** Ada, a neighbour who is a stranger to honesty, and what cyd, whom ada has no link to, has signed. */
+/** Ada, a malicious neighbour, and frames signed by cyd, to whom ada has no link. */
 async function setUp() {
   const clock = new VirtualClock();
   const net = new MemoryNetwork(clock, seededRandom('relay'));
@@ -29,7 +29,7 @@ async function setUp() {
     const signature = await signer.sign(relaySignedBytes(more.network ?? 'public', address));
     return { t: 'relay', ...address, identity: signer.identity as string, signature, buffers, transfer: 0 };
   };
-  /** How many answers ada has sent back for cyd. */
+  /** How many responses ada has sent for cyd. */
   const answers = async () => {
     await clock.advance(20);
     return neighbour.heard().filter(({ t, to }) => t === 'relay' && to === cyd).length;
@@ -37,7 +37,7 @@ async function setUp() {
   return { clock, ada, neighbour, signed, answers };
 }
 
-test('a message passed on is served once, whatever the order, and its repetition is dropped', async () => {
+test('a relayed message is served once in any order, and a replay is dropped', async () => {
   const { neighbour, signed, answers } = await setUp();
   const [first, second] = [await signed(1), await signed(2)];
   neighbour.send(second);
@@ -57,7 +57,7 @@ test.each<[string, (frame: Record<string, unknown>) => Record<string, unknown>]>
   ['its signature', (frame) => ({ ...frame, signature: new Uint8Array(64) })],
   ['its identity', (frame) => ({ ...frame, identity: testSigner('mallory').identity })],
   ['its sender', (frame) => ({ ...frame, from: makePeerId(testSigner('cyd').identity, new Uint8Array(8).fill(8)) })],
-])('a message of which the neighbour changed %s is dropped', async (_, change) => {
+])('a message is dropped if the relay changed %s', async (_, change) => {
   const { neighbour, signed, answers, ada } = await setUp();
   neighbour.send(change(await signed(1)));
   expect(await answers()).toBe(0);
@@ -72,7 +72,7 @@ test('a message signed for another network or another tab is dropped', async () 
   expect(await answers()).toBe(0);
 });
 
-test('buffers that were changed on the way are never used', async () => {
+test('buffers changed in transit are never used', async () => {
   const { neighbour, signed, answers, ada } = await setUp();
   const payload = Uint8Array.of(1, 2, 3, 4);
   const frame = await signed(1, { payload });
@@ -85,7 +85,7 @@ test('buffers that were changed on the way are never used', async () => {
   expect(await answers()).toBe(1);
 });
 
-test("what is not the neighbour's own is not passed on: never more than one hop", async () => {
+test('an already relayed frame is not forwarded again', async () => {
   const { clock, net, ada } = await (async () => {
     const clock = new VirtualClock();
     const net = new MemoryNetwork(clock, seededRandom('hops'));
@@ -112,7 +112,7 @@ test("what is not the neighbour's own is not passed on: never more than one hop"
   expect(target.heard().filter(({ t }) => t === 'relay')).toHaveLength(1);
 });
 
-test('a neighbour that has no link to the tab is no hop there until it says so again', async () => {
+test('a route that the relay refuses is dropped until it is advertised again', async () => {
   const { clock, ada, neighbour } = await setUp();
   const cyd = makePeerId(testSigner('cyd').identity, new Uint8Array(8).fill(7));
   const relayed = () => neighbour.heard().filter(({ t }) => t === 'relay');
@@ -127,7 +127,7 @@ test('a neighbour that has no link to the tab is no hop there until it says so a
   await heard(1);
   neighbour.send({ t: 'unrelayed', counter: relayed()[0]!['counter'], code: 'unreachable', message: 'No link.' });
   await clock.advance(20);
-  // Its time ran out before the neighbour said so.
+  // The call timed out before the relay's refusal arrived.
   await heard(2);
   ask();
   await clock.advance(20);
@@ -139,7 +139,7 @@ test('a neighbour that has no link to the tab is no hop there until it says so a
   await heard(4);
 });
 
-test('a neighbour passes on only so much a second, and says so', async () => {
+test('a relay enforces its rate limit with a fault', async () => {
   const { clock, ada, neighbour } = await setUp();
   const frame = {
     t: 'relay',
@@ -156,7 +156,7 @@ test('a neighbour passes on only so much a second, and says so', async () => {
   expect(neighbour.heard().filter(({ t, code }) => t === 'unrelayed' && code === 'overloaded').length).toBeGreaterThan(150);
 });
 
-test('a replay window takes each counter once, in any order within its width', () => {
+test('a replay window accepts each counter once, in any order within its width', () => {
   const window = new ReplayWindow(4);
   expect([3, 1, 3, 2, 6, 2, 5, 4, 6].map((counter) => window.take(counter))).toEqual([
     true,
@@ -174,7 +174,7 @@ test('a replay window takes each counter once, in any order within its width', (
   expect(window.take(50)).toBe(false);
 });
 
-test('a tab that others lead to as well is told of by three of them, those with the lowest ids', async () => {
+test('only the three relays with the lowest ids advertise a route promptly', async () => {
   const clock = new VirtualClock();
   const net = new MemoryNetwork(clock, seededRandom('ways'));
   const ada = await clock.finish(testKernel({ name: 'ada', clock, transport: net.transport() }));
@@ -196,6 +196,6 @@ test('a tab that others lead to as well is told of by three of them, those with 
   expect(told()).not.toContain(linked);
   const lonely = await met('lonely', [...lower.slice(1), higher]);
   expect(told()).toContain(lonely);
-  // What else has changed is told with it, and everything after a while.
+  // Other changes are included, and everything is advertised after a while.
   expect(told()).toContain(led);
 });

@@ -1,6 +1,4 @@
-// Messages over one hop, through a common neighbour, to a peer without a direct link. Each frame is numbered and signed by its sender's
-// identity, and the signature covers the hashes of its buffers. So the neighbour can only pass it on or drop it. There is never more than
-// one hop: a neighbour only passes on what the other side of a link has written itself, and only to a peer that it has a link to.
+// Relays messages through a common neighbour to a peer without a direct link. The sender numbers and signs each frame, including the hashes of its buffers, so the neighbour can only forward or drop it. There is at most one hop: a neighbour forwards only frames that their author sent to it directly, and only to a peer that it has a link to.
 import { equalBytes } from '../lib/bytes.ts';
 import { peerBelongsTo, type IdentityId, type PeerId } from '../lib/ids.ts';
 import { failure, type Fault } from '../lib/outcome.ts';
@@ -28,7 +26,7 @@ interface Sent {
 
 export class Relay {
   #counter = 0;
-  /** Relayed frames that the neighbour may still refuse to pass on, in the order in which they were sent. */
+  /** Frames that the neighbour may still refuse to forward, in send order. */
   readonly #sent = new Map<number, Sent>();
   #sweeping = false;
   readonly #windows = new Map<PeerId, ReplayWindow>();
@@ -40,7 +38,7 @@ export class Relay {
     private readonly linkTo: (peer: PeerId) => Session | undefined,
   ) {}
 
-  /** `identity` only matters for what comes from there. For sending, the peer's id is enough. */
+  /** `identity` matters only for inbound frames. For sending, the peer id is enough. */
   carrier(peer: PeerId, via: Session, identity: IdentityId): RelayCarrier {
     return {
       peer,
@@ -48,29 +46,29 @@ export class Relay {
       via,
       binding: 'msgpack',
       relayed: true,
-      moved: via.moved,
+      counters: via.counters,
       carry: (frame, buffers, failed, done) => this.#carry(peer, via, frame, buffers, failed, done),
     };
   }
 
-  /** A relay frame has come over `from`, with its buffers. It is for this tab, or to be passed on. */
+  /** Handles a relay frame that arrived on `from`: delivers it to this tab, or forwards it. */
   receive(from: Session, frame: RelayFrame, buffers: readonly Uint8Array[]): void {
     const refuse = (fault: Fault) =>
       void from.send({ t: 'unrelayed', counter: frame.counter, code: fault.code, message: fault.message.slice(0, 300) });
     const bytes = sizeOf(buffers);
     if (bytes > relayBytesMax) return refuse(tooLarge);
     if (!from.relayFrames.take() || !from.relayBytes.take(bytes)) {
-      return refuse({ code: 'overloaded', message: 'That tab passes on no more for this one just now.' });
+      return refuse({ code: 'overloaded', message: 'The relaying tab has reached its rate limit for this tab.' });
     }
     if (frame.to === this.self.peer) {
       this.#open(from, frame, buffers).catch((error: unknown) => this.platform.report('bug', 'opening a relayed frame threw', error));
       return;
     }
-    if (frame.from !== from.peer) return refuse({ code: 'refused', message: 'Only what the sender itself says is passed on.' });
+    if (frame.from !== from.peer) return refuse({ code: 'refused', message: 'A message may be relayed only once.' });
     const to = this.linkTo(frame.to);
     if (to === undefined) {
       from.untell(frame.to);
-      return refuse({ code: 'unreachable', message: 'That neighbour has no link to the tab either.' });
+      return refuse({ code: 'unreachable', message: 'The relaying tab has no link to the destination.' });
     }
     to.carry(frame, buffers, refuse);
   }
@@ -79,7 +77,7 @@ export class Relay {
     const sent = this.#sent.get(counter);
     if (sent?.via !== via) return;
     this.#sent.delete(counter);
-    // There is no way through this neighbour until it says so again, so the next messages go another way.
+    // Drop the route until the neighbour advertises it again, so that later messages take another.
     if (fault.code === 'unreachable') via.neighbours.delete(sent.to);
     sent.failed(fault);
   }
@@ -109,7 +107,7 @@ export class Relay {
       const hashes = await Promise.all(buffers.map((buffer) => this.platform.digest.sha256(buffer)));
       const sealed = encodeWire({ frame, hashes });
       if (sealed.length > bodyBytesMax)
-        return fail(failure('too-large', `A message may have at most ${bodyBytesMax} bytes beside its buffers.`).fault);
+        return fail(failure('too-large', `A message may have at most ${bodyBytesMax} bytes, excluding its buffers.`).fault);
       const address = { to, from: this.self.peer, counter, sealed };
       const signature = await this.platform.signer.sign(relaySignedBytes(this.self.network, address));
       if (cancelled) return;
@@ -121,7 +119,7 @@ export class Relay {
       );
     };
     seal().catch((error: unknown) =>
-      fail(failure('malformed', `That cannot be sent: ${error instanceof Error ? error.message : String(error)}`).fault),
+      fail(failure('malformed', `The message cannot be encoded: ${error instanceof Error ? error.message : String(error)}`).fault),
     );
     return {
       cancel: () => {
@@ -132,7 +130,7 @@ export class Relay {
     };
   }
 
-  /** One timer for all, because one for each would keep everything that was sent in memory for as long. */
+  /** One timer for all frames: a timer for each would retain its buffers until it fires. */
   #sweepLater(): void {
     if (this.#sweeping) return;
     this.#sweeping = true;
@@ -148,24 +146,24 @@ export class Relay {
     const drop = (why: string) => this.platform.report('warning', `A relayed message was dropped: ${why}.`);
     if (frame.from === this.self.peer || !peerBelongsTo(frame.from, frame.identity)) return drop('its sender is not who it claims to be');
     if (!(await this.platform.signer.verify(frame.identity, relaySignedBytes(this.self.network, frame), frame.signature))) {
-      return drop('its signature does not fit');
+      return drop('its signature is invalid');
     }
     const parsed = parse(sealedSchema, decodeWire(frame.sealed));
-    if (!parsed.success) return drop('it cannot be read');
+    if (!parsed.success) return drop('it cannot be parsed');
     const { frame: inner, hashes } = parsed.output;
     const lengths = ('buffers' in inner ? inner.buffers : undefined) ?? [];
     const fits =
       lengths.length === buffers.length && hashes.length === buffers.length && buffers.every((buffer, i) => buffer.length === lengths[i]);
-    if (!fits) return drop('its buffers are not those it lists');
+    if (!fits) return drop('its buffers do not match the listed lengths');
     const found = await Promise.all(buffers.map((buffer) => this.platform.digest.sha256(buffer)));
-    if (!found.every((hash, i) => equalBytes(hash, hashes[i]!))) return drop('its buffers were changed on the way');
+    if (!found.every((hash, i) => equalBytes(hash, hashes[i]!))) return drop('its buffers were changed in transit');
     const window = this.#windowOf(frame.from);
-    if (window === undefined) return drop('too many strangers write through neighbours');
-    if (!window.take(frame.counter)) return drop('it was seen before');
+    if (window === undefined) return drop('too many peers send through relays');
+    if (!window.take(frame.counter)) return drop('it is a replay');
     this.calls.begin(inner, this.carrier(frame.from, via, frame.identity))?.arrived(buffers);
   }
 
-  /** A window is never forgotten while the tab lives. Otherwise old frames would be accepted again. */
+  /** Windows are never evicted, or old frames could be replayed. */
   #windowOf(peer: PeerId): ReplayWindow | undefined {
     let window = this.#windows.get(peer);
     if (window === undefined && this.#windows.size < relaySendersMax) {
@@ -176,4 +174,4 @@ export class Relay {
   }
 }
 
-const tooLarge: Fault = { code: 'too-large', message: `At most ${relayBytesMax} bytes of buffers go through a neighbour.` };
+const tooLarge: Fault = { code: 'too-large', message: `A relayed message may have at most ${relayBytesMax} bytes of buffers.` };

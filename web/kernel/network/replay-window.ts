@@ -1,4 +1,4 @@
-// Which counters of a sender have been seen. Each is accepted once, and one that is too far behind the highest is not accepted at all.
+// Replay protection for one sender: accepts each counter once, and rejects counters too far behind the highest.
 
 export class ReplayWindow {
   #highest = 0;

@@ -1,5 +1,4 @@
-// How full to keep a channel: full enough that a fast link does not run dry while this thread is busy, but on a slow link only with what
-// leaves soon, because the next message has to wait behind it.
+// Adapts how much is buffered in a channel: enough that a fast link does not run dry while this thread is busy, but little on a slow link, where the next message has to wait behind it.
 import {
   dataBufferedBytesMax,
   dataBufferedBytesMin,
@@ -22,28 +21,28 @@ export class SendDepth {
     return this.#bytesMax;
   }
 
-  /** The size of one message. Nothing else goes over the connection before all of it has left, not even on the control channel. */
+  /** The size of one message. It blocks the entire connection, including the control channel, until it has been sent. */
   get chunkBytes(): number {
     return this.#chunkBytes;
   }
 
-  /** Sending goes on when only this much is left. */
+  /** The low-water mark, at which sending resumes. */
   get bytesLow(): number {
     return this.#bytesMax / 2;
   }
 
-  /** Sending stops with this much in the channel. Times are in ms. */
+  /** Call when sending pauses with this much buffered. Times are in ms. */
   pause(now: number, bufferedBytes: number): void {
     this.#pausedAt = now;
     this.#pausedBytes = bufferedBytes;
   }
 
-  /** The channel is empty although something was sent a moment ago. Messages that leave this quickly may be larger. */
+  /** Call when the channel has drained right after a send: the link can take larger chunks. */
   emptied(): void {
     this.#chunkBytes = Math.min(dataChunkBytes, 2 * this.#chunkBytes);
   }
 
-  /** Sending goes on. How long it took to get here shows how fast the link is. */
+  /** Call when sending resumes. The length of the pause gives the link's speed. */
   resume(now: number, bufferedBytes: number): void {
     const bytesPerMs = (this.#pausedBytes - bufferedBytes) / Math.max(1, now - this.#pausedAt);
     this.#bytesMax = Math.min(dataBufferedBytesMax, Math.max(dataBufferedBytesMin, bytesPerMs * dataBufferedMs));

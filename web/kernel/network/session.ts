@@ -1,8 +1,7 @@
-// One proven link, with frames in both directions on the control channel and buffers on the data channel. Anything that is not the protocol
-// ends the link with a reason, and does nothing else.
+// One authenticated link: frames on the control channel, buffers on the data channel. A protocol violation closes the link with a reason and has no other effect.
 //
-//     open --a second link is kept instead--> retiring --nothing under way--> closed
-//       \------------- bye, garbage, flood, close of the link ------------------^
+//     open --another link is preferred--> retiring --idle--> closed
+//       \--- bye, protocol error, flood, link closed ---------^
 import * as v from 'valibot';
 import type { IdentityId, PeerId, StoreId } from '../lib/ids.ts';
 import { failure, type Fault } from '../lib/outcome.ts';
@@ -33,13 +32,10 @@ import type { InboundRate } from './inbound-rate.ts';
 import { OutboundData } from './outbound-data.ts';
 import { movingBytesPerMsMin } from './while-moving.ts';
 
-/**
- * For this long after its last message, a page counts as alive while data comes from it, because its messages may be waiting behind the
- * data.
- */
+/** For this long after its last control message, incoming data counts as a sign of life, because the peer's messages may be queued behind it. */
 const dataIsLifeMs = 6_000;
 
-/** Why a link has ended: the reason that the other side gave, or what went wrong here; neither if it just closed. */
+/** Why a link closed: the remote peer's bye, or a local error; neither if it simply closed. */
 export interface LinkEnd {
   readonly bye?: Bye;
   readonly broken?: string;
@@ -52,7 +48,7 @@ export interface SessionHost {
   readonly budget: InboundBudget;
   readonly rate: InboundRate;
   closed(session: Session, why: LinkEnd): void;
-  /** A relay frame has come, with its buffers. */
+  /** A relay frame and its buffers have arrived. */
   relay(session: Session, frame: RelayFrame, buffers: readonly Uint8Array[]): void;
   unrelayed(session: Session, counter: number, fault: Fault): void;
 }
@@ -71,23 +67,23 @@ export class Session implements Carrier {
   bytesOut = 0;
   #dataIn = 0;
   #dataOut = 0;
-  /** When the other side's page last said anything, and when data last came, by this tab's clock. */
+  /** When the last control message and the last data arrived, on this tab's clock. */
   #heardAt: number;
   #dataAt = -Infinity;
   #usedAt: number;
-  readonly moved: Moved = {
-    given: () => this.#dataOut,
-    gone: () => this.#dataOut - this.link.data.bufferedBytes(),
-    come: () => this.#dataIn,
+  readonly counters: Moved = {
+    enqueued: () => this.#dataOut,
+    sent: () => this.#dataOut - this.link.data.bufferedBytes(),
+    received: () => this.#dataIn,
   };
-  /** The peers that the other side can relay to. */
+  /** The peers that the remote peer can relay to. */
   readonly neighbours = new Set<PeerId>();
-  /** What it was told about our neighbours. The set is shared with other sessions. */
+  /** The neighbours last advertised to the remote peer. The set is shared with other sessions. */
   #told: ReadonlySet<PeerId> = nobody;
   #state: 'open' | 'retiring' | 'closed' = 'open';
   #nextTransfer = 1;
   readonly #control: ControlPlane;
-  /** Made when the data plane is first used, because most links carry no buffers. */
+  /** Created lazily, because most links carry no buffers. */
   #outboundMade: OutboundData | undefined;
   readonly #inbound: InboundData;
   readonly #incoming = new Map<number, Incoming>();
@@ -116,7 +112,7 @@ export class Session implements Carrier {
     link.onClose(() => this.#end({}));
   }
 
-  /** Starts to take messages, beginning with those that have come since the handshake. */
+  /** Starts receiving, beginning with the messages buffered since the handshake. */
   listen(proven: Proven): void {
     const { clock } = this.host.platform;
     proven.listen(
@@ -139,7 +135,7 @@ export class Session implements Carrier {
   movement(): { heardMsAgo: number; dataMsAgo: number | null } {
     const now = this.host.platform.clock.now();
     const [heardMsAgo, dataMsAgo] = [now - this.#heardAt, now - this.#dataAt];
-    // A browser goes on sending what is in its channel even if the page is frozen.
+    // A browser keeps draining its channel even if the page is frozen.
     const isHeard = heardMsAgo <= dataIsLifeMs;
     return { heardMsAgo: isHeard ? Math.min(heardMsAgo, dataMsAgo) : heardMsAgo, dataMsAgo: dataMsAgo === Infinity ? null : dataMsAgo };
   }
@@ -184,12 +180,13 @@ export class Session implements Carrier {
 
   /** Sends one frame. Returns a fault if that is not possible. */
   send(frame: Frame): Fault | undefined {
-    if (this.#state === 'closed') return failure('unreachable', 'The link to that tab is closed.').fault;
+    if (this.#state === 'closed') return failure('unreachable', 'The link to the other tab is closed.').fault;
     let bytes: Uint8Array;
     try {
       bytes = this.codec.encode(frame);
     } catch (error) {
-      return failure('malformed', `That cannot be sent: ${error instanceof Error ? error.message : 'it is no plain data'}`).fault;
+      return failure('malformed', `The message cannot be encoded: ${error instanceof Error ? error.message : 'it is not plain data'}`)
+        .fault;
     }
     const sent = this.#control.send(bytes);
     if (!sent.ok) return sent.fault;
@@ -198,21 +195,18 @@ export class Session implements Carrier {
     return undefined;
   }
 
-  /**
-   * Tells the other side how this tab's neighbours (`now`) have changed since the last time. With `needs`, only if it is true for at least
-   * one new neighbour.
-   */
+  /** Advertises how this tab's neighbours (`now`) have changed since the last advertisement. With `needs`, only if it holds for at least one new neighbour. */
   tellNeighbours(now: ReadonlySet<PeerId>, needs?: (peer: PeerId) => boolean): void {
     const told = this.#told;
     const fresh = [...now].filter((peer) => peer !== this.peer && !told.has(peer));
     if (needs !== undefined && !fresh.some(needs)) return;
     const gone = [...told].filter((peer) => peer !== this.peer && !now.has(peer));
     const changed = fresh.length + gone.length > 0;
-    // What could not be sent now is part of the next change.
+    // If sending fails, the difference is included in the next advertisement.
     if (!changed || this.send({ t: 'neighbours', peers: fresh, gone }) === undefined) this.#told = now;
   }
 
-  /** The other side has just learnt that there is no link to `peer` here. Once there is one again, it will be told. */
+  /** The remote peer has just learnt that there is no link to `peer` here, so a new one must be advertised again. */
   untell(peer: PeerId): void {
     this.#told = new Set([...this.#told].filter((other) => other !== peer));
   }
@@ -231,7 +225,7 @@ export class Session implements Carrier {
     return this.#outboundMade;
   }
 
-  /** Ends the link, and tells the other side why. */
+  /** Sends a bye with the reason and closes the link. */
   close(code: ByeCode, sentence: string): void {
     if (this.#state === 'closed') return;
     this.send({ t: 'bye', code, sentence: sentence.slice(0, 300) });
@@ -239,25 +233,25 @@ export class Session implements Carrier {
     this.host.platform.clock.after(byeGraceMs, () => this.link.close());
   }
 
-  /** Another link to the same peer is kept, so this one closes once nothing is under way on it. */
+  /** Another link to the same peer is preferred, so this one closes once it is idle. */
   retire(): void {
     if (this.#state !== 'open') return;
     this.#state = 'retiring';
     const { clock } = this.host.platform;
     let endsAt = clock.now() + retireMsMax;
-    const moved = () => this.moved.come() + this.moved.gone();
+    const moved = () => this.counters.received() + this.counters.sent();
     let seen = moved();
     const look = () => {
       if (this.#state !== 'retiring') return;
       if (moved() - seen >= retireEveryMs * movingBytesPerMsMin) endsAt = clock.now() + retireMsMax;
       seen = moved();
       if (this.busy && clock.now() < endsAt) clock.after(retireEveryMs, look);
-      else this.close('duplicate', 'Another link to the same tab is kept.');
+      else this.close('duplicate', 'The link duplicates another link to the same tab.');
     };
     clock.after(retireEveryMs, look);
   }
 
-  /** The link that was kept instead is gone, so this one is needed again. */
+  /** The preferred link has closed, so this one is needed again. */
   reinstate(): void {
     if (this.#state === 'retiring') this.#state = 'open';
   }
@@ -269,7 +263,7 @@ export class Session implements Carrier {
   }
 
   #garbage(reason: string): void {
-    this.close('malformed', `What came could not be read: ${reason}.`);
+    this.close('malformed', `Protocol error: ${reason}.`);
   }
 
   #end(why: LinkEnd): void {
@@ -277,24 +271,24 @@ export class Session implements Carrier {
     this.#state = 'closed';
     this.#outboundMade?.close();
     this.#inbound.close();
-    const broken = failure('unreachable', 'The link closed before the buffers had come.').fault;
+    const broken = failure('unreachable', 'The link closed before the buffers arrived.').fault;
     for (const incoming of this.#incoming.values()) incoming.failed(broken);
     this.#incoming.clear();
     this.host.closed(this, why);
   }
 
   #receive(whole: Uint8Array): void {
-    if (!this.#frames.take()) return this.close('overloaded', 'The other tab sends more messages than this one can take.');
+    if (!this.#frames.take()) return this.close('overloaded', 'The other tab exceeded the message rate limit.');
     const tree = this.codec.decode(whole);
     const parsed = parse(frameSchema, tree);
     if (!parsed.success) {
       const request = parse(requestStub, tree);
       if (!request.success) return this.#garbage(parsed.message);
-      // It is a request, and its id can be read. So it gets an answer, and the link stays.
+      // The request's id is readable, so it gets a fault and the link stays open.
       if (request.output.transfer > 0 && this.#inbound.mayAnnounce(request.output.transfer)) this.#inbound.skip(request.output.transfer);
       return this.host.calls.refuse(request.output.id, this, {
         code: 'malformed',
-        message: `The header does not fit: ${parsed.message}`,
+        message: `Invalid request header: ${parsed.message}`,
       });
     }
     const frame = parsed.output;
@@ -318,7 +312,7 @@ export class Session implements Carrier {
       case 'neighbours':
         for (const peer of frame.gone) this.neighbours.delete(peer);
         for (const peer of frame.peers) this.neighbours.add(peer);
-        if (this.neighbours.size > neighboursMax) this.#garbage('more neighbours than a tab has links');
+        if (this.neighbours.size > neighboursMax) this.#garbage('too many neighbours were advertised');
         return;
       case 'unrelayed':
         return this.host.unrelayed(this, frame.counter, { code: frame.code, message: frame.message });
@@ -328,14 +322,14 @@ export class Session implements Carrier {
     }
   }
 
-  /** Makes room for the buffers of a frame, if somebody wants them, and tells the other side. */
+  /** Admits or declines a frame's buffers, and notifies the sender. */
   #attached(
     { buffers = [], transfer = 0 }: { readonly buffers?: readonly number[] | undefined; readonly transfer?: number | undefined },
     begin: () => Incoming | undefined,
   ): void {
     const some = buffers.some((length) => length > 0);
     if (some !== transfer > 0 || (some && !this.#inbound.mayAnnounce(transfer)))
-      return this.#garbage('a frame and its transfer do not fit');
+      return this.#garbage('a frame does not match its transfer');
     const incoming = begin();
     if (!some) return incoming?.arrived(buffers.map(() => new Uint8Array(0)));
     if (incoming === undefined || buffers.some((length) => length > bufferBytesMax)) {
@@ -344,7 +338,7 @@ export class Session implements Carrier {
       return incoming?.failed({ code: 'too-large', message: `A buffer may have at most ${bufferBytesMax} bytes.` });
     }
     this.#incoming.set(transfer, incoming);
-    incoming.whenGivenUp(() => {
+    incoming.onAbandoned(() => {
       this.#incoming.delete(transfer);
       if (this.#inbound.drop(transfer)) this.send({ t: 'admit', transfer, go: false });
     });
@@ -363,28 +357,28 @@ export class Session implements Carrier {
     const incoming = this.#incoming.get(transfer);
     this.#incoming.delete(transfer);
     this.#inbound.drop(transfer);
-    incoming?.failed({ code: 'unreachable', message: 'The sender broke off before the buffers had come.' });
+    incoming?.failed({ code: 'unreachable', message: 'The sender aborted the transfer.' });
   }
 
   #beginRelay(frame: RelayFrame): Incoming {
-    let givenUp: (() => void) | undefined;
+    let abandon: (() => void) | undefined;
     let over = false;
     const cancelTimer = this.host.platform.clock.after(relayTransferMsMax, () => {
       over = true;
-      givenUp?.();
+      abandon?.();
     });
     return {
       arrived: (buffers) => {
         cancelTimer();
-        givenUp = undefined;
+        abandon = undefined;
         if (!over) this.host.relay(this, frame, buffers);
       },
       failed: (fault) => {
         cancelTimer();
-        givenUp = undefined;
+        abandon = undefined;
         this.send({ t: 'unrelayed', counter: frame.counter, code: fault.code, message: fault.message });
       },
-      whenGivenUp: (run) => (givenUp = run),
+      onAbandoned: (run) => (abandon = run),
     };
   }
 }

@@ -1,15 +1,12 @@
-// How long to wait for buffers. The deadline counts only silence, because a megabyte takes half a minute on some people's lines, and
-// nothing is wrong with that. Anything that moves on the link in the right direction ends the silence: transfers share the link fairly, so
-// each will have its turn.
+// A timeout for transfers that fires only when they stall, because a megabyte legitimately takes half a minute on some connections. Any traffic on the link in the same direction counts as progress, since transfers share the link fairly.
 import type { Cancel, Clock } from '../platform.ts';
 
-/** Anything slower than this counts as silence, in bytes per millisecond. */
+/** A slower transfer counts as stalled. */
 export const movingBytesPerMsMin = 1;
 
 /**
- * Calls `over` once, unless it is cancelled: when fewer bytes have moved in `silenceMs` than `movingBytesPerMsMin` allows, and at `endsAt`
- * in any case. It may be up to twice as late, because it only looks once every `silenceMs`.
- * @param moved the number of bytes so far
+ * Calls `onTimeout` once, unless cancelled: when the rate over `stallMs` falls below `progressBytesPerMsMin`, and at `endsAt` in any case. It checks once every `stallMs`, so detection may take twice that long.
+ * @param transferred the number of bytes so far
  */
 export function whileMoving(clock: Clock, silenceMs: number, endsAt: number, moved: () => number, over: () => void): Cancel {
   let seen = moved();

@@ -1,4 +1,4 @@
-// Tabs that run blocks alone, their membership told by the test.
+// Tabs that run only the blocks service, with membership controlled by the test.
 import type { IdentityId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import type { Storage } from '../platform.ts';
@@ -29,7 +29,6 @@ export interface Keeper {
   usage(): Usage | undefined;
 }
 
-/** Tabs whose membership is told by the test. */
 export class BlocksWorld {
   readonly clock = new VirtualClock();
   readonly tabs: JoinedTabs;
@@ -67,14 +66,14 @@ export class BlocksWorld {
     return keeper;
   }
 
-  /** So many tabs that keep data for others, each of another person. */
+  /** Adds `count` donating tabs, each with its own identity. */
   async group(count: number): Promise<Keeper[]> {
     const group: Keeper[] = [];
     for (let i = 0; i < count; i++) group.push(await this.add(`tab ${i}`));
     return group;
   }
 
-  /** Everybody is told who is here. */
+  /** Publishes the current membership to all tabs. */
   view(): void {
     const here = this.keepers.filter(({ tab }) => tab.state !== 'dead');
     for (const { tab } of here) {
@@ -91,7 +90,7 @@ export class BlocksWorld {
     if (told) this.view();
   }
 
-  /** `coded`: a small one, too. */
+  /** `coded` erasure-codes even a small object. */
   async put(keeper: Keeper, segments: readonly Uint8Array[], owner?: IdentityId, coded = false) {
     const expires = this.clock.wall() + day;
     const put = keeper.tab.bus.ask(
@@ -129,7 +128,7 @@ export class BlocksWorld {
     return unwrap(await this.clock.finish(keeper.tab.bus.ask(blocksContract, 'objects', 'lookup', { id }))).body.copies;
   }
 
-  /** Who has the only slice of a one-segment object in store. */
+  /** The tabs whose store has the slice. */
   async holders(hash: string): Promise<Keeper[]> {
     const having = await Promise.all(this.keepers.map(async (keeper) => ((await slicesOf(keeper)).includes(hash) ? keeper : undefined)));
     return having.filter((keeper) => keeper !== undefined);

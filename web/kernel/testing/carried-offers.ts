@@ -1,4 +1,4 @@
-// Offers of links that others carry, for the networks in memory: who says the answer to one may have the link.
+// Connection offers forwarded by members, for the in-memory networks. The right answer to an offer opens the link.
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import type { Link, Random } from '../platform.ts';
@@ -8,7 +8,7 @@ export class CarriedOffers {
 
   constructor(private readonly random: Random) {}
 
-  /** `connect` makes the link once the answer has come. */
+  /** `connect` creates the link once the answer has arrived. */
   async dial(
     from: PeerId,
     to: PeerId,
@@ -20,11 +20,11 @@ export class CarriedOffers {
     const answer = await carry(offer);
     this.#open.delete(offer);
     if (!answer.ok) return answer;
-    return answer.value === `answer to ${offer}` ? connect() : failure('malformed', 'The answer does not fit the offer.');
+    return answer.value === `answer to ${offer}` ? connect() : failure('malformed', 'The answer does not match the offer.');
   }
 
   answer(self: PeerId, from: PeerId, offer: string): Outcome<string> {
     const known = this.#open.get(offer);
-    return known?.from === from && known.to === self ? success(`answer to ${offer}`) : failure('malformed', 'That is no offer.');
+    return known?.from === from && known.to === self ? success(`answer to ${offer}`) : failure('malformed', 'Unknown offer.');
   }
 }

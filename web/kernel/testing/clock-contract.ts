@@ -1,4 +1,4 @@
-// What every Clock must do.
+// The contract suite of the `Clock` port.
 import type { Clock } from '../platform.ts';
 import { equal, holds, type SuiteApi, type Until } from './contract-suite.ts';
 
@@ -19,7 +19,7 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
       }
     });
 
-  clockTest('a callback never runs before after() has returned, not even with no wait', async ({ clock, until }) => {
+  clockTest('a callback never runs before after() has returned, even with no delay', async ({ clock, until }) => {
     let returned = false;
     let early = false;
     let ran = 0;
@@ -35,7 +35,7 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
     equal(early, false, 'ran early');
   });
 
-  clockTest('equal times run in the order of the calls, shorter waits first', async ({ clock, until }) => {
+  clockTest('callbacks run by due time, and in call order when due together', async ({ clock, until }) => {
     const order: string[] = [];
     // Far apart, because a busy machine may suspend the page between these calls.
     clock.after(700, () => order.push('long'));
@@ -65,7 +65,7 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
     );
   });
 
-  clockTest('a cancelled callback does not run; cancelling again, or too late, does nothing', async ({ clock, until }) => {
+  clockTest('a cancelled callback does not run; cancelling twice or too late does nothing', async ({ clock, until }) => {
     const ran: string[] = [];
     const cancel = clock.after(5, () => ran.push('cancelled'));
     cancel();
@@ -82,7 +82,7 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
     equal(ran, ['first', 'last'], 'what ran');
   });
 
-  clockTest('a callback may set the next one, and a shorter wait set later overtakes a longer one', async ({ clock, until }) => {
+  clockTest('a callback may schedule another, and a shorter delay set later overtakes a longer one', async ({ clock, until }) => {
     const ran: string[] = [];
     clock.after(400, () => ran.push('long'));
     clock.after(1, () => clock.after(1, () => clock.after(0, () => ran.push('chain'))));

@@ -1,4 +1,4 @@
-// What every Coder must do, to the byte: slices go between tabs and outlive versions, so what is made of a segment may never change.
+// The contract suite of the `Coder` port. Slices travel between tabs and outlive releases, so the encoding must never change by a byte.
 import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes, hexOf } from '../lib/bytes.ts';
 import { joinSlices, sliceBytes } from '../lib/erasure/slices.ts';
@@ -6,7 +6,7 @@ import type { Coder } from '../platform.ts';
 import { equal, holds, type SuiteApi } from './contract-suite.ts';
 import { seededRandom } from './seeded-random.ts';
 
-/** SHA-256 of all slices, one after the other, of the 1 000 bytes (7 i^2 + 31 i + 13 floor(i / 256)) mod 256. */
+/** SHA-256 of the concatenated slices of the 1 000 bytes (7 i^2 + 31 i + 13 floor(i / 256)) mod 256. */
 const knownSlices = [
   [1, 3, 'ae8e56e6547094786adc992f7a798d287033748a0b899970ee31f72663b9612a'],
   [2, 6, '8b0a92c3c19bf06d0151f807a74168ace5bdad78b5e6ee75938e8774558cbe81'],
@@ -29,12 +29,12 @@ const failure = async (run: () => Promise<unknown>) =>
 export function coderContract({ test }: SuiteApi, make: () => Coder): void {
   const coderTest = (name: string, run: (coder: Coder) => Promise<void>) => test(`coder: ${name}`, () => run(make()));
 
-  coderTest('the slices of a segment are those they always were', async (coder) => {
+  coderTest('slices match the recorded test vectors', async (coder) => {
     const segment = Uint8Array.from({ length: 1_000 }, (_, i) => i * i * 7 + i * 31 + (i >> 8) * 13);
     for (const [k, n, hash] of knownSlices) equal(hexOf(sha256(concatBytes(await coder.encode(segment, k, n)))), hash, `${k} of ${n}`);
   });
 
-  coderTest('a segment of any size comes back from its last slices, and from a mix', async (coder) => {
+  coderTest('a segment of any size is recovered from its last slices, and from a mix', async (coder) => {
     for (const [k, n] of [
       [1, 2],
       [2, 5],
@@ -67,7 +67,7 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
     equal(await coder.encode(segment, 4, 20), (await coder.encode(segment, 4, 30)).slice(0, 20), '4 of 20 and 4 of 30');
   });
 
-  coderTest('slices are given in the order wanted, each as often as wanted', async (coder) => {
+  coderTest('slices are returned in the requested order, including repeats', async (coder) => {
     const slices = await coder.encode(seededRandom('order').bytes(999), 3, 7);
     equal(
       await coder.recover(chosen(slices, [6, 1, 4]), 3, 7, [5, 0, 6, 0, 1]),
@@ -77,7 +77,7 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
     equal(await coder.recover(chosen(slices, [6, 1, 4]), 3, 7, []), [], 'nothing wanted');
   });
 
-  coderTest('what was given is neither changed nor taken, wherever in a buffer it lies', async (coder) => {
+  coderTest('inputs are neither modified nor detached, at any offset in a buffer', async (coder) => {
     const buffer = seededRandom('given').bytes(5_000);
     const before = buffer.slice();
     const segment = buffer.subarray(3, 4_100);
@@ -91,7 +91,7 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
     equal(wide, kept, 'the slices given');
   });
 
-  coderTest('many calls at once do not mix', async (coder) => {
+  coderTest('concurrent calls do not interfere', async (coder) => {
     const segments = upTo(24).map((each) => seededRandom(`segment ${each}`).bytes(20_000 + (each % 3)));
     const backs = await Promise.all(
       segments.map(async (segment, each) => {
@@ -103,7 +103,7 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
     for (const [each, back] of backs.entries()) equal(back, segments[each], `segment ${each}`);
   });
 
-  coderTest('too few slices, none that there is, or codes that there are not are bugs', async (coder) => {
+  coderTest('too few slices, invalid indexes and invalid codings throw RangeError', async (coder) => {
     const slices = await coder.encode(new Uint8Array(500), 3, 6);
     equal(await failure(() => coder.recover(chosen(slices, [0, 1]), 3, 6, [2])), 'RangeError', 'too few');
     equal(await failure(() => coder.recover(chosen(slices, [0, 1, 2]), 3, 6, [6])), 'RangeError', 'no such slice');

@@ -1,4 +1,4 @@
-// What a contract suite needs of whoever runs it: vitest here, a page of a real browser in e2e/adapters.spec.ts.
+// The runner interface and assertions of the contract suites, which run in vitest and in a real browser (e2e/adapters.spec.ts).
 
 export interface SuiteApi {
   /** Registers a test; it fails when `run` rejects. */
@@ -8,7 +8,7 @@ export interface SuiteApi {
 /** Waits until `condition` holds: by advancing a virtual clock, or by polling. Rejects after `withinMs`. */
 export type Until = (condition: () => boolean, withinMs: number, what: string) => Promise<void>;
 
-/** @throws Error unless both are deeply equal: bytes by content, objects by their own keys, the order of keys aside. */
+/** @throws Error unless both are deeply equal: bytes by content, objects by their own keys in any order. */
 export function equal(actual: unknown, expected: unknown, what: string): void {
   if (!same(actual, expected)) throw new Error(`${what}: expected ${show(expected)}, got ${show(actual)}`);
 }

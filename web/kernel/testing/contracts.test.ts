@@ -1,4 +1,4 @@
-// The contract suites over the implementations in memory.
+// Runs the contract suites against the in-memory implementations.
 import { memoryStorage } from '../memory-storage.ts';
 import { clockContract } from './clock-contract.ts';
 import { coderContract } from './coder-contract.ts';

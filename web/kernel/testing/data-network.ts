@@ -1,4 +1,4 @@
-// Whole kernels in several groups, with 80 ms round trips and 10 Mbit/s uplinks, for tests and measurements of how data moves.
+// Full kernels in several groups, with 80 ms round trips and 10 Mbit/s uplinks, for testing and measuring data transfer.
 import type { ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { slowLineMsMax } from '../limits.ts';

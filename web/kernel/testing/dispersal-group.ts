@@ -1,4 +1,4 @@
-// A group of whole kernels that keep each other's objects: put, get, see who holds what, and count what goes over the network.
+// A group of full kernels for storage tests: put and get objects, inspect their health, and count network traffic.
 import { concatBytes } from '../lib/bytes.ts';
 import type { ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
@@ -17,7 +17,7 @@ const day = 24 * 3_600_000;
 
 export class DispersalGroup {
   readonly group: TestGroup;
-  /** By name; crashed ones are out. */
+  /** By name, without crashed tabs. */
   readonly live = new Map<string, TestPeer>();
   readonly usage = new Map<string, Usage>();
   readonly bugs: string[] = [];
@@ -43,12 +43,12 @@ export class DispersalGroup {
     return [...this.live.values()];
   }
 
-  /** Starts tabs that keep data for others, and waits until all who are here see each other so. */
+  /** Starts donating tabs, and waits until all tabs see them as donors. */
   async start(...names: string[]): Promise<TestPeer[]> {
     const started: TestPeer[] = [];
     for (const name of names) {
       started.push(await this.open(name));
-      // What a tab has consented to it remembers: only a new one is asked.
+      // Consent is persisted, so only a new tab needs it.
       if (!this.#keeps.has(name)) await this.group.donate(started.at(-1)!);
       this.#keeps.add(name);
     }
@@ -56,7 +56,7 @@ export class DispersalGroup {
     return started;
   }
 
-  /** Starts a tab that keeps nothing for others. */
+  /** Starts a tab that stores nothing for others. */
   async open(name: string): Promise<TestPeer> {
     const peer = await this.group.start(name);
     this.live.set(name, peer);
@@ -88,7 +88,7 @@ export class DispersalGroup {
     return this.clock.finish(work(), 120_000);
   }
 
-  /** In one message, as results are. */
+  /** Stores the object in one request, like a result. Does not advance the clock. */
   async putSmallSoon(peer: TestPeer, bytes: Uint8Array): Promise<ObjectId> {
     const settings = { name: '', type: '', expires: this.clock.wall() + day, segments: [0] };
     return unwrap(await peer.kernel.bus.ask(blocksContract, 'objects', 'insert', settings, { buffers: [bytes], timeoutMs: 60_000 })).body
@@ -99,7 +99,7 @@ export class DispersalGroup {
     return this.clock.finish(this.putSmallSoon(peer, bytes));
   }
 
-  /** @throws FaultError where it cannot be read */
+  /** @throws FaultError if the object cannot be read */
   async get(peer: TestPeer, id: ObjectId): Promise<Uint8Array> {
     const { bus } = peer.kernel;
     const work = async () => {
@@ -118,7 +118,7 @@ export class DispersalGroup {
     return unwrap(await this.clock.finish(peer.kernel.bus.ask(blocksContract, 'objects', 'lookup', { id }, { timeoutMs: 30_000 }))).body;
   }
 
-  /** Until `peer` sees the object held like this. @returns virtual ms it took */
+  /** Waits until the health that `peer` sees satisfies `is`. @returns the virtual ms that it took */
   async untilHealth(peer: TestPeer, id: ObjectId, is: (health: Health) => boolean, withinMs: number, what = 'health'): Promise<number> {
     const began = this.clock.now();
     let health: Health | undefined;
@@ -130,7 +130,7 @@ export class DispersalGroup {
     throw new Error(`${what} did not come within ${withinMs} virtual ms: ${JSON.stringify(health)}`);
   }
 
-  /** Bytes of slices that repair has sent, all tabs together since each was loaded. */
+  /** Bytes that repair has sent, summed over all live tabs since each was loaded. */
   repairedBytes(): number {
     let sum = 0;
     for (const [name, { repair }] of this.usage) if (this.live.has(name)) sum += repair.doneBytes;

@@ -1,8 +1,7 @@
-// Dispatchers joined by an in-test remote: what a service's tests need of a network, without links or handshakes. Bodies are
-// encoded and decoded on the way, so a service that leans on shared objects fails here too.
+// Dispatchers connected by a fake network, without links or handshakes, for testing one service. Bodies are serialised in transit, so a service that relies on shared objects fails here too.
 import { Dispatcher, type Remote } from '../dispatcher.ts';
 import { hexOf } from '../lib/bytes.ts';
-import { groupId, makePeerId, storeId, type GroupId, type PeerId } from '../lib/ids.ts';
+import { groupId, makePeerId, type GroupId, type PeerId } from '../lib/ids.ts';
 import { failure, success } from '../lib/outcome.ts';
 import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
 import { memoryStorage } from '../memory-storage.ts';
@@ -17,7 +16,7 @@ import { testDigest, testSigner } from './test-crypto.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 export interface TabOptions {
-  /** Tabs of one identity share it; default the tab's name. */
+  /** Seeds the identity, which tabs may share. Defaults to the tab's name. */
   readonly identity?: string;
   readonly storage?: Storage;
   readonly directory?: Platform['directory'];
@@ -33,10 +32,10 @@ export interface JoinedTab {
   readonly storage: Storage;
   /** Messages this tab sent, by 'service/resource verb'. */
   readonly sent: Map<string, number>;
-  /** What it reported, newest last. */
+  /** The tab's log, oldest first. */
   readonly reports: string[];
   group: GroupId;
-  /** 'dead' answers nothing and is not there; 'frozen' takes messages in and answers none. */
+  /** A 'dead' tab is unreachable; a 'frozen' one accepts messages but never responds. */
   state: 'live' | 'frozen' | 'dead';
   serve<C extends Contract>(factory: ServiceFactory<C>): Service<C>;
 }
@@ -47,7 +46,7 @@ export class JoinedTabs {
   /** One way. */
   delayMs = 2;
   lossShare = 0;
-  /** True where a message from `a` does not reach `b`. */
+  /** Returns true to drop a message from `a` to `b`. */
   cut: (a: JoinedTab, b: JoinedTab) => boolean = () => false;
 
   constructor(
@@ -101,7 +100,7 @@ export class JoinedTabs {
       state: 'live',
       serve: (factory) => {
         const service = factory(dispatcher.contextOf('unnamed') as never);
-        // The factory does not act, so the context may be made again under the right name.
+        // A factory has no side effects, so it can be called again with the right context.
         const named = factory(dispatcher.context(service.contract));
         const registered = dispatcher.register(named as unknown as Service);
         if (!registered.ok) throw new Error(registered.fault.message);
@@ -152,6 +151,3 @@ export class JoinedTabs {
     return this.cut(from, to) || (this.lossShare > 0 && this.random.fraction() < this.lossShare);
   }
 }
-
-/** A store id for tests that name strangers. */
-export const strangerStore = (digit: string) => storeId(digit.repeat(32));

@@ -1,4 +1,4 @@
-// Tabs with nothing but a ledger, joined by a network that may lose, double and reorder: for the ledger's tests.
+// Tabs that run only the ledger service, on a network that may lose, duplicate and reorder messages.
 import { Dispatcher } from '../dispatcher.ts';
 import { groupId, makePeerId, type GroupId, type JobId, type PeerId } from '../lib/ids.ts';
 import { failure, unwrap, type Outcome } from '../lib/outcome.ts';
@@ -50,7 +50,7 @@ export class Cluster {
   lossShare = 0;
   doubleShare = 0;
   jitterMs = 0;
-  /** True where a message does not pass. */
+  /** Returns true to drop a message. */
   cut: (from: Tab, to: Tab) => boolean = () => false;
 
   constructor(
@@ -60,7 +60,7 @@ export class Cluster {
     this.random = seededRandom(seed);
   }
 
-  /** A tab of the person `name`, whose clock is so far ahead; `storage` where it comes back to its profile. It is not yet seen by others. */
+  /** Adds a tab of the identity `name`, not yet visible to others. Pass `storage` to reopen an existing profile. */
   async add(name: string, storage?: Storage, group = ownGroup, wallAheadMs = 0): Promise<Tab> {
     const random = seededRandom(`${this.seed} ${name} ${this.tabs.length}`);
     const signer = testSigner(name);
@@ -137,7 +137,7 @@ export class Cluster {
     await this.clock.advance(20);
   }
 
-  /** Each group is told of these pairs of bridges to its neighbours. */
+  /** Publishes these bridges to each group. */
   async bridge(...pairs: (readonly [Tab, Tab])[]): Promise<void> {
     const both = pairs.flatMap(([a, b]) => [[a, b] as const, [b, a] as const]);
     for (const tab of this.#live()) {
@@ -197,7 +197,7 @@ export class Cluster {
     return jobs.find((known) => known.id === job);
   }
 
-  /** All that the fold of `job` says at `tab`, with its clock and its digest. */
+  /** A snapshot of the job's folded state at `tab`, including its digest. */
   async picture(tab: Tab, job: JobId): Promise<unknown> {
     const summary = await this.summary(tab, job);
     if (summary === undefined) return 'unknown';
@@ -215,7 +215,7 @@ export class Cluster {
     return { state, reason, committed, failed, priority, events, spans, detail, digest: named.clocks[0]?.digest };
   }
 
-  /** True where all live tabs hold and fold the same of `jobs`. */
+  /** Whether all live tabs have the same events and folded state for `jobs`. */
   async agree(jobs: readonly JobId[]): Promise<boolean> {
     for (const job of jobs) {
       const [first, ...rest] = await Promise.all(this.#live().map(async (tab) => JSON.stringify(await this.picture(tab, job))));

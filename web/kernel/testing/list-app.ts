@@ -1,11 +1,11 @@
-// A sandbox on a virtual clock in which every app is a list. A call is appended and answered with its place, except for these:
+// A fake sandbox on a virtual clock in which every app is a list. A call is appended and returns its position, except for these:
 //
 //   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
 //   'size'  its length      'drift'  appends a number that differs between sandboxes      'count'  counts in a variable that is not saved
-//   'note'  counts there without telling      'peek'  tells that count      'secret'  counts where the engine cannot see it      'spoil'  spoils the state
+//   'note'  counts there and returns nothing      'peek'  returns that count      'secret'  counts where the engine cannot see it      'spoil'  spoils the state
 //   'set'  sets the count to 2
 //
-// The code 'unloadable' does not load, 'choosy' takes no state from another version, and 'unsaveable' cannot restore what it saves.
+// The code 'unloadable' fails to load, 'choosy' rejects the state of another version, and 'unsaveable' cannot restore what it saves.
 import { success, unwrap } from '../lib/outcome.ts';
 import { decodeValue, encodeValue } from '../lib/value-codec.ts';
 import type { Clock, Sandbox, SandboxHost } from '../platform.ts';

@@ -1,4 +1,4 @@
-// Manifests and events of made-up jobs, for the tests of the ledger and of what reads it.
+// Fake job manifests and events, for testing the ledger and its readers.
 import { eventId, groupId, identityId, makePeerId, objectId, type EventId, type IdentityId, type PeerId } from '../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../protocol/event.ts';
 import type { JobManifest } from '../protocol/job-manifest.ts';

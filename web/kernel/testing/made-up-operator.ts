@@ -1,4 +1,4 @@
-// The operator of a site and the desk through which tabs reach them, for tests.
+// A fake site operator: signed lists, and the client through which tabs fetch them.
 import { encodeWire } from '../lib/wire-codec.ts';
 import { failure, success } from '../lib/outcome.ts';
 import type { OperatorDesk } from '../platform.ts';
@@ -11,7 +11,7 @@ import { testSigner } from './test-crypto.ts';
 const signer = testSigner('the operator');
 export const operatorKey = signer.identity;
 
-/** A list as the operator signs it, or whoever else `by` is. */
+/** A deny list signed by the operator, or by `by`. */
 export async function signedList(version: number, entries: readonly DenyEntry[], by = signer): Promise<SignedDenyList> {
   const bytes = encodeWire({ v: 1, version, signedAt: 1_000, entries });
   return { bytes, signature: await by.sign(denyListStatement(bytes)) };
@@ -29,7 +29,7 @@ export async function signedPolicy(list: Partial<CodePolicy>): Promise<SignedDen
 
 export class MadeUpDesk implements OperatorDesk {
   readonly key = operatorKey;
-  /** What the server hands out. */
+  /** The lists that the server serves. */
   list: SignedDenyList | null = null;
   access: SignedDenyList | null = null;
   policy: SignedDenyList | null = null;

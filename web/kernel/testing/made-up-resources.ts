@@ -1,4 +1,4 @@
-// What resources would publish, for tests of those who listen to it: an idle donor, but for what the test says.
+// A fake state of the resources service: an idle donor, with overrides.
 import type { Limits, ResourceState } from '../protocol/contracts/resources.ts';
 import { defaultLimits } from '../protocol/default-limits.ts';
 import { silentMachine } from '../services/resources/decide.ts';

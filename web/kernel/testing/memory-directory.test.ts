@@ -50,7 +50,7 @@ function town(options: MemoryDirectoryOptions = {}) {
   return { clock, directory, tab };
 }
 
-test('tabs meet in one group until it is full, and are told of each other', async () => {
+test('tabs join one group until it is full, and are notified of each other', async () => {
   const { clock, tab } = town({ groupPeersMax: 2 });
   const tabs = [];
   for (const n of [1, 2, 3]) {
@@ -76,7 +76,7 @@ test('a store is returned to its group', async () => {
   expect(again.seen).toEqual({ group: first.seen.group, members: [2] });
 });
 
-test('a directory that went away and forgot returns tabs to the groups they were in', async () => {
+test('a directory that restarts without its state returns tabs to their groups', async () => {
   const { clock, directory, tab } = town();
   const tabs = [tab(1), tab(2)];
   await clock.advance(20);
@@ -90,7 +90,7 @@ test('a directory that went away and forgot returns tabs to the groups they were
   expect(tabs.map((each) => each.seen.group)).toEqual([group, group]);
 });
 
-test('a crash and a good-bye are told to the rest of the group, a gone tab hears nothing', async () => {
+test('a crash and a goodbye are reported to the group, and the departed tab receives nothing', async () => {
   const { clock, directory, tab } = town();
   const [one, two, three] = [tab(1), tab(2), tab(3)];
   await clock.advance(20);
@@ -109,7 +109,7 @@ test('a tab that cannot prove its identity is refused', async () => {
   expect(one.events).toEqual(['refused']);
 });
 
-test('groups hear whom to dial of their neighbours, and of a change within a second', async () => {
+test('groups get the contacts of their neighbours, and changes within a second', async () => {
   const { clock, directory, tab } = town({ groupPeersMax: 2 });
   const tabs = [1, 2, 3].map((n) => tab(n));
   await clock.advance(2_000);
@@ -120,7 +120,7 @@ test('groups hear whom to dial of their neighbours, and of a change within a sec
   expect(tabs[2]!.events.at(-1)).toBe('around 0 2');
 });
 
-test('a merge moves all of one group, who keep each other, and the others hear of them; a split moves half', async () => {
+test('a merge moves an entire group together and notifies the target; a split moves half', async () => {
   const { clock, directory, tab } = town({ groupPeersMax: 2 });
   const tabs = [1, 2, 3].map((n) => tab(n));
   await clock.advance(20);

@@ -1,5 +1,4 @@
-// The signaling server's group directory in memory: places tabs in groups, returns a store to its group, tells who comes and
-// goes and which groups are neighbours, merges and splits groups when told to, and can be taken down. Moves only when the clock does.
+// The signaling server's group directory in memory, driven by the clock. It places tabs in groups, returns a store to its group, and reports members and neighbours. A test can merge and split groups, and take the server down.
 import { defaultLimits } from '../../../signaling/limits.ts';
 import { Tracker, type TrackerHost } from '../../../signaling/tracker.ts';
 import { hexOf } from '../lib/bytes.ts';
@@ -24,7 +23,7 @@ export interface MemoryDirectoryOptions {
   /** One way. Default 1. */
   readonly delayMs?: number;
   readonly siteVersion?: string;
-  /** How long a change of the neighbourhood waits to be told with others. Default 1 000. */
+  /** How long neighbourhood changes are batched. Default 1 000. */
   readonly neighboursEveryMs?: number;
   readonly trackerLimits?: TrackerHost['limits'];
   /** Checks the proof of identity; accepts every proof when absent. */
@@ -35,7 +34,7 @@ interface Session {
   readonly join: DirectoryJoin;
   readonly listener: DirectoryListener;
   tracker: TrackerListener | undefined;
-  /** What the tab was last told: it asks to be returned there. */
+  /** The tab's last group, to which it asks to return. */
   group: GroupId | null;
   state: 'waiting' | 'up' | 'down' | 'stopped' | 'crashed';
 }
@@ -54,7 +53,7 @@ export class MemoryDirectory {
   readonly #groupOfStore = new Map<StoreId, GroupId>();
   readonly #sessions = new Set<Session>();
   readonly #rings = new Map<string, GroupRings>();
-  /** By group: what was told last, as JSON. */
+  /** The neighbourhood last sent to each group, as JSON. */
   readonly #told = new Map<GroupId, string>();
   #telling = false;
   #up = true;
@@ -116,7 +115,7 @@ export class MemoryDirectory {
     };
   }
 
-  /** The server goes away: every tab is told, nobody is told of anybody. With `forget` it comes back knowing nothing. */
+  /** Takes the server down. Every tab is notified, but gets no membership events. With `forget` the server loses its state. */
   down(options: { readonly forget?: boolean } = {}): void {
     if (!this.#up) return;
     this.#up = false;
@@ -132,11 +131,11 @@ export class MemoryDirectory {
     for (const session of this.#sessions) {
       if (session.state !== 'waiting' && session.state !== 'up') continue;
       session.state = 'down';
-      this.#reportDown(session, 'The meeting point is away; work goes on.');
+      this.#reportDown(session, 'The signaling server is unreachable; work continues.');
     }
   }
 
-  /** It is back: tabs reconnect and are welcomed into the groups they were in. */
+  /** Brings the server back: tabs reconnect and rejoin their groups. */
   up(): void {
     if (this.#up) return;
     this.#up = true;
@@ -147,7 +146,7 @@ export class MemoryDirectory {
     }
   }
 
-  /** The tab's process dies: its socket closes at once, and its group is told. */
+  /** Kills a tab: its socket closes immediately, and its group is notified. */
   crash(peer: PeerId): void {
     for (const session of this.#sessions) {
       if (session.join.peer !== peer) continue;
@@ -162,7 +161,7 @@ export class MemoryDirectory {
     return new Map([...this.#groups].filter(([, { members }]) => members.size > 0).map(([id, { members }]) => [id, [...members.keys()]]));
   }
 
-  /** All of `from` are in `into` from now on. */
+  /** Moves all members of `from` into `into`. */
   merge(from: GroupId, into: GroupId): void {
     const target = this.#groups.get(into)!;
     const { absorbed, members } = this.#groups.get(from)!;
@@ -172,7 +171,7 @@ export class MemoryDirectory {
     for (const [store, group] of this.#groupOfStore) if (group === from) this.#groupOfStore.set(store, into);
   }
 
-  /** The later half of `group`, by peer id, is a new group from now on. */
+  /** Moves the upper half of `group`, by peer id, into a new group. */
   split(group: GroupId): GroupId {
     const { network, members } = this.#groups.get(group)!;
     const into = this.#open(groupId(hexOf(this.random.bytes(16))), network);
@@ -214,7 +213,7 @@ export class MemoryDirectory {
     };
   }
 
-  /** Somebody came to the group or left it. */
+  /** Call when a member has joined or left the group. */
   #changed(id: GroupId): void {
     const { network, members } = this.#groups.get(id)!;
     let rings = this.#rings.get(network);
@@ -243,7 +242,7 @@ export class MemoryDirectory {
   #connect(session: Session): void {
     if (!this.#up) {
       session.state = 'down';
-      this.#reportDown(session, 'The meeting point cannot be reached.');
+      this.#reportDown(session, 'The signaling server is unreachable.');
       return;
     }
     const challenge = this.random.bytes(32);
@@ -290,7 +289,7 @@ export class MemoryDirectory {
     for (const other of others) this.#later(other, () => other.listener.joined(entryOf(session)));
   }
 
-  /** Where the store was, where the tab says it was, else the fullest group with room, else a new one. */
+  /** The store's last group, else the one that the tab claims, else the fullest with capacity, else a new one. */
   #place({ join, group }: Session): GroupId {
     const room = (id: GroupId | null | undefined): id is GroupId => {
       const found = id === null || id === undefined ? undefined : this.#groups.get(id);
@@ -320,7 +319,7 @@ export class MemoryDirectory {
     }
   }
 
-  /** What is said to a tab arrives in the order said, unless the tab is gone by then. */
+  /** Delivers to a tab in order, unless the tab is gone by then. */
   #later(session: Session, run: () => void): void {
     this.clock.after(this.#options.delayMs, () => {
       if (session.state !== 'stopped' && session.state !== 'crashed') run();

@@ -51,7 +51,7 @@ test('a one-way cut lets the other way through', async () => {
   expect([there, back]).toEqual([[], [[2]]]);
 });
 
-test('a crashed peer falls silent at once and its links close only when the far side notices', async () => {
+test('a crashed peer falls silent immediately, and its links close only when the remote side notices', async () => {
   const { clock, network, near, link, inbound } = await linked({ noticeMs: 5_000 });
   const messages = heard(link);
   let closed = 0;
@@ -84,7 +84,7 @@ test('a cut that lasts closes the link on both sides, a shorter one does not', a
   expect(closed.toSorted()).toEqual(['far', 'near']);
 });
 
-test('a slow channel buffers, and says when it has room', async () => {
+test('a slow channel buffers, and signals when it has drained', async () => {
   const { clock, link, inbound } = await linked({ bytesPerMs: 10 });
   const messages = heard(inbound);
   let room = 0;
@@ -98,7 +98,7 @@ test('a slow channel buffers, and says when it has room', async () => {
   expect(messages.length).toBe(10);
 });
 
-test('a frozen peer hears everything when it thaws', async () => {
+test('a frozen peer receives everything when it thaws', async () => {
   const { clock, network, link, inbound } = await linked();
   const messages = heard(inbound);
   network.freeze(b);

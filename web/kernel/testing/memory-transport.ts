@@ -1,5 +1,4 @@
-// A network in memory, with the faults of a real one: cut pairs, crashed and frozen tabs, slow channels. It keeps the contract
-// of platform.ts `Transport` (transport-contract.ts) and moves only when the clock does, so that a run is a function of its seed.
+// An in-memory `Transport` with the faults of a real network: partitions, crashed and frozen tabs, slow channels. It passes transport-contract.ts and is driven by the clock, so a run is determined by its seed.
 import { success, failure, type Outcome } from '../lib/outcome.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { connectTimeoutMs } from '../limits.ts';
@@ -9,12 +8,12 @@ import { CarriedOffers } from './carried-offers.ts';
 export interface MemoryNetworkOptions {
   /** One way, each message. Default 1. */
   readonly delayMs?: number;
-  /** Up to so much more, at random; order is kept. Default 0. */
+  /** Random extra delay; order is preserved. Default 0. */
   readonly jitterMs?: number;
-  /** What a channel hands to the network; more than that waits in `bufferedBytes`. Default: no limit. */
+  /** A channel's bandwidth; the excess waits in `bufferedBytes`. Default: unlimited. */
   readonly bytesPerMs?: number;
   readonly messageBytesMax?: number;
-  /** How long a link of a crashed or cut-off peer lives on before the far side's transport notices. Default 15 000. */
+  /** How long the transport takes to notice that a peer has crashed or is cut off. Default 15 000. */
   readonly noticeMs?: number;
 }
 
@@ -40,7 +39,7 @@ export class MemoryNetwork {
     this.#settings = { delayMs: 1, jitterMs: 0, bytesPerMs: Infinity, messageBytesMax: 256 * 1024, noticeMs: 15_000, ...options };
   }
 
-  /** The meeting point goes away, or comes back: without it nobody can be dialled. */
+  /** Brings the signaling server up or down. Without it no peer can be dialled. */
   introduce(on: boolean): void {
     this.#introducing = on;
   }
@@ -59,7 +58,7 @@ export class MemoryNetwork {
     return this.#links.size;
   }
 
-  /** The most bytes that any one channel holds now, accepted and not yet handed to the network. */
+  /** The largest `bufferedBytes` of any channel. */
   bufferedBytes(): number {
     let most = 0;
     for (const pair of this.#links)
@@ -67,8 +66,7 @@ export class MemoryNetwork {
     return most;
   }
 
-  /** Nothing passes between `a` and `b` (or only not from `a` to `b`). What is sent waits, as SCTP's retransmissions do; after
-   * `noticeMs` without a heal both sides see their link close. */
+  /** Blocks traffic between `a` and `b`, or only from `a` to `b`. Messages wait, like SCTP retransmissions. After `noticeMs` without a heal, both sides see their link close. */
   cut(a: PeerId, b: PeerId, direction: 'both' | 'one-way' = 'both'): void {
     this.#cuts.add(`${a}>${b}`);
     if (direction === 'both') this.#cuts.add(`${b}>${a}`);
@@ -87,14 +85,14 @@ export class MemoryNetwork {
     this.#resume();
   }
 
-  /** The tab's process dies: nothing of it is sent or delivered any more, and nobody is told until `noticeMs` later. */
+  /** Kills a tab: it sends and receives nothing more, and its links close `noticeMs` later. */
   crash(peer: PeerId): void {
     this.#crashed.add(peer);
     this.#listening.delete(peer);
     for (const pair of this.#links) if (pair.has(peer)) this.#closeWhenNoticed(pair, () => true);
   }
 
-  /** The tab's page stands still while its browser keeps the links: nothing is delivered to it or sent by it until `thaw`. */
+  /** Freezes a page while its browser keeps the links open: it sends and receives nothing until `thaw`. */
   freeze(peer: PeerId): void {
     this.#frozen.add(peer);
   }
@@ -124,13 +122,13 @@ export class MemoryNetwork {
       clock.after(2 * this.delay(), () => {
         const silent = this.holds(from, to) || this.holds(to, from);
         if (silent && !this.isDead(to)) {
-          clock.after(connectTimeoutMs, () => resolve(failure('too-late', 'No connection to that tab came up in time.')));
+          clock.after(connectTimeoutMs, () => resolve(failure('too-late', 'The connection to the other tab timed out.')));
           return;
         }
         const far = this.#listening.get(to);
         const near = this.#listening.get(from);
         if (far?.onLink === undefined || near === undefined || from === to) {
-          resolve(failure('unreachable', 'That tab is not there.'));
+          resolve(failure('unreachable', 'The other tab is offline.'));
           return;
         }
         const pair = new Pair(this, from, to);
@@ -194,7 +192,7 @@ class MemoryTransport implements Transport {
 
   dial(peer: PeerId): Promise<Outcome<Link>> {
     if (this.#self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
-    if (!this.network.introducing) return Promise.resolve(failure('unreachable', 'The meeting point is away.'));
+    if (!this.network.introducing) return Promise.resolve(failure('unreachable', 'The signaling server is unreachable.'));
     return this.network.dial(this.#self, peer);
   }
 
@@ -247,7 +245,7 @@ class Pair {
     return this.has(a) && this.has(b);
   }
 
-  /** The end of `peer` closes now; the other end sees it after the delay, behind the messages on their way, or when a cut ends. */
+  /** Closes the end of `peer` now. The other end closes after the messages in flight, or when a cut ends. */
   closeFrom(peer: PeerId): void {
     const [near, far] = this.ends[0].self === peer ? this.ends : [this.ends[1], this.ends[0]];
     if (near.closed) return;
@@ -295,7 +293,7 @@ class End implements Link {
     else this.#listeners.push(run);
   }
 
-  /** This end is over: nothing is delivered here any more, and who listens for the close is told. */
+  /** Closes this end and notifies its close listeners. */
   finish(): void {
     if (this.closed) return;
     this.silence();
@@ -324,7 +322,7 @@ class PipeEnds implements Channel {
 
   send(message: Uint8Array): void {
     if (message.length > this.messageBytesMax)
-      throw new RangeError(`a message of ${message.length} bytes; the most is ${this.messageBytesMax}`);
+      throw new RangeError(`a message of ${message.length} bytes; the maximum is ${this.messageBytesMax}`);
     this.outward.send(message);
   }
 
@@ -341,7 +339,7 @@ class PipeEnds implements Channel {
   }
 }
 
-/** Messages of one plane in one direction: waiting to be handed over, then on their way, then kept until somebody listens. */
+/** One direction of one plane. A message is buffered, then in flight, then queued until there is a listener. */
 class Pipe {
   readonly messageBytesMax: number;
   bufferedBytes = 0;
@@ -373,7 +371,7 @@ class Pipe {
     this.#pump();
   }
 
-  /** Says `run` on the far side behind what is on its way; what still waits here is dropped. */
+  /** Runs `run` on the remote side after the messages in flight. Buffered messages are dropped. */
   end(run: () => void): void {
     this.drop();
     this.#travel(run);

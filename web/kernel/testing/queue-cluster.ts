@@ -1,5 +1,4 @@
-// Queues of several tabs over a network in memory: bodies go through the wire codec, with loss and delay where a test asks. Ledger and membership
-// are stand-ins that say what the test wants.
+// Tabs that run only the queue service, on an in-memory network with the wire codec and optional loss and delay. Ledger and membership are stubs.
 import { Dispatcher } from '../dispatcher.ts';
 import { groupId, jobId, makePeerId, objectId, type PeerId, type RecordId } from '../lib/ids.ts';
 import { failure, unwrap } from '../lib/outcome.ts';
@@ -30,7 +29,7 @@ export interface Tab {
   readonly membership: ServiceContext<typeof membershipContract>;
   readonly ledger: ServiceContext<typeof ledgerContract>;
   readonly lost: RecordId[];
-  /** Whom it has caught with something false. */
+  /** The forgeries that the tab has detected. */
   forgeries: readonly Forgery[];
   alive: boolean;
 }
@@ -42,18 +41,18 @@ export class Cluster {
   readonly decided: Range[] = [];
   state: JobSummary['state'] = 'running';
   loss = 0;
-  /** What each offers: with none it keeps data and claims nothing. */
+  /** Workers that each tab offers. With 0 it stores data but claims nothing. */
   workers = 2;
   delayMs = 1;
   jitterMs = 0;
-  /** Holders that give others slices with a byte changed. */
+  /** Holders that corrupt one byte of the slices they serve. */
   readonly forging = new Set<Tab>();
 
   constructor(private readonly seed: string) {
     this.random = seededRandom(seed);
   }
 
-  /** A donating tab; `storage` is given where it comes back to its profile. Not `informed`: its ledger has not said yet what jobs there are. */
+  /** Adds a donating tab. Pass `storage` to reopen an existing profile. Unless `informed`, its ledger has not published any jobs yet. */
   async add(name: string, storage?: Storage, role: 'speaker' | 'second' = 'speaker', informed = true): Promise<Tab> {
     const random = seededRandom(`${this.seed} ${name} ${this.tabs.length}`);
     const signer = testSigner(name);
@@ -121,7 +120,7 @@ export class Cluster {
     if (level === 'bug') this.bugs.push(`${message}: ${String(detail)}`);
   }
 
-  /** What membership would say now; `suspects` are not yet gone. */
+  /** Publishes the current membership; `suspects` are not yet gone. */
   async seeEachOther(suspects: readonly Tab[] = []): Promise<void> {
     const members: Member[] = this.tabs.flatMap((tab) =>
       tab.alive || suspects.includes(tab)
@@ -237,7 +236,7 @@ export class Cluster {
     };
   }
 
-  /** Waits until those who hold nothing have been told too. */
+  /** Also waits until the non-holders have been notified. */
   async append(tab: Tab, ranges: [number, number][]) {
     const reply = await this.clock.finish(
       tab.dispatcher.bus('test').ask(queueContract, 'records', 'create', { job: theJob, round: 0, ranges }, { timeoutMs: 30_000 }),

@@ -1,4 +1,4 @@
-// A scheduler in each of several tabs, over one world that stands in for ledger, queue, executor and blocks: for its tests.
+// Tabs that run only the scheduler service, over shared stubs of the ledger, queue, executor and blocks.
 import { Dispatcher } from '../dispatcher.ts';
 import {
   eventId,
@@ -48,12 +48,12 @@ export interface WorldRecord {
 }
 export interface WorldJob {
   readonly id: JobId;
-  /** So far, where the job is open. */
+  /** The count so far, if the job is open. */
   items: number;
   open: boolean;
   readonly submitter: IdentityId;
   state: JobSummary['state'];
-  /** How many results each item has; how it ended; who failed it. */
+  /** How many results each item has. */
   readonly decided: Uint8Array;
   readonly failedBy: Map<number, IdentityId[]>;
   readonly spans: { range: Range; tookMs: number; by: IdentityId }[];
@@ -234,11 +234,11 @@ export interface TabOptions {
   readonly itemMs: (item: number) => number;
   readonly throws: (item: number) => boolean;
   readonly ends?: RunOutcome['ended'];
-  /** How long it stays idle, as it tells the others. */
+  /** The expected idle period that the tab advertises. */
   readonly stretchSeconds?: number;
   /** A private window: it has no store. */
   readonly storeless?: boolean;
-  /** Whether it keeps data for others. */
+  /** Whether the tab stores data for others. */
   readonly keeps?: boolean;
 }
 
@@ -257,11 +257,11 @@ export class Tab {
   waitingFor = '';
   busyMs = 0;
   failStores = 0;
-  /** How many others take what this tab puts, and how many have it later on. */
+  /** The copies that a put reports, and the holders that a later lookup reports. */
   copies = 2;
   held = 0;
   readonly avoid = new Map<RecordId, number>();
-  /** Of which jobs this tab asked the queue for a part. */
+  /** The jobs of each claim request that this tab made. */
   readonly askedFor: JobId[][] = [];
 
   constructor(
@@ -541,7 +541,7 @@ export class Tab {
     for (let at = 0; at < items.length && !run.stop && this.alive;) {
       let ms = 0;
       const from = at;
-      // A long one by itself, so that it is known which of them was stopped.
+      // A long item runs alone, so that it is clear which item was stopped.
       while (at < items.length && ms < 20 && (ms === 0 || this.options.itemMs(items[at]!) < 20)) ms += this.options.itemMs(items[at++]!);
       await this.#pause(ms);
       this.busyMs += ms;

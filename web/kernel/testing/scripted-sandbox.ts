@@ -1,4 +1,4 @@
-// A sandbox that follows a script on a virtual clock: each item takes its time and ends as told.
+// A fake sandbox on a virtual clock: a script gives each item's duration and outcome.
 import { success, failure } from '../lib/outcome.ts';
 import { decodeValue, encodeValue } from '../lib/value-codec.ts';
 import type { Clock, Sandbox, SandboxInstance } from '../platform.ts';
@@ -9,15 +9,12 @@ import type { EngineKind, SandboxError, SandboxEvent, SandboxJob, SandboxSpan, S
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
   | { readonly ms: number; readonly error: string }
-  /**
-   * Goes step by step, each from what the one before it gave, and saves its state after each; in a job with a program that can be stopped it
-   * gives its state when it is asked. Its value is `chained`.
-   */
+  /** A chain of dependent steps. It saves its state after each step, or on request if the job is stoppable. Its value is `chainResultOf`. */
   | Chain
-  /** Never ends: the sandbox is killed for its time. */
+  /** Never ends, so the sandbox is killed at the time limit. */
   | 'hang'
   | 'flood'
-  /** Takes the process down, and with it every other sandbox of the tab. */
+  /** Crashes the process, and with it every other sandbox of the tab. */
   | 'die';
 
 export interface Chain {
@@ -31,9 +28,9 @@ export interface Chain {
 }
 /** How many steps, and the value after them. */
 type Reached = [done: number, value: number];
-/** Every so many states the next one is whole again. */
+/** Every n-th checkpoint is a full state. */
 const changesOfWhole = 4;
-/** Only with all pieces before it, in order, does a change give what was reached. */
+/** An increment restores the state only together with all earlier ones, in order. */
 const changeOf = ([done, value]: Reached, now: Reached): Reached => [now[0] - done, now[1] - 2 * value];
 const together = ([whole, ...changes]: readonly Uint8Array[], seed: number): Reached =>
   changes.reduce<Reached>(
@@ -45,7 +42,7 @@ const together = ([whole, ...changes]: readonly Uint8Array[], seed: number): Rea
   );
 const following = (value: number) => (value * 1_103_515_245 + 12_345) % 2_147_483_648;
 
-/** What a chain gives, however often it was interrupted. */
+/** The result of a chain, however often it was interrupted. */
 export function chained({ steps, seed }: Pick<Chain, 'steps' | 'seed'>): number {
   let value = seed;
   for (let i = 0; i < steps; i++) value = following(value);
@@ -54,10 +51,10 @@ export function chained({ steps, seed }: Pick<Chain, 'steps' | 'seed'>): number 
 
 export interface ScriptedOptions {
   readonly loadMs?: number;
-  /** What loading ends with; ready where absent. */
+  /** The outcome of loading. Default 'ready'. */
   readonly load?: (job: SandboxJob) => 'ready' | 'die' | SandboxError;
   readonly openFault?: string;
-  /** The site has nothing that runs such code. */
+  /** The site has no engine for the code. */
   readonly noEngine?: boolean;
 }
 
@@ -133,7 +130,7 @@ interface Stage {
   onEvent(event: SandboxEvent): void;
   die(event: SandboxEvent): void;
   processDies(): void;
-  /** The state of the item that runs, where it can be stopped. */
+  /** Saves the state of the running item, if it is stoppable. */
   save: ((stay: boolean) => SavedPiece | undefined) | undefined;
 }
 

@@ -1,4 +1,4 @@
-// sfc32, seeded by text: the same seed gives the same run.
+// A deterministic `Random` (sfc32), seeded by a string.
 import type { Random } from '../platform.ts';
 
 export function seededRandom(seed: string): Random {

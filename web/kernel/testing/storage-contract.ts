@@ -1,4 +1,4 @@
-// What every Storage must do.
+// The contract suite of the `Storage` port.
 import { isHex32 } from '../lib/ids.ts';
 import type { Outcome } from '../lib/outcome.ts';
 import type { Storage } from '../platform.ts';
@@ -6,7 +6,7 @@ import { equal, holds, type SuiteApi } from './contract-suite.ts';
 
 export interface StorageUnderTest {
   readonly storage: Storage;
-  /** The same database opened again after `storage.close()`; absent where nothing outlives it. */
+  /** Reopens the database after `storage.close()`. Absent if the storage is not durable. */
   readonly reopen?: () => Promise<Storage>;
   dispose(): Promise<void>;
 }
@@ -29,13 +29,13 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
       }
     });
 
-  storageTest('a key that was never written reads as undefined, a table of none as empty', async ({ storage }) => {
+  storageTest('a missing key reads as undefined, and an empty table as empty', async ({ storage }) => {
     equal(value(await storage.get('meta', 'nothing')), undefined, 'get');
     equal(value(await storage.entries('jobs', '')), [], 'entries');
     equal(value(await storage.keys('jobs', '')), [], 'keys');
   });
 
-  storageTest('values of every kind the kernel keeps come back as they were', async ({ storage }) => {
+  storageTest('every kind of value that the kernel stores round-trips', async ({ storage }) => {
     const kinds: Record<string, unknown> = {
       bytes: bytes(300, 7),
       empty: new Uint8Array(0),
@@ -50,7 +50,7 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
     for (const [key, kind] of Object.entries(kinds)) equal(value(await storage.get('objects', key)), kind, key);
   });
 
-  storageTest('entries and keys give exactly those with the prefix, by key order', async ({ storage }) => {
+  storageTest('entries and keys return exactly the prefix matches, in key order', async ({ storage }) => {
     const keys = ['b/2', 'a/1', 'b/10', 'b', 'b/1', 'ba', 'c/1', 'b/\uffff', 'b/\uffffx', 'b0'];
     value(await storage.write(keys.map((key, i) => ({ table: 'slices' as const, key, value: i }))));
     value(await storage.write([{ table: 'events', key: 'b/1', value: 'of another table' }]));
@@ -68,7 +68,7 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
     equal(value(await storage.keys('slices', 'zz')), [], 'none');
   });
 
-  storageTest('a write applies its operations in order, deletes among them', async ({ storage }) => {
+  storageTest('a write applies its operations in order, including deletes', async ({ storage }) => {
     value(
       await storage.write([
         { table: 'locks', key: 'kept', value: 1 },
@@ -89,7 +89,7 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
     value(await storage.write([]));
   });
 
-  storageTest('writes that overlap all count, in the order they were asked for', async ({ storage }) => {
+  storageTest('concurrent writes are all applied, in call order', async ({ storage }) => {
     const outcomes = await Promise.all(
       Array.from({ length: 30 }, (_, i) =>
         storage.write([
@@ -117,7 +117,7 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
     );
   });
 
-  storageTest('after close everything is a storage fault, and closing again does nothing', async ({ storage }) => {
+  storageTest('after close every call is a storage fault, and closing again does nothing', async ({ storage }) => {
     storage.close();
     storage.close();
     const outcomes = await Promise.all([
@@ -129,7 +129,7 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
     equal(outcomes.map(code), ['storage', 'storage', 'storage', 'storage'], 'outcomes');
   });
 
-  storageTest('what was written is there when the database is opened again, under the same store id', async ({ storage, reopen }) => {
+  storageTest('data and store id survive reopening the database', async ({ storage, reopen }) => {
     holds(isHex32(storage.store), 'the store has an id');
     equal(storage.durable, reopen !== undefined, 'durable');
     if (reopen === undefined) return;
@@ -140,7 +140,7 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
     equal(value(await again.get('jobs', 'j')), bytes(10, 1), 'value');
   });
 
-  storageTest('the estimate is two numbers, whatever the host tells', async ({ storage }) => {
+  storageTest('the estimate is two finite numbers, whatever the host reports', async ({ storage }) => {
     const { usedBytes, quotaBytes } = await storage.estimate();
     holds(
       Number.isFinite(usedBytes) && Number.isFinite(quotaBytes) && usedBytes >= 0 && quotaBytes >= 0,

@@ -1,4 +1,4 @@
-// Somebody who does the handshake with a kernel honestly and then sends whatever a test wants.
+// A peer that completes a valid handshake with a kernel, and then sends whatever the test wants.
 import { makePeerId, type PeerId } from '../lib/ids.ts';
 import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
 import type { Link, Platform } from '../platform.ts';
@@ -14,10 +14,10 @@ export interface Stranger {
   readonly self: Self;
   readonly peer: PeerId;
   readonly link: Link;
-  /** Control frames heard, decoded where they came whole. */
+  /** The control frames received; only unfragmented ones are decoded. */
   readonly heard: () => Record<string, unknown>[];
   readonly send: (frame: unknown) => void;
-  /** A request to the victim's clock, as an honest tab would make it. */
+  /** A valid request to the victim's clock. */
   readonly request: (more?: Record<string, unknown>) => Record<string, unknown>;
 }
 

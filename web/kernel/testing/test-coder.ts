@@ -1,4 +1,4 @@
-// The code in the page's own thread: for tests and the simulator, where there is no Worker.
+// A `Coder` that runs on the calling thread, for tests and the simulator, which have no Worker.
 import { encodeScalar, recoverScalar } from '../lib/erasure/scalar.ts';
 import type { Coder } from '../platform.ts';
 

@@ -1,11 +1,10 @@
-// A digest and a signer that settle in the same order every run. The digest is real SHA-256; the signature is a keyed
-// hash that anybody who knows the identity can check, and that only code holding the signer makes.
+// A digest and a signer that resolve in a deterministic order. The digest is real SHA-256; the signature is only a hash keyed by the identity.
 import { hash as hashOf } from 'node:crypto';
 import { concatBytes, equalBytes, hexOf } from '../lib/bytes.ts';
 import { identityId, type IdentityId } from '../lib/ids.ts';
 import type { Digest, Signer } from '../platform.ts';
 
-/** Node's own is synchronous, and several times faster than one in JavaScript. */
+/** Node's hash is synchronous, and several times faster than one in JavaScript. */
 const hash = (bytes: Uint8Array) => new Uint8Array(hashOf('sha256', bytes, 'buffer'));
 const text = new TextEncoder();
 

@@ -1,4 +1,4 @@
-// A group of whole kernels, as tabs run them, over the memory network: what a simulated job test starts from.
+// A group of full kernels on the in-memory network: the starting point of integration tests.
 import { readFileSync } from 'node:fs';
 import { startKernel, type Kernel } from '../kernel.ts';
 import { encodeValue } from '../lib/value-codec.ts';
@@ -38,22 +38,22 @@ export interface GroupOptions {
 export interface StartOptions {
   /** 'test' unless given. */
   readonly network?: { readonly network: string; readonly networkKey?: Uint8Array };
-  /** The tab whose identity it brings; its own unless given. */
+  /** The name of the tab whose identity to use. Defaults to its own. */
   readonly identityOf?: string;
   /** For a tab that lies about hashes. */
   readonly digest?: Digest;
   readonly operator?: OperatorDesk;
   readonly profileRole?: Platform['profileRole'];
-  /** In place of the real ones: for a tab with a bug, or one that lies. */
+  /** Replaces the real services, to simulate a buggy or malicious tab. */
   readonly services?: ServiceCatalogue;
-  /** Services that it has not, as a tab of an older release. */
+  /** Services to omit, to simulate an older release. */
   readonly without?: readonly string[];
-  /** What items do there, where that differs: for a tab that lies. */
+  /** Overrides the group's script, to simulate a dishonest donor. */
   readonly script?: GroupOptions['script'];
-  /** In place of the one that follows the script. */
+  /** Replaces the scripted sandbox. */
   readonly sandbox?: Platform['sandbox'];
   readonly transport?: (plain: Platform['transport']) => Platform['transport'];
-  /** What its store is like in this life. */
+  /** Wraps the tab's storage for this run. */
   readonly storage?: (kept: Storage) => Storage;
 }
 
@@ -76,7 +76,7 @@ export class TestGroup {
     this.directory = new MemoryDirectory(this.clock, seededRandom(`${options.seed} directory`), options.directory);
   }
 
-  /** Starts a tab; one of a name that was started before comes back with its store and identity. */
+  /** Starts a tab. Reusing a name restores that tab's store and identity. */
   async start(name: string, options: StartOptions = {}): Promise<TestPeer> {
     const random = seededRandom(`${this.options.seed} ${name} ${this.#starts++}`);
     const storage = this.#storages.get(name) ?? memoryStorage(random, { durable: true });
@@ -105,7 +105,7 @@ export class TestGroup {
     return { name, kernel, storage, bugs };
   }
 
-  /** Without a good-bye: links go silent, timers of the dead kernel run on unheard. */
+  /** Kills a tab without a goodbye: its links go silent. */
   async crash(peer: TestPeer): Promise<void> {
     this.network.crash(peer.kernel.self.peer);
     this.directory.crash(peer.kernel.self.peer);
@@ -119,7 +119,7 @@ export class TestGroup {
     unwrap(await this.clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: true })));
   }
 
-  /** Until all of `peers` see each other, and `donors` of them as keeping data for others. */
+  /** Waits until all `peers` see each other, and see `donors` of them storing data for others. */
   async joined(peers: readonly TestPeer[], donors: number, withinMs = 20_000): Promise<void> {
     const sees = async (peer: TestPeer) => {
       const { members } = unwrap(await peer.kernel.bus.ask(membershipContract, 'members', 'query', {})).body;
@@ -128,7 +128,7 @@ export class TestGroup {
     await this.clock.until(async () => (await Promise.all(peers.map(sees))).every(Boolean), withinMs, 'all members seen');
   }
 
-  /** Hands over a job over the range [0, items); in `parts` where those are given, else as its steward cuts it; not before others keep its code, unless told so. */
+  /** Submits a job over the range [0, items), in the given `parts` or else as its steward splits it. By default it first waits until another peer stores the code. */
   async submit(
     peer: TestPeer,
     items: number,
@@ -149,7 +149,7 @@ export class TestGroup {
           { buffers: [code] },
         ),
       );
-      // What lull.submit waits for before it says that the tab may be closed.
+      // `lull.submit` waits for this too, before it reports that the tab may be closed.
       while (keptElsewhere && unwrap(await bus.ask(blocksContract, 'objects', 'lookup', { id: put.body.id })).body.copies === 0)
         await new Promise<void>((resolve) => this.clock.after(200, resolve));
       const created = unwrap(
@@ -190,7 +190,7 @@ export class TestGroup {
     return jobs.find((known) => known.id === job);
   }
 
-  /** Until `peer` sees the job ended. */
+  /** Waits until `peer` sees the job end. */
   async ended(peer: TestPeer, job: JobId, withinMs: number): Promise<JobSummary> {
     let summary: JobSummary | undefined;
     await this.clock.until(
@@ -204,7 +204,7 @@ export class TestGroup {
     return summary!;
   }
 
-  /** Each item's result bytes as `peer` reads them, by index; a failed item is its message. @throws Error on a doubled item */
+  /** Each item's result as `peer` reads it, or the message of a failed item. @throws Error if an item has two results */
   async results(peer: TestPeer, job: JobId): Promise<(Uint8Array | string)[]> {
     const { bus } = peer.kernel;
     const items: (Uint8Array | string)[] = [];

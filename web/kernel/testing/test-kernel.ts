@@ -1,4 +1,4 @@
-// Whole kernels over the memory network, for tests.
+// Starts a single kernel with chosen services on the in-memory network.
 import { startKernel, type Kernel } from '../kernel.ts';
 import { memoryStorage } from '../memory-storage.ts';
 import type { Directory, Platform, Transport } from '../platform.ts';
@@ -21,7 +21,7 @@ export interface Report {
   readonly detail: unknown;
 }
 
-/** A platform whose reports are kept; without sandbox, person or directory unless given. */
+/** A platform that records its reports. It has no sandbox, no user input, and no directory unless one is given. */
 export function testPlatform({ name, clock, transport, directory }: TestPlatformOptions): { platform: Platform; reports: Report[] } {
   const random = seededRandom(name);
   const reports: Report[] = [];

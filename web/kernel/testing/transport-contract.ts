@@ -1,4 +1,4 @@
-// What every Transport must do. Both ends are in one realm, so that both can be looked at.
+// The contract suite of the `Transport` port. Both ends run in one realm, so that both can be inspected.
 import { peerId, type PeerId } from '../lib/ids.ts';
 import type { Outcome } from '../lib/outcome.ts';
 import type { Channel, Link, Transport } from '../platform.ts';
@@ -10,13 +10,13 @@ export interface TransportUnderTest {
   readonly far: Transport;
   readonly nearPeer: PeerId;
   readonly farPeer: PeerId;
-  /** Nobody listens there. */
+  /** An address that no transport listens on. */
   readonly absentPeer: PeerId;
   readonly until: Until;
   dispose(): void;
 }
 
-/** Two transports of one network that moves when `clock` does, under made-up ids. */
+/** Two transports of one clock-driven network, with fake ids. */
 export function onClock(near: Transport, far: Transport, clock: { readonly until: Until }): TransportUnderTest {
   const peer = (digit: string) => peerId(`${digit.repeat(32)}-${'0'.repeat(16)}`);
   const until: Until = (condition, ms, what) => clock.until(condition, ms, what);
@@ -33,7 +33,7 @@ const value = <T>(outcome: Outcome<T>): T => {
   if (outcome.ok) return outcome.value;
   throw new Error(`a fault: ${outcome.fault.code}: ${outcome.fault.message}`);
 };
-/** So long at most does one step of a real network take here. */
+/** The timeout of one step on a real network. */
 const stepMs = 10_000;
 
 export function transportContract({ test }: SuiteApi, make: () => TransportUnderTest): void {
@@ -57,7 +57,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     equal(link.binding, inbound.binding, 'binding');
   });
 
-  linkTest('a link names the way that it takes, where there are several', async ({ link, inbound }) => {
+  linkTest('a link reports its route, if the transport has several', async ({ link, inbound }) => {
     for (const end of [link, inbound]) equal((await end.route?.()) ?? 'local', 'local', 'within one machine');
   });
 
@@ -69,7 +69,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
   });
 
   for (const plane of ['control', 'data'] as const) {
-    linkTest(`${plane}: messages arrive whole, once and in order, both ways at once`, async ({ link, inbound, until }) => {
+    linkTest(`${plane}: messages arrive intact, once and in order, in both directions`, async ({ link, inbound, until }) => {
       const [there, back] = [record(inbound[plane]), record(link[plane])];
       const sizes = Array.from({ length: 200 }, (_, i) => [17, 1, 1_000, 16_384, 65_536][i % 5]!);
       for (const [i, size] of sizes.entries()) {
@@ -114,10 +114,10 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     equal([control, data], [['1 10'], ['2 20']], 'messages');
   });
 
-  linkTest('what arrives before anybody listens is kept', async ({ link, inbound, until }) => {
+  linkTest('messages that arrive before a listener is set are buffered', async ({ link, inbound, until }) => {
     const second = record(inbound.control);
     for (let i = 0; i < 10; i++) link.data.send(numbered(i, 10));
-    // On its own plane, so no order is promised; by the time the echo is here the others are, or will be kept as well.
+    // It uses the other plane, so no order is guaranteed; any data message that arrives later is delivered as well.
     link.control.send(numbered(0, 10));
     await until(() => second.length === 1, stepMs, 'the message behind');
     const first = record(inbound.data);
@@ -130,7 +130,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     );
   });
 
-  linkTest('what has arrived stays as it was, whatever comes after it', async ({ link, inbound, until }) => {
+  linkTest('a received message is not overwritten by later ones', async ({ link, inbound, until }) => {
     const kept: Uint8Array[] = [];
     inbound.data.onMessage((message) => kept.push(message));
     for (let i = 0; i < 20; i++) link.data.send(numbered(i, 1_000));
@@ -138,7 +138,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     for (const [i, message] of kept.entries()) equal(hex(message), hex(numbered(i, 1_000)), `message ${i}`);
   });
 
-  linkTest('a sender may use its buffer again at once', async ({ link, inbound, until }) => {
+  linkTest('a sender may reuse its buffer immediately', async ({ link, inbound, until }) => {
     const there = record(inbound.data);
     const buffer = numbered(1, 1_000);
     link.data.send(buffer);
@@ -148,7 +148,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     equal(there, ['1 1000', '2 100'], 'messages');
   });
 
-  linkTest('a pump that waits for room moves 24 MiB, and its buffer empties', async ({ link, inbound, until }) => {
+  linkTest('a sender that respects backpressure moves 24 MiB, and its buffer drains', async ({ link, inbound, until }) => {
     let bytes = 0;
     inbound.data.onMessage((message) => (bytes += message.length));
     const chunk = new Uint8Array(64 * 1024);
@@ -170,7 +170,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     await until(() => link.data.bufferedBytes() === 0, stepMs, 'an empty buffer');
   });
 
-  linkTest('a sender that does not wait loses nothing: 40 MiB at once arrive whole', async ({ link, inbound, until }) => {
+  linkTest('a sender that ignores backpressure loses none of 40 MiB', async ({ link, inbound, until }) => {
     const there = record(inbound.data);
     for (let i = 0; i < 320; i++) link.data.send(numbered(i, 128 * 1024));
     await until(() => there.length >= 320, 6 * stepMs, 'all messages');
@@ -181,7 +181,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     );
   });
 
-  linkTest('whenBelow calls asynchronously where there is room already, and when the link closes', async ({ link, until }) => {
+  linkTest('whenBelow calls back asynchronously if already below, and when the link closes', async ({ link, until }) => {
     let called = 0;
     link.data.whenBelow(0, () => called++);
     equal(called, 0, 'called inside whenBelow');
@@ -192,7 +192,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     await until(() => called === 2, stepMs, 'the call on close');
   });
 
-  linkTest('a close is told to both sides once, also to who asks later; sends after it are dropped', async ({ link, inbound, until }) => {
+  linkTest('a close is reported once on both sides, also to late listeners; later sends are dropped', async ({ link, inbound, until }) => {
     const told: string[] = [];
     link.onClose(() => told.push('near'));
     inbound.onClose(() => told.push('far'));
@@ -209,7 +209,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     equal([told.toSorted(), there], [['far', 'late', 'near'], []], 'what was told and heard');
   });
 
-  transportTest('others may carry offer and answer: the link is like any other', async (given) => {
+  transportTest('a link opened through forwarded offer and answer works like any other', async (given) => {
     const inboundAll = await started(given);
     const { near, far, nearPeer, farPeer, until } = given;
     const link = value(
@@ -234,7 +234,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     await until(() => closed === 1, stepMs, 'the close');
   });
 
-  transportTest('an offer that nobody carries, an answer that is none and an offer that is none are faults', async (given) => {
+  transportTest('an undelivered offer, an invalid answer and an invalid offer are faults', async (given) => {
     const inboundAll = await started(given);
     const { near, far, nearPeer, farPeer, until } = given;
     const refused = await settled(
@@ -253,7 +253,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
   });
 
   transportTest(
-    'a dial of nobody, of oneself, or before the start is a fault in bounded time',
+    'dialling an absent peer, oneself, or before start fails in bounded time',
     async ({ near, nearPeer, absentPeer, until }) => {
       const early = await settled(near.dial(absentPeer), until);
       holds(!early.ok, 'a transport that is not started dialled');
@@ -288,7 +288,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
   });
 }
 
-/** Both sides up. Answers with the links that come to the far one. */
+/** Starts both sides. Returns the list that collects the inbound links of the far one. */
 async function started({ near, far, nearPeer, farPeer, until }: TransportUnderTest): Promise<Link[]> {
   const inboundAll: Link[] = [];
   value(
@@ -322,7 +322,7 @@ async function settled<T>(work: Promise<T>, until: Until): Promise<T> {
   return watched;
 }
 
-/** A message that names itself: its number at the front, repeated where there is room, and its size. */
+/** A self-describing message: filled with its number, which is also written at the front if it fits. */
 function numbered(n: number, size: number): Uint8Array<ArrayBuffer> {
   const message = new Uint8Array(size);
   message.fill(n & 255);

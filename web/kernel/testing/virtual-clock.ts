@@ -1,4 +1,4 @@
-// A clock that moves only when told. Between two timers every microtask runs, so that a run is a function of its inputs.
+// A clock that the test advances. All microtasks run between two timers, so a run is deterministic.
 import { popTimer, pushTimer, type Timer } from '../lib/timer-heap.ts';
 import type { Cancel, Clock } from '../platform.ts';
 
@@ -7,7 +7,7 @@ export class VirtualClock implements Clock {
   #order = 0;
   readonly #heap: Timer[] = [];
 
-  /** Calls back when every microtask there is has run. */
+  /** Calls back once the microtask queue is empty. */
   readonly #drained: (run: () => void) => void;
 
   /** `drains`: 'microtasks' is several times faster, for runs in which nothing waits on the host (no real storage, crypto or worker). */
@@ -55,7 +55,7 @@ export class VirtualClock implements Clock {
     });
   }
 
-  /** The next that falls due up to `until`; the time is its own from then on. */
+  /** Pops the next timer due by `until`, and advances the time to it. */
   #takeDue(until: number): (() => void) | undefined {
     for (let next = this.#heap[0]; next !== undefined && next.at <= until; next = this.#heap[0]) {
       popTimer(this.#heap);
@@ -91,6 +91,6 @@ export class VirtualClock implements Clock {
 
 /** After a macrotask turn every promise that can settle has settled. */
 const afterTurn = (run: () => void) => void setImmediate(run);
-/** Node looks at its ticks when no microtask is left, and then runs all there are: each is therefore asked for from a microtask. */
+/** Node runs its tick queue when no microtask is left, and then drains it entirely. So each tick is requested from a microtask. */
 const afterMicrotasks = (run: () => void) => void settled.then(() => process.nextTick(run));
 const settled = Promise.resolve();

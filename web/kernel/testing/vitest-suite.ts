@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { SuiteApi } from './contract-suite.ts';
 
-/** `which` names the implementation where a file tests several. */
+/** `which` names the implementation, if a file tests several. */
 export function vitestSuite(which = ''): SuiteApi {
   return {
     test: (name, run) =>

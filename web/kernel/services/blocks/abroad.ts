@@ -1,5 +1,4 @@
-// Reads objects that nobody in this group holds: members of other groups are asked, and each reads them in its own group. What comes is
-// checked against the hash that was asked for, so it does not matter who sends it.
+// Reads objects that this group does not hold from members of other groups, each of which reads within its own group. Responses are verified against the requested hash, so the sender need not be trusted.
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
 import { Semaphore } from '../../lib/semaphore.ts';
 import { foreignLinkIdleMs, relayFirstBytesMax } from '../../limits.ts';
@@ -14,7 +13,7 @@ import { transferMs, type Neighbours } from './neighbours.ts';
 import { firstOf, type MayHedge } from './race.ts';
 
 const hedgeMs = 2_000;
-/** How many reads for other groups run at once, and how many wait. Whoever is refused tries somebody else. */
+/** Reads served for other groups: concurrent and queued. A refused reader tries another peer. */
 const servedMax = 16;
 const queuedMax = 512;
 
@@ -24,7 +23,7 @@ export class Abroad {
   constructor(
     private readonly platform: Platform,
     private readonly bus: Bus,
-    private readonly neighbours: Pick<Neighbours, 'mayHedge' | 'coming' | 'members'>,
+    private readonly neighbours: Neighbours,
     private readonly locations: Locations,
   ) {}
 
@@ -32,7 +31,7 @@ export class Abroad {
     return this.locations.hintsOf(id).length > 0;
   }
 
-  /** The encoded manifest of `id`, checked; undefined if nobody had it. */
+  /** The verified, encoded manifest of `id`; undefined if no peer has it. */
   manifest(id: ObjectId): Promise<Uint8Array | undefined> {
     return this.search(id, async (peer) => {
       const answer = await this.bus.ask(blocksContract, 'abroad', 'lookup', { id }, { peer, timeoutMs: transferMs(manifestBytesMax) });
@@ -41,7 +40,7 @@ export class Abroad {
     });
   }
 
-  /** The bytes whose leaf hash is `hash`; undefined if nobody had them. */
+  /** The bytes whose leaf hash is `hash`; undefined if no peer has them. */
   segment(object: ObjectId, segment: number, { hash, size }: { readonly hash: string; readonly size: number }) {
     // A long timeout gets a direct link. Relaying a large reply would cost a third tab its uplink.
     const timeoutMs = Math.max(2 * transferMs(size), size > relayFirstBytesMax ? foreignLinkIdleMs : 0);
@@ -54,7 +53,7 @@ export class Abroad {
     return this.neighbours.coming(size, () => this.search(object, attempt, mayHedge, segment));
   }
 
-  /** How well it is held in another group that can read it; undefined if none can. */
+  /** The object's health in another group that can read it; undefined if none can. */
   health(id: ObjectId) {
     return this.search(id, async (peer) => {
       if (this.neighbours.members().some((member) => member.peer === peer)) return undefined;
@@ -63,7 +62,7 @@ export class Abroad {
     });
   }
 
-  /** Runs `read` for somebody of another group. @throws FaultError 'overloaded' */
+  /** Runs `read` on behalf of another group. @throws FaultError 'overloaded' */
   serve<T>(read: () => Promise<T>): Promise<T> {
     return this.#serving.run(read);
   }

@@ -1,4 +1,4 @@
-// What this store accepts from others: its owner's consent, the deny list, expiry, and each identity's share of the room.
+// Decides what this store accepts from other peers, by its owner's consent, the deny list, expiry, and each identity's share of the quota.
 import { hexOf } from '../../lib/bytes.ts';
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
@@ -22,21 +22,18 @@ import type { NamedManifest, SliceStore } from './slice-store.ts';
 import type { Recoding, SignedRecoding } from './slots.ts';
 
 const segmentsCopiedAtOnce = 2;
-/** Members drop bundled results at slightly different times. For at least this long, repair by a late one cannot bring them back. */
+/** Members drop bundled results at slightly different times. For at least this long, repair by a slower member cannot restore them. */
 const tombstoneMs = 30_000;
-/** Results are kept for a day after their job expires, and people's clocks differ. */
+/** Results are stored for a day after their job expires, and clocks differ. */
 const expiryLeewayMs = 3 * afterLifeMs;
-/**
- * The share of the room here that one other identity may fill. It is smaller while the person does not donate: then only their own data is
- * kept.
- */
+/** The share of the quota that one other identity may fill. It is smaller while the user is not donating, when only the user's own data is stored. */
 const shareOfOne = 3 / 4;
 const shareOfOneUndonated = 1 / 4;
-/** While the person does not donate: the share that all others together may fill, with results of the person's own jobs. */
+/** While the user is not donating: the share that all others together may fill with results of the user's own jobs. */
 const shareUnasked = 1 / 2;
-/** How many objects of denied jobs are remembered, so that nobody stores them here again. */
+/** How many banned object ids are remembered, so that they are not stored again. */
 const unwantedMax = 10_000;
-/** Stands for everybody who stores something here that this tab did not offer to keep. */
+/** The pseudo-identity charged for everything stored here while the user is not donating. */
 const unasked = 'unasked';
 
 type GivenSlice = RequestOf<typeof blocksContract, 'slices', 'insert'>;
@@ -45,21 +42,21 @@ export type Admission = ReturnType<typeof createAdmission>;
 
 export const bufferOf = (call: Call, index: number, bytesMax: number): Uint8Array => {
   const bytes = call.buffers[index];
-  if (bytes === undefined) throw new FaultError('malformed', 'The message points at a buffer it does not have.');
+  if (bytes === undefined) throw new FaultError('malformed', 'The message refers to a missing buffer.');
   if (bytes.length > bytesMax) throw new FaultError('too-large', `The buffer exceeds the limit of ${bytesMax} bytes.`);
   return bytes;
 };
 
 export function createAdmission({ clock, digest }: Platform, self: Self, store: SliceStore, own: Own, onOverShare: () => void) {
   let denied = nothingDenied;
-  /** Objects that nobody is to keep, the latest last. */
+  /** Objects that must not be stored, oldest first. */
   const unwanted = new Set<ObjectId>();
   /** When each result was dropped in favour of its bundle. */
   const bundled = new Map<ObjectId, number>();
   const sliceShares = new Shares<string>((hash) => store.has(hash), 2 * 1024);
   const manifestShares = new Shares<ObjectId>((id) => store.manifestBytes(id) !== undefined, manifestsBytesMax / manifestsMax);
 
-  /** Drops what denied people have stored. The person's own data stays. */
+  /** Drops what denied identities have stored. The user's own data stays. */
   const deny = async (list: Denied, loaded: Promise<void>) => {
     denied = list;
     await loaded;
@@ -88,8 +85,9 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
 
   const checkExpiry = (expires: number) => {
     const wall = clock.wall();
-    if (expires + afterLifeMs <= wall) throw new FaultError('refused', 'What is to be stored has already expired.');
-    if (expires > wall + jobLifeMsMax + expiryLeewayMs) throw new FaultError('refused', 'What is to be stored would be kept for too long.');
+    if (expires + afterLifeMs <= wall) throw new FaultError('refused', 'The data has already expired.');
+    if (expires > wall + jobLifeMsMax + expiryLeewayMs)
+      throw new FaultError('refused', 'The expiry date of the data is too far in the future.');
   };
 
   const overShare = (code: 'overloaded' | 'storage', message: string) => {
@@ -97,7 +95,7 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     return new FaultError(code, message);
   };
 
-  /** Runs `keep` if the share of `who` has room for these bytes. */
+  /** Runs `write` if the share of `who` has capacity for these bytes. */
   const within = async <K extends string>(
     shares: Shares<K>,
     who: string,
@@ -106,13 +104,13 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     bytesMax: number,
     keep: () => Promise<void>,
   ) => {
-    if (!shares.hasRoom(who, bytes, bytesMax)) throw overShare('overloaded', 'This tab keeps as much of yours as it may.');
-    // Charged first, so that many at once cannot pass the limit together. What could not be kept drops out at the next count.
+    if (!shares.hasRoom(who, bytes, bytesMax)) throw overShare('overloaded', 'Your share of the storage in this tab is full.');
+    // Charged first, so that concurrent writes cannot exceed the limit together. A failed write is refunded at the next recount.
     shares.charge(who, key, bytes);
     await keep();
   };
 
-  /** Own manifests, and those that are here already, are not charged. */
+  /** Own and already stored manifests are not charged. */
   const withManifest = ({ identity }: { readonly identity: IdentityId }, [id, bytes]: NamedManifest, keep: () => Promise<void>) =>
     identity === self.identity || store.facts(id) !== undefined
       ? keep()
@@ -123,37 +121,37 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     const why = by === undefined ? undefined : denied.whyIdentity(by);
     if (why !== undefined) throw new FaultError('refused', why);
     if (id !== undefined && unwanted.has(id))
-      throw new FaultError('refused', 'Nobody keeps it any more: its job was denied, or its item is further now.');
+      throw new FaultError('refused', 'The object is no longer stored: its job was denied, or its item has progressed.');
   };
 
-  const keepShown = async (call: Call, bytes: Uint8Array, manifest: ObjectManifest) => {
+  const admitManifest = async (call: Call, bytes: Uint8Array, manifest: ObjectManifest) => {
     checkExpiry(manifest.expires);
     const id = await idOfManifest(digest, bytes);
     checkDenied(manifest.by, id);
     await withManifest(call, [id, bytes], async () => unwrap(await store.keepManifest(id, bytes, manifest)));
   };
 
-  /** Keeps a slice that a member has sent. It is durable when this resolves. */
-  const keepGiven = async (
+  /** Stores a slice that a member has sent. It is durable when this resolves. */
+  const admitSlice = async (
     { hash, expires, size, data, owner, object, manifest }: GivenSlice,
     call: Call,
     isRepair = false,
   ): Promise<void> => {
     const parsed = manifest === undefined ? undefined : parseManifest(manifest);
     const asked = call.identity === self.identity || own.keeps();
-    if (own.store() === null) throw new FaultError('refused', 'This tab has no storage that lasts.');
+    if (own.store() === null) throw new FaultError('refused', 'This tab has no persistent storage.');
     if (!asked && owner !== self.identity && parsed?.by !== self.identity)
-      throw new FaultError('refused', 'This tab does not keep data for others.');
+      throw new FaultError('refused', 'This tab does not store data for others.');
     checkExpiry(expires);
     const bytes = bufferOf(call, data, segmentBytesMax);
     if (bytes.length !== size || (await leafHash(digest, bytes)) !== hash)
-      throw new FaultError('malformed', 'The bytes are not those that were named.');
+      throw new FaultError('malformed', 'The slice does not match its size or hash.');
     if (manifest !== undefined && !parsed?.segments.some((segment) => segment.hash === hash || namesSlice(segment.slices, hash)))
-      throw new FaultError('malformed', 'The manifest does not name the slice.');
+      throw new FaultError('malformed', 'The manifest does not list the slice.');
     if (parsed !== undefined) checkExpiry(parsed.expires);
     const named: NamedManifest | undefined = manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
     checkDenied(parsed?.by ?? (object === undefined ? undefined : store.facts(object)?.by), named?.[0] ?? object);
-    if (isRepair && named !== undefined && bundled.has(named[0])) throw new FaultError('refused', 'That result has just been bundled.');
+    if (isRepair && named !== undefined && bundled.has(named[0])) throw new FaultError('refused', 'The result has just been bundled.');
     const known = object !== undefined && store.facts(object) !== undefined;
     const options = { expires, orphan: named === undefined && !known, ...(known ? { object } : {}) };
     const keep = async () => unwrap(await store.keep(hash, bytes, options, named));
@@ -166,13 +164,13 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     else await within(sliceShares, unasked, hash, size, allowed * shareUnasked, keepShared);
   };
 
-  const keepRecoding = (call: Call, signed: SignedRecoding, parsed: Recoding) =>
+  const admitRecoding = (call: Call, signed: SignedRecoding, parsed: Recoding) =>
     within(manifestShares, call.identity, parsed.object, signed.bytes.length, manifestsBytesMax * shareOfOne, async () =>
       unwrap(await store.keepRecoding(signed, parsed)),
     );
 
-  /** Keeps a whole object, charged to `payer`. It is durable when this resolves. */
-  const keepCopy = async (
+  /** Stores a complete object, charged to `payer`. It is durable when this resolves. */
+  const admitCopy = async (
     id: ObjectId,
     { manifest, bytes }: EncodedManifest,
     payer: IdentityId,
@@ -182,11 +180,11 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     checkDenied(by, id);
     checkExpiry(expires);
     const share = store.usage().allowedBytes * shareOfOne;
-    if (manifest.size > share) throw overShare('storage', 'The object is larger than the share of this store that one person may fill.');
+    if (manifest.size > share) throw overShare('storage', 'The object is larger than the share of this store that one user may fill.');
     await within(manifestShares, payer, id, bytes.length, manifestsBytesMax * shareOfOne, async () =>
       unwrap(await store.keepManifest(id, bytes, manifest)),
     );
-    // Segments stay evictable until all are here, so that a failed copy blocks no room.
+    // Segments stay evictable until all have arrived, so that a failed copy blocks no space.
     const options = { expires, object: id, pinned: segments.length > 1 };
     await forEachConcurrently([...segments.entries()], segmentsCopiedAtOnce, async ([index, { hash }]) => {
       if (store.keeps(hash)) return;
@@ -202,10 +200,10 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     for (const [id, at] of bundled) if (clock.now() - at >= tombstoneMs) bundled.delete(id);
   };
 
-  return { deny, ban, dropBundled, checkExpiry, checkDenied, keepShown, keepGiven, keepRecoding, keepCopy, sweep };
+  return { deny, ban, dropBundled, checkExpiry, checkDenied, admitManifest, admitSlice, admitRecoding, admitCopy, sweep };
 }
 
-/** Whether `hash` is among these 32-byte hashes, which stand one after the other. */
+/** Whether `hash` is among these concatenated 32-byte hashes. */
 function namesSlice(hashes: Uint8Array, hash: string): boolean {
   for (let at = 0; at < hashes.length; at += 32) if (hexOf(hashes.subarray(at, at + 32)) === hash) return true;
   return false;

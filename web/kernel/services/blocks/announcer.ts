@@ -1,4 +1,4 @@
-// Tells the tracker which objects this store holds. Every holder speaks for itself, so an object stays findable wherever its holders move.
+// Announces this store's objects to the tracker. Every holder announces for itself, so an object stays findable wherever its holders move.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { rendezvousRank } from '../../lib/rendezvous.ts';
@@ -19,7 +19,7 @@ const uploadBatchMs = 100;
 const shortInputsMax = 32;
 
 export class Announcer {
-  /** The latest last. */
+  /** Oldest first. */
   readonly #objects = new Set<ObjectId>();
   readonly #shortInputs = new Set<ObjectId>();
   #cancelRefresh: Cancel | undefined;
@@ -49,7 +49,7 @@ export class Announcer {
     this.#refreshAt = Infinity;
   }
 
-  /** Its link may be opened elsewhere at once. */
+  /** Announced quickly, because the object's link may be opened elsewhere right away. */
   uploaded(id: ObjectId): void {
     if (this.#track(id)) this.#refreshIn(uploadBatchMs);
   }

@@ -1,4 +1,4 @@
-// Reads one bundle (protocol/bundle.ts). It comes from a stranger, so every length is checked, and every member against its own id.
+// Reads one bundle (protocol/bundle.ts). It is untrusted, so every length is checked, and every member is verified against its id.
 import { concatBytes, hexOf } from '../../lib/bytes.ts';
 import { objectId, type ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -55,7 +55,7 @@ export class BundleReader {
     return { manifest, bytes };
   }
 
-  /** The member's only segment; undefined if it has none. `pin` keeps all that is needed to read it again after a reload. */
+  /** The member's only segment; undefined if it has none. `pin` caches everything needed to read it again after a reload. */
   async data(member: ObjectId, pin: boolean): Promise<Uint8Array | undefined> {
     const { dataAt, dataBytes } = this.inlined.get(member)!;
     const [{ manifest }, data] = await Promise.all([this.manifest(member, pin), this.#read(dataAt, dataBytes, pin)]);

@@ -13,7 +13,7 @@ const batchSize = 128;
 
 /** Yields the bundle's segments, and adds the objects that could not be read to `missing`. */
 export async function* packBundle(
-  source: Pick<Bundles, 'encodedManifest' | 'pieces'>,
+  source: Bundles,
   isAvailable: (id: ObjectId) => Promise<boolean>,
   objects: readonly ObjectId[],
   header: Uint8Array,

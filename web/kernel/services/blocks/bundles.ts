@@ -1,4 +1,4 @@
-// The bundles that this tab has opened lately. Objects inlined in them are read through them, all others directly.
+// An LRU cache of open bundles. Objects inlined in them are read through their bundle, all others directly.
 import type { ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { joined, type Pieces } from '../../lib/pieces.ts';
@@ -69,7 +69,7 @@ export class Bundles {
     this.#headers.dropIdle();
   }
 
-  /** If no bundle delivers, a loose copy may still exist. If none does, the bundle's fault says more. */
+  /** If every bundle fails, a loose copy may still exist. If that fails too, the bundle's fault is the more informative one. */
   async #read<T>(id: ObjectId, inlined: (bundle: BundleReader) => Promise<T>, loose: () => Promise<T>): Promise<T> {
     let fault: FaultError | undefined;
     for (const bundle of this.#containing.get(id) ?? []) {

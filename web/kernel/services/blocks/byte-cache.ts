@@ -1,3 +1,4 @@
+// An in-memory cache of segments, slices and manifests, bounded by size.
 import { lengthOf, type Pieces } from '../../lib/pieces.ts';
 import { chunkHeaderBytes } from '../../protocol/frame.ts';
 
@@ -5,17 +6,13 @@ interface Entry {
   readonly pieces: Pieces;
   /** Bytes. */
   readonly size: number;
-  /** The list that this key is in, and its place there. */
+  /** The list that holds this key, and its index there. */
   keys: string[];
   at: number;
   used: boolean;
 }
 
-/**
- * Keeps bytes by key for a while. Past `bytesMax` a random entry goes. Dropping the least recently used one would be worse: when more is
- * read in a row than fits, that is always just what is needed next, and nothing would ever be found. Entries that still wait to be read for
- * the first time go last.
- */
+/** Evicts at random beyond `bytesMax`. LRU would never hit when a repeated scan exceeds the cache. Entries that await their first read are evicted last. */
 export class ByteCache {
   readonly #entries = new Map<string, Entry>();
   readonly #read: string[] = [];
@@ -51,7 +48,7 @@ export class ByteCache {
     this.#unlist(entry);
   }
 
-  /** Keeps the bytes, unless they would take more than a quarter of the room. `awaited`: somebody is about to ask for them. */
+  /** Ignores values larger than a quarter of the cache. `awaited` means that a read is imminent. */
   put(key: string, pieces: Pieces, awaited = false): void {
     this.delete(key);
     const size = lengthOf(pieces);
@@ -66,7 +63,7 @@ export class ByteCache {
     this.#bytes += size;
   }
 
-  /** Drops what nobody has put or got since the last call. */
+  /** Evicts entries that were not accessed since the last call. */
   dropIdle(): void {
     for (const [key, entry] of [...this.#entries]) {
       if (!entry.used) this.delete(key);
@@ -89,8 +86,5 @@ export class ByteCache {
   }
 }
 
-/**
- * A view keeps its whole buffer alive. That is fine where the rest is only the header of the chunk that it came in; else the bytes are
- * copied.
- */
+/** A view retains its entire buffer, so it is copied unless the rest is only a chunk header. */
 const withoutWaste = (bytes: Uint8Array) => (bytes.buffer.byteLength - bytes.byteLength <= chunkHeaderBytes ? bytes : bytes.slice());

@@ -1,4 +1,4 @@
-// Objects under real codings: what is placed, what may be lost, what is told when too much is.
+// Erasure-coded objects: placement, tolerated losses, and the errors when too much is lost.
 import { afterEach, describe, expect, it } from 'vitest';
 import { hexOf } from '../../lib/bytes.ts';
 import { success, unwrap } from '../../lib/outcome.ts';
@@ -43,7 +43,7 @@ describe('a put', () => {
     [12, 3, 12, 12],
     [16, 4, 16, 16],
     [24, 4, 16, 16],
-  ])('in a group of %i is %i of %i, one slot a person, %i placed, and each says what it has', async (count, k, n, placed) => {
+  ])('in a group of %i is coded %i of %i, with one slot for each identity and %i placed and announced', async (count, k, n, placed) => {
     for (const segments of [[some, more], [little]]) await isPlaced(segments, count, k, n, placed);
   });
 
@@ -60,7 +60,7 @@ describe('a put', () => {
     for (const keeper of group) {
       const own = await slotsOf(keeper, manifest);
       if (own.length > 0) slots.push(own[0]!);
-      // One who has the whole segments of a copied object has every slice of it, and those are one and the same.
+      // For a replicated object, every slice is the segment itself.
       const named = manifest.holders.indexOf(keeper.tab.storage.store);
       if (own.length > (k === 1 ? n : 1) || (k > 1 && named >= 0 && own[0] !== named)) wrong.push(keeper.tab.name);
     }
@@ -69,12 +69,12 @@ describe('a put', () => {
     await world.clock.advance(3_000);
     expect(await world.health(group.at(-1)!, ref.id)).toMatchObject({ k, held: placed, online: placed });
     await read(group.at(-1)!, ref.id, segments);
-    // Who put it may go.
+    // The uploader may leave.
     world.kill(group[0]!);
     if (placed > k) await read(group.at(-1)!, ref.id, segments);
   };
 
-  it('of a person who does not donate leaves a copy that is no slot, and is as safe as any other', async () => {
+  it('by a non-donor leaves a cached copy instead of a slot, and is equally redundant', async () => {
     world = new BlocksWorld('submitter');
     const submitter = await world.add('submitter', { donating: false });
     const group = await world.group(6);
@@ -90,7 +90,7 @@ describe('a put', () => {
     await read(group[0]!, ref.id, [some, more]);
   });
 
-  it('replaces a holder that fails, gives the new one what went before, and names it', async () => {
+  it('replaces a failed holder, sends the new one the earlier slices, and lists it', async () => {
     world = new BlocksWorld('replaced');
     const group = await world.group(7);
     const { bus } = group[0]!.tab;
@@ -115,7 +115,7 @@ describe('a put', () => {
     await read(late, ref.id, [some, more]);
   });
 
-  it('keeps a few segments under way, in any number of calls, and their order', async () => {
+  it('pipelines a few segments across calls, and preserves their order', async () => {
     world = new BlocksWorld('window');
     const group = await world.group(5);
     const { bus } = group[0]!.tab;
@@ -152,7 +152,7 @@ describe('an object of k of n', () => {
     await read(reader, ref.id, [some, more]);
   });
 
-  it('that has lost too many holders says so in a sentence', async () => {
+  it('fails with a clear message when too many holders are lost', async () => {
     world = new BlocksWorld('too many');
     const group = await world.group(6);
     const reader = await world.add('reader', { donating: false });
@@ -160,8 +160,7 @@ describe('an object of k of n', () => {
     for (const keeper of group.slice(0, 5)) world.kill(keeper, false);
     await expect(world.get(reader, ref.id)).rejects.toMatchObject({
       code: 'not-found',
-      message:
-        'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
+      message: 'Too few holders of this part of the data are online. Try again when more of them, or the uploader, are back.',
     });
   });
 
@@ -177,7 +176,7 @@ describe('an object of k of n', () => {
     }
   });
 
-  it('is read from the data slices where they are to be had, and costs the reader one copy of the bytes', async () => {
+  it('is read from data slices if available, and transfers its bytes only once', async () => {
     world = new BlocksWorld('systematic');
     const group = await world.group(6);
     const reader = await world.add('reader', { donating: false });
@@ -194,14 +193,14 @@ describe('an object of k of n', () => {
   });
 });
 
-describe('a holder that lies', () => {
-  it('is never used, is named, and is asked last from then on', async () => {
+describe('a holder that forges slices', () => {
+  it('is reported and tried last, and its slices are never used', async () => {
     world = new BlocksWorld('forged');
     const group = await world.group(6);
     const reader = await world.add('reader', { donating: false });
     const ref = await world.put(group[0]!, [some, more]);
     const manifest = await world.manifest(reader, ref.id);
-    // Both who have a data slice.
+    // Both holders of a data slice.
     const liars = group.filter(({ tab }) => manifest.holders.indexOf(tab.storage.store) < 2);
     expect(liars).toHaveLength(2);
     for (const { tab } of liars) {
@@ -225,13 +224,13 @@ describe('a holder that lies', () => {
 });
 
 describe('a store', () => {
-  /** A browser that gives less room than it estimates. */
+  /** A browser that grants less space than it estimates. */
   const stingy = (name: string, bytesMax: number): Storage => {
     const inner = memoryStorage(seededRandom(name), { durable: true, quotaBytes: bytesMax });
     return { ...inner, estimate: async () => ({ usedBytes: 0, quotaBytes: 1e9 }) };
   };
 
-  it('that the browser gives no more room drops what was kept for convenience, and goes on', async () => {
+  it('evicts cached copies and continues when the browser is out of space', async () => {
     world = new BlocksWorld('quota');
     const one = await world.add('one');
     const two = await world.add('two', { storage: stingy('two', 1_000_000), donating: false });
@@ -244,14 +243,14 @@ describe('a store', () => {
     const kept = await world.put(one, [bytesOf(700_000, 'kept')]);
     expect(kept.copies).toBe(1);
     expect(await slicesOf(two)).toHaveLength(1);
-    // What it keeps for others is never dropped for more.
+    // Slots held for others are never evicted for new data.
     expect((await world.put(one, [bytesOf(700_001, 'more')])).copies).toBe(0);
     await world.clock.advance(1_000);
     expect(two.problem()).toMatch(/full|room/);
     await read(two, kept.id, [bytesOf(700_000, 'kept')]);
   });
 
-  it('that is cleared under our feet is noticed, told, and announced as empty; the data comes from elsewhere', async () => {
+  it('that is cleared while in use is reported and announced as empty, and reads fall back to other holders', async () => {
     world = new BlocksWorld('cleared');
     const group = await world.group(3);
     const ref = await world.put(group[0]!, [some, more]);
@@ -262,12 +261,12 @@ describe('a store', () => {
     }
     await world.get(group[1]!, ref.id);
     await world.clock.advance(2_000);
-    expect(group[1]!.problem()).toBe('The browser has cleared what Lull kept here. Reload the page to keep data again.');
+    expect(group[1]!.problem()).toBe('The browser has cleared the data that Lull stored here. Reload the page to keep data again.');
     expect(await world.health(group[2]!, ref.id)).toMatchObject({ held: 2 });
     await read(group[1]!, ref.id, [some, more]);
   });
 
-  it.each(['cleared', 'closed'])('that is %s under our feet is noticed within a minute though nobody asks it for anything', async (how) => {
+  it.each(['cleared', 'closed'])('that is %s while in use is detected within a minute, even when idle', async (how) => {
     world = new BlocksWorld('gone');
     const inner = memoryStorage(seededRandom('gone'), { durable: true });
     let gone = false;
@@ -284,10 +283,12 @@ describe('a store', () => {
     gone = true;
     await world.clock.advance(65_000);
     expect(await world.health(two, ref.id)).toMatchObject({ held: 1 });
-    expect(one.problem()).toMatch(how === 'closed' ? 'The browser has closed the data' : 'The browser has cleared what Lull kept here');
+    expect(one.problem()).toMatch(
+      how === 'closed' ? 'The browser has closed the data' : 'The browser has cleared the data that Lull stored here',
+    );
   });
 
-  it('never claims a slice of which only a part was written before the page went', async () => {
+  it('ignores a slice that was only partly written before the page closed', async () => {
     world = new BlocksWorld('half');
     const inner = memoryStorage(seededRandom('half'), { durable: true });
     let writes = 0;

@@ -1,4 +1,4 @@
-// Which coding an object gets, and where to find the hashes of its slices.
+// Chooses an object's erasure coding (k of n), and locates the hashes of its slices.
 import { hexOf } from '../../lib/bytes.ts';
 import { smallBytesMax } from '../../limits.ts';
 import type { ObjectManifest, Recoding } from '../../protocol/object.ts';
@@ -13,22 +13,19 @@ export interface Coding {
 /** Small objects have one segment, which is always copied. */
 export const isSmall = ({ size, segments }: Pick<ObjectManifest, 'size' | 'segments'>) => segments.length <= 1 && size <= smallBytesMax;
 
-/**
- * How to code an object when this many distinct identities keep data, this tab's included if it does. For k = 1, n is the number of copies.
- * Otherwise n slices are listed in the manifest, and one is placed with each identity.
- */
+/** The coding for a group in which this many distinct identities store data. For k = 1, n is the number of copies. Otherwise the manifest lists n slices, and each identity gets one. */
 export function codingFor(identities: number, small: boolean): Coding {
   if (small) return { k: 1, n: smallCopiesFor(identities) };
   const k = kFor(identities);
   return { k, n: k === 1 ? Math.max(1, Math.min(nMaxOf(1), identities)) : nMaxOf(k) };
 }
 
-/** How many slices are placed at once: one for each identity. */
+/** How many slices are placed initially: one for each identity. */
 export const placedOf = ({ n }: Coding, identities: number) => Math.max(1, Math.min(n, identities));
 
 /** The slices of an object under one k, from its manifest or from a re-coding. */
 export interface Layout extends Coding {
-  /** Who signed for the slice hashes. */
+  /** The author of the slice hashes. */
   readonly by: Recoding['by'];
   /** Leaf hash of slice `index` of a segment. */
   hash(segment: number, index: number): string;

@@ -1,4 +1,4 @@
-// Copies objects from wherever they are into this tab's store, bundles with all they reference. Repair then spreads them in the group.
+// Copies objects from anywhere into this tab's store, including everything that a bundle references. Repair then spreads them in the group.
 import type { GroupId, IdentityId, ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { Semaphore } from '../../lib/semaphore.ts';
@@ -43,7 +43,7 @@ export class Copier {
     return this.#deeply(id, (each) => this.#store(each));
   }
 
-  /** The objects count against the caller's share, because anybody can name any author in a manifest. */
+  /** The objects count against the caller's share, because a manifest can claim any author. */
   async backUp(request: { ids: ObjectId[]; groups: GroupId[] }, call: Call): Promise<void> {
     this.admission.checkDenied(call.identity, undefined);
     const storeUnlessHeld = async (id: ObjectId) => {
@@ -60,7 +60,7 @@ export class Copier {
 
   async #delegate(request: { ids: ObjectId[]; groups: GroupId[] }, { from }: Call): Promise<void> {
     const members = this.neighbours.members();
-    // A member's request is not passed on again, so that none goes round in circles.
+    // A member's request is not delegated again, which prevents loops.
     const keepers = members.some(({ peer }) => peer === from) ? [] : placementOrder(request.ids[0] ?? '', members, new Set());
     for (const { peer } of keepers.slice(0, delegatesMax)) {
       const reply = await this.neighbours.while(peer, () =>
@@ -77,7 +77,7 @@ export class Copier {
     if ((await this.gather.manifest(id)).type !== bundleType) return store(id);
     const bundle = await BundleReader.open(this.platform.digest, this.gather, id);
     await store(id);
-    // A copy is relied on, so a forged member must show now and not when somebody reads it.
+    // The copy will be relied on, so a forged member must be detected now and not on first read.
     await forEachConcurrently([...bundle.inlined.keys()], objectsAtOnce, (member) => bundle.data(member, false));
     this.locations.referencedBy(id, bundle.referenced);
     await forEachConcurrently(bundle.referenced, referencesAtOnce, store);
@@ -85,6 +85,6 @@ export class Copier {
 
   async #store(id: ObjectId, payer?: IdentityId): Promise<void> {
     const encoded = await this.gather.encodedManifest(id);
-    await this.admission.keepCopy(id, encoded, payer ?? encoded.manifest.by, (index) => this.gather.segment(id, index));
+    await this.admission.admitCopy(id, encoded, payer ?? encoded.manifest.by, (index) => this.gather.segment(id, index));
   }
 }

@@ -1,4 +1,4 @@
-// What a store drops when it needs room, and in which order. Pure: nothing is dropped here.
+// Chooses what a full store evicts, and in which order. Pure.
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { manifestsMax } from '../../limits.ts';
 import type { ObjectBook } from './object-book.ts';
@@ -6,64 +6,62 @@ import type { SliceMeta } from './slice-values.ts';
 import type { Slot } from './slots.ts';
 
 export const manifestsBytesMax = 64 * 1024 * 1024;
-/** How many more manifests are dropped than needed, so that the next ones fit too. */
+/** Manifests are evicted in batches of at least this size, so that the next ones fit too. */
 const manifestsPerTurn = 256;
 
-/** What the store may drop to make room, by somebody who knows what other stores hold. */
+/** Tells the store what is safe to evict, given what other stores hold. */
 export interface Spare {
-  /** Whether others hold enough of it to read it without this store. */
+  /** Whether the object can be read without this store. */
   readable(object: ObjectId): boolean;
-  /** Whether nobody would miss this slot. */
-  needless(slot: Slot): boolean;
+  /** Whether the group has enough redundancy without this slot. */
+  isSurplus(slot: Slot): boolean;
 }
 
 export interface Contents {
   readonly slices: ReadonlyMap<string, SliceMeta>;
-  /** The objects here that name each slice. */
-  readonly users: ReadonlyMap<string, ReadonlySet<ObjectId>>;
-  readonly book: ObjectBook;
+  /** The local objects that reference each slice. */
+  readonly referrers: ReadonlyMap<string, ReadonlySet<ObjectId>>;
+  readonly catalog: ObjectBook;
   /** The owner of the store. */
   readonly identity: IdentityId;
 }
 
-/**
- * Slices that may go: first what has expired, then copies kept for convenience, then slots that nobody would miss. What is needed is never
- * among them.
- */
-export function* droppableSlices({ slices, users, book, identity }: Contents, spare: Spare, wall: number): Iterable<string> {
+/** Evictable slices in order: expired ones, cached copies, then surplus slots. Slices that are needed are never included. */
+export function* droppableSlices({ slices, referrers, catalog, identity }: Contents, spare: Spare, wall: number): Iterable<string> {
   for (const [hash, meta] of slices) if (meta.expires <= wall) yield hash;
-  const mayGo = (id: ObjectId) => book.facts(id)?.by !== identity || spare.readable(id);
+  const mayGo = (id: ObjectId) => catalog.facts(id)?.by !== identity || spare.readable(id);
   for (const [hash, meta] of slices) {
-    if (meta.expires > wall && meta.pinned && meta.orphanUntil === null && [...(users.get(hash) ?? [])].every(mayGo)) yield hash;
+    if (meta.expires > wall && meta.pinned && meta.orphanUntil === null && [...(referrers.get(hash) ?? [])].every(mayGo)) yield hash;
   }
-  for (const id of book.ids()) {
-    const segments = book.facts(id)!.segments;
-    for (const slot of book.slots(id)) {
-      const layout = spare.needless(slot) ? book.layouts(id).find(({ k }) => k === slot.k) : undefined;
+  for (const id of catalog.ids()) {
+    const segments = catalog.facts(id)!.segments;
+    for (const slot of catalog.slots(id)) {
+      const layout = spare.isSurplus(slot) ? catalog.layouts(id).find(({ k }) => k === slot.k) : undefined;
       for (let segment = 0; layout !== undefined && segment < segments; segment++) {
         const hash = layout.hash(segment, slot.index);
         const { expires = 0, pinned = true } = slices.get(hash) ?? {};
-        if (!pinned && expires > wall && users.get(hash)?.size === 1) yield hash;
+        if (!pinned && expires > wall && referrers.get(hash)?.size === 1) yield hash;
       }
     }
   }
 }
 
-export const manifestsFit = (book: ObjectBook, bytes: number) => book.size < manifestsMax && book.bytes + bytes <= manifestsBytesMax;
+export const manifestsFit = (catalog: ObjectBook, bytes: number) =>
+  catalog.size < manifestsMax && catalog.bytes + bytes <= manifestsBytesMax;
 
-/** Manifests that make room for `bytes` more: first those that have expired, then the oldest ones without a slice here. */
-export function droppableManifests({ users, book }: Contents, bytes: number, wall: number): ObjectId[] {
+/** The manifests to evict so that `bytes` more fit: expired ones, then the oldest ones without a local slice. */
+export function droppableManifests({ referrers, catalog }: Contents, bytes: number, wall: number): ObjectId[] {
   const used = new Set<ObjectId>();
-  for (const each of users.values()) for (const id of each) used.add(id);
-  const rank = (id: ObjectId) => (book.facts(id)!.expires <= wall ? 0 : 1);
-  const able = book.ids().filter((id) => rank(id) === 0 || !used.has(id));
+  for (const each of referrers.values()) for (const id of each) used.add(id);
+  const rank = (id: ObjectId) => (catalog.facts(id)!.expires <= wall ? 0 : 1);
+  const able = catalog.ids().filter((id) => rank(id) === 0 || !used.has(id));
   const dropped: ObjectId[] = [];
   let size = 0;
   for (const id of able.toSorted((a, b) => rank(a) - rank(b))) {
-    const enough = book.size - dropped.length < manifestsMax && book.bytes - size + bytes <= manifestsBytesMax;
+    const enough = catalog.size - dropped.length < manifestsMax && catalog.bytes - size + bytes <= manifestsBytesMax;
     if (enough && dropped.length >= manifestsPerTurn) break;
     dropped.push(id);
-    size += book.manifestBytes(id)!.length;
+    size += catalog.manifestBytes(id)!.length;
   }
   return dropped;
 }

@@ -1,5 +1,4 @@
-// Makes the slices that an object lacks and sends them to their new holders, segment by segment, from whatever can be read. A slice that a
-// member has already is not sent again, so work that somebody left half done goes on where it stopped.
+// Rebuilds an object's missing slices and sends them to their new holders, segment by segment. Slices that a member already has are skipped, so an interrupted repair resumes where it stopped.
 import type { IdentityId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { equalBytes } from '../../lib/bytes.ts';
 import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
@@ -24,21 +23,21 @@ const segmentsInFlightMax = 2;
 const runBytesMax = 1024 * 1024;
 
 export interface Filled {
-  /** Those who said that they keep all of it. */
-  readonly given: readonly Gift[];
+  /** Placements whose holder has acknowledged every slice. */
+  readonly stored: readonly Gift[];
   readonly refused: readonly Gift[];
-  /** Whether this tab made the document that names these slices, from the segments. */
-  readonly documented: boolean;
+  /** Whether this tab computed and signed the re-coding that lists these slices. */
+  readonly madeRecoding: boolean;
 }
 
 export interface SmallJob {
   readonly id: ObjectId;
-  readonly gifts: readonly Gift[];
+  readonly placements: readonly Gift[];
 }
 
 interface Parcel {
   readonly id: ObjectId;
-  readonly gift: Gift;
+  readonly placement: Gift;
   readonly hash: string;
   readonly bytes: Uint8Array;
   readonly expires: number;
@@ -47,7 +46,7 @@ interface Parcel {
 }
 
 interface Receiver extends Gift {
-  /** Segments whose slice it has already. */
+  /** Segments whose slice the receiver already has. */
   readonly has: Set<number>;
   failed: boolean;
 }
@@ -58,11 +57,11 @@ interface Task {
   readonly manifest: ObjectManifest;
   readonly manifestBytes: Uint8Array;
   readonly receivers: readonly Receiver[];
-  /** For each segment, the hashes of its slices: empty for k = 1, undefined until this task has made them. */
+  /** For each segment, the hashes of its slices: empty for k = 1, undefined until this task has computed them. */
   readonly hashes: (Uint8Array | undefined)[];
-  readonly document: SignedRecoding | undefined;
-  readonly live: () => boolean;
-  readonly passed: (bytes: number) => void;
+  readonly signedRecoding: SignedRecoding | undefined;
+  readonly isActive: () => boolean;
+  readonly onSent: (bytes: number) => void;
 }
 
 export class Filler {
@@ -74,76 +73,84 @@ export class Filler {
     private readonly gather: Gather,
     private readonly placer: Placer,
     private readonly throttle: Throttle,
-    /** A re-coding was found to be false: it is dropped, and its author named. */
+    /** Called when a re-coding proves false, to drop it and report its author. */
     private readonly lies: (id: ObjectId, k: number) => Promise<void>,
   ) {}
 
   /**
-   * @param live false when the work is to be left as it is
-   * @param passed is told of bytes sent
-   * @throws FaultError where a segment cannot be read now
+   * @param isActive returns false to abandon the work
+   * @param onSent is called with the number of bytes sent
+   * @throws FaultError if a segment cannot be read now
    */
-  async fill(id: ObjectId, job: Job, live: () => boolean, passed: (bytes: number) => void): Promise<Filled> {
+  async fill(id: ObjectId, job: Job, isActive: () => boolean, onSent: (bytes: number) => void): Promise<Filled> {
     const manifest = this.store.manifest(id);
     const manifestBytes = this.store.manifestBytes(id);
-    if (manifest === undefined || manifestBytes === undefined) return { given: [], refused: [], documented: false };
-    const receivers = job.gifts.map((gift): Receiver => ({ ...gift, has: new Set(), failed: false }));
+    if (manifest === undefined || manifestBytes === undefined) return { stored: [], refused: [], madeRecoding: false };
+    const receivers = job.placements.map((placement): Receiver => ({ ...placement, has: new Set(), failed: false }));
     if (job.k !== manifest.k && job.k > 1) await this.gather.fetchRecoding(id, job.k);
     const recoding = job.k === manifest.k || job.k === 1 ? undefined : this.store.recoding(id, job.k);
     const known = job.k === 1 || job.k === manifest.k || recoding !== undefined;
     const hashes = manifest.segments.map(({ slices }, i) =>
       job.k === 1 ? new Uint8Array() : known ? (recoding?.slices[i] ?? slices) : undefined,
     );
-    const document = this.store.signedRecoding(id, job.k);
-    const task: Task = { id, k: job.k, manifest, manifestBytes, receivers, hashes, document, live, passed };
+    const signedRecoding = this.store.signedRecoding(id, job.k);
+    const task: Task = { id, k: job.k, manifest, manifestBytes, receivers, hashes, signedRecoding, isActive, onSent };
     if (known && manifest.segments.length > 1) await Promise.all(receivers.map((receiver) => this.#ask(task, receiver)));
     let next = 0;
     const lane = async (): Promise<void> => {
-      while (next < manifest.segments.length && live() && receivers.some(({ failed }) => !failed)) await this.#segment(task, next++);
+      while (next < manifest.segments.length && isActive() && receivers.some(({ failed }) => !failed)) await this.#segment(task, next++);
     };
     await Promise.all(Array.from({ length: segmentsInFlightMax }, lane));
-    if (!live()) return { given: [], refused: [], documented: false };
-    const documented = await this.#finish(task);
-    const gift = ({ to, index }: Receiver): Gift => ({ to, index });
+    if (!isActive()) return { stored: [], refused: [], madeRecoding: false };
+    const madeRecoding = await this.#finish(task);
+    const placement = ({ to, index }: Receiver): Gift => ({ to, index });
     return {
-      given: receivers.filter(({ failed }) => !failed).map(gift),
-      refused: receivers.filter(({ failed }) => failed).map(gift),
-      documented,
+      stored: receivers.filter(({ failed }) => !failed).map(placement),
+      refused: receivers.filter(({ failed }) => failed).map(placement),
+      madeRecoding,
     };
   }
 
-  /** Sends small objects, many in one message to each receiver. @returns what came of each; objects that cannot be read now are left out */
-  async fillSmall(jobs: readonly SmallJob[], live: () => boolean, passed: (bytes: number) => void): Promise<Map<ObjectId, Filled>> {
-    const given = new Map<ObjectId, { given: Gift[]; refused: Gift[]; documented: false }>();
+  /** Sends small objects, batched by receiver. @returns the result for each; objects that cannot be read now are omitted */
+  async fillSmall(jobs: readonly SmallJob[], isActive: () => boolean, onSent: (bytes: number) => void): Promise<Map<ObjectId, Filled>> {
+    const stored = new Map<ObjectId, { stored: Gift[]; refused: Gift[]; madeRecoding: false }>();
     const parcels = new Map<PeerId, { to: Keeper; slices: Parcel[] }>();
-    for (const { id, gifts } of jobs) {
+    for (const { id, placements } of jobs) {
       const manifest = this.store.manifest(id);
       const manifestBytes = this.store.manifestBytes(id);
       const segment = manifest?.segments[0];
       const bytes = segment === undefined ? undefined : await this.gather.segment(id, 0).catch(() => undefined);
       if (manifest === undefined || manifestBytes === undefined || segment === undefined || bytes === undefined) continue;
-      given.set(id, { given: [], refused: [], documented: false });
-      for (const gift of gifts) {
-        const parcel = parcels.get(gift.to.peer) ?? { to: gift.to, slices: [] };
-        parcels.set(gift.to.peer, parcel);
-        parcel.slices.push({ id, gift, hash: segment.hash, bytes, expires: manifest.expires, owner: manifest.by, manifest: manifestBytes });
+      stored.set(id, { stored: [], refused: [], madeRecoding: false });
+      for (const placement of placements) {
+        const parcel = parcels.get(placement.to.peer) ?? { to: placement.to, slices: [] };
+        parcels.set(placement.to.peer, parcel);
+        parcel.slices.push({
+          id,
+          placement,
+          hash: segment.hash,
+          bytes,
+          expires: manifest.expires,
+          owner: manifest.by,
+          manifest: manifestBytes,
+        });
       }
     }
     const send = async (to: Keeper, run: readonly Parcel[]): Promise<void> => {
       const size = run.reduce((sum, { bytes }) => sum + bytes.length, 0);
       await this.throttle.pass(size);
-      if (!live()) return;
+      if (!isActive()) return;
       const kept = await this.#sendRun(to, run);
-      run.forEach(({ id, gift, bytes }, i) => {
-        if (kept.has(i)) passed(bytes.length);
-        given.get(id)![kept.has(i) ? 'given' : 'refused'].push(gift);
+      run.forEach(({ id, placement, bytes }, i) => {
+        if (kept.has(i)) onSent(bytes.length);
+        stored.get(id)![kept.has(i) ? 'stored' : 'refused'].push(placement);
       });
     };
     await Promise.all([...parcels.values()].flatMap(({ to, slices }) => runsOf(slices).map((run) => send(to, run))));
-    return given;
+    return stored;
   }
 
-  /** @returns the indexes of those that are durable there */
+  /** @returns the indexes of the slices that were stored durably */
   async #sendRun(to: Keeper, run: readonly Parcel[]): Promise<ReadonlySet<number>> {
     if (to.peer === this.bus.self.peer) {
       const kept = run.map(({ id, hash, bytes, expires, manifest }) => this.store.keep(hash, bytes, { expires }, [id, manifest]));
@@ -165,7 +172,7 @@ export class Filler {
     return new Set(answer.ok ? answer.value.body.kept : []);
   }
 
-  /** Finds out which slices a member has already. */
+  /** Finds out which slices the receiver already has. */
   async #ask({ manifest, k, hashes }: Task, receiver: Receiver): Promise<void> {
     const wanted = manifest.segments.map(({ hash }, i) => (k === 1 ? hash : hashAt(hashes[i]!, receiver.index)));
     const { peer } = receiver.to;
@@ -181,15 +188,15 @@ export class Filler {
   }
 
   async #segment(task: Task, segment: number): Promise<void> {
-    const { id, k, manifest, receivers, hashes, live } = task;
+    const { id, k, manifest, receivers, hashes, isActive } = task;
     const lacking = receivers.filter(({ failed, has }) => !failed && !has.has(segment));
     const made = hashes[segment];
     if (lacking.length === 0 && made !== undefined) return;
     const { size, hash } = manifest.segments[segment]!;
-    // What has to be fetched first takes as much of the link as what is sent.
+    // Fetched bytes count against the rate limit like sent ones.
     const fetched = this.store.wholeHere(id) ? 0 : size;
     await this.throttle.pass(fetched + lacking.length * Math.ceil(size / k));
-    if (!live()) return;
+    if (!isActive()) return;
     const indexes = [...new Set(lacking.map(({ index }) => index))];
     let sliceOf: (index: number) => { hash: string; bytes: Uint8Array };
     if (made === undefined) {
@@ -206,13 +213,13 @@ export class Filler {
       lacking.map(async (receiver) => {
         const slice = sliceOf(receiver.index);
         const taken = await this.#send(task, receiver.to, slice);
-        if (taken.ok) task.passed(slice.bytes.length);
+        if (taken.ok) task.onSent(slice.bytes.length);
         else receiver.failed = true;
       }),
     );
   }
 
-  /** If a slice made from a correct segment does not have the hash that the document names, the document is false. */
+  /** If a slice computed from a verified segment does not have the listed hash, the re-coding is false. */
   async #check({ id, k, manifest }: Task, { hash, bytes }: { hash: string; bytes: Uint8Array }): Promise<void> {
     if (k === 1 || (await leafHash(this.platform.digest, bytes)) === hash) return;
     if (k !== manifest.k) await this.lies(id, k);
@@ -225,25 +232,22 @@ export class Filler {
     return this.placer.sendSlice(to, slice, { expires, owner: by }, isInline(task) ? task.manifestBytes : undefined);
   }
 
-  /**
-   * Sends the manifest, and the document of a re-coding, last. Until then the slices belong to no object, and are dropped if nobody comes
-   * back to them.
-   */
+  /** Sends the manifest and the re-coding last. Until then the slices are orphans, which expire unless the repair is resumed. */
   async #finish(task: Task): Promise<boolean> {
     const { id, k, manifest, manifestBytes, receivers } = task;
     const left = receivers.filter(({ failed }) => !failed);
     if (left.length === 0) return false;
-    let document = task.document;
-    let documented = false;
-    // Whole copies need no document: their hashes are in the manifest.
-    if (k !== manifest.k && k > 1 && document === undefined) {
+    let signedRecoding = task.signedRecoding;
+    let madeRecoding = false;
+    // Full copies need no re-coding: their hashes are in the manifest.
+    if (k !== manifest.k && k > 1 && signedRecoding === undefined) {
       const hashes = task.hashes.map((run) => run ?? new Uint8Array());
       const made = await signRecoding(this.platform, id, k, hashes, this.bus.self.identity);
-      document = made.signed;
+      signedRecoding = made.signed;
       await this.store.keepRecoding(made.signed, made.recoding);
-      // Another tab's document may have come in the meantime.
+      // Another tab's re-coding may have arrived in the meantime.
       const kept = this.store.signedRecoding(id, k);
-      documented = kept !== undefined && equalBytes(kept.bytes, document.bytes);
+      madeRecoding = kept !== undefined && equalBytes(kept.bytes, signedRecoding.bytes);
     }
     await Promise.all(
       left.map(async (receiver) => {
@@ -252,16 +256,16 @@ export class Filler {
         if (to.peer === this.bus.self.peer) taken = await this.store.keepManifest(id, manifestBytes, manifest);
         else {
           if (!isInline(task)) taken = await this.placer.sendManifest(to, manifestBytes);
-          if (taken.ok && document !== undefined) taken = await this.placer.sendRecoding(to, document);
+          if (taken.ok && signedRecoding !== undefined) taken = await this.placer.sendRecoding(to, signedRecoding);
         }
         if (!taken.ok) receiver.failed = true;
       }),
     );
-    return documented;
+    return madeRecoding;
   }
 }
 
-/** Splits them into messages that hold neither too many slices nor too many bytes. */
+/** Splits the slices into batches within the count and size limits of one message. */
 function runsOf(parcels: readonly Parcel[]): Parcel[][] {
   const runs: Parcel[][] = [];
   let size = 0;

@@ -1,6 +1,4 @@
-// Reads objects: from memory, from this tab's store, from any k slices that others say they hold, and last from whoever turns out to have
-// something. Every slice is checked before it is used, and every segment after it is put together. Whoever sent something else is named,
-// and asked last from then on.
+// Reads objects: from memory, from the local store, from any k announced slices, and finally by querying all members and other groups. Every slice and every decoded segment is verified. A peer that sends wrong bytes is reported as a forger and tried last from then on.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -27,10 +25,10 @@ import type { Scattered } from './scattered.ts';
 import type { SliceStore } from './slice-store.ts';
 import type { WhoHolds } from './slots.ts';
 
-/** When a holder has not answered for this long, somebody else is asked too. */
+/** If a holder has not responded for this long, a hedged request goes to another. */
 export const readHedgeMs = 1_500;
 const askAllHedgeMs = 60;
-/** How long to wait before asking again for a re-coding that nobody had. */
+/** Delay before requesting again a re-coding that no member had. */
 const recodingRetryMs = 5_000;
 const unstoredBytesMax = 4 * 1024 * 1024;
 const tamperedMax = 256;
@@ -41,10 +39,10 @@ interface Source {
   readonly index: number;
 }
 
-/** What holdings know of who has what, and what reading has found out about it. */
+/** The holdings index, which reads also correct. */
 export interface Whereabouts extends WhoHolds {
-  /** A member did not have what it had announced. */
-  denied(peer: PeerId, object: ObjectId): void;
+  /** A member did not have an object that it had announced. */
+  reportMissing(peer: PeerId, object: ObjectId): void;
 }
 
 export class Gather {
@@ -55,7 +53,7 @@ export class Gather {
   readonly #pinning = new Map<string, Promise<void>>();
   readonly #recodings = new Map<string, Promise<void>>();
   readonly #recodingAskedAt = new Map<string, number>();
-  /** Objects of which somebody has sent wrong bytes, so that a read that fails can say so. */
+  /** Objects for which a peer has sent wrong bytes, so that a failed read can say so. */
   readonly #tampered = new Set<ObjectId>();
   /** Objects last restored from several groups. Their next segments skip the search for one group that has enough. */
   readonly #knownScattered = new Set<ObjectId>();
@@ -90,12 +88,12 @@ export class Gather {
     this.#unstored.dropIdle();
   }
 
-  /** For another group. Looks in this group only, so that questions do not go round in circles. @throws FaultError 'not-found' */
+  /** Serves another group. Searches this group only, so that requests cannot loop. @throws FaultError 'not-found' */
   async manifestHere(id: ObjectId): Promise<EncodedManifest> {
     return this.cachedManifest(id) ?? this.#fetchManifest(id, false);
   }
 
-  /** Like `manifestHere`. */
+  /** Like `manifestInGroup`, for a segment. */
   async segmentHere(id: ObjectId, index: number): Promise<Uint8Array> {
     const { manifest } = await this.manifestHere(id);
     const segment = manifest.segments[index];
@@ -103,14 +101,12 @@ export class Gather {
     return joined((await this.store.pieces(segment.hash)) ?? (await this.#gather(id, manifest, index, false)));
   }
 
-  /** Like `pieces`, in one array. @throws FaultError 'not-found' */
+  /** Like `chunks`, as one array. @throws FaultError 'not-found' */
   async segment(id: ObjectId, index: number): Promise<Uint8Array> {
     return joined(await this.pieces(id, index, false));
   }
 
-  /**
-   * The checked bytes of a segment. `pin` keeps a copy while there is room, if the store outlives the page. @throws FaultError 'not-found'
-   */
+  /** The verified bytes of a segment. `pin` caches an evictable copy in the store, if that is durable. @throws FaultError 'not-found' */
   async pieces(id: ObjectId, index: number, pin: boolean): Promise<Pieces> {
     const manifest = await this.manifest(id);
     const segment = manifest.segments[index];
@@ -121,9 +117,9 @@ export class Gather {
     return pieces;
   }
 
-  /** Keeps a copy of a segment while there is room. `pieces` are its checked bytes, if the caller has them. */
+  /** Caches an evictable copy of a segment. `chunks` are its verified bytes, if the caller has them. */
   async pin(id: ObjectId, index: number, pieces?: Pieces): Promise<void> {
-    // A store that only lives in memory would take up the page's own.
+    // An in-memory store would use up the page's own memory.
     if (!this.platform.storage.durable) return;
     const { manifest, bytes } = await this.encodedManifest(id);
     const { hash } = manifest.segments[index]!;
@@ -136,10 +132,7 @@ export class Gather {
     });
   }
 
-  /**
-   * The slices of one segment under k at the `wanted` indexes, in that order, for members who lack them. They are made from the whole
-   * segment if it is here, else from any k slices of that coding, else from whatever restores the segment. @throws FaultError 'not-found'
-   */
+  /** The slices of one segment under k at the given indexes, in that order, for repair. They are computed from the local segment, else from any k slices of that coding, else from whichever coding restores the segment. @throws FaultError 'not-found' */
   async slices(id: ObjectId, k: number, index: number, wanted: readonly number[]): Promise<Uint8Array[]> {
     const manifest = await this.manifest(id);
     const { hash } = manifest.segments[index]!;
@@ -163,7 +156,7 @@ export class Gather {
     return wanted.map((row) => rows[row]!);
   }
 
-  /** Reads a segment from whichever coding can be read, and remembers it for a while. */
+  /** Restores a segment from any readable coding, and caches it in memory. */
   async #gather(id: ObjectId, manifest: ObjectManifest, index: number, abroad: boolean): Promise<Pieces> {
     const tried = new Set<number>();
     const attempt = async (k: number, sources: readonly Source[]): Promise<Pieces | undefined> => {
@@ -178,7 +171,7 @@ export class Gather {
       const segment = await attempt(k, this.#sources(id, manifest, k));
       if (segment !== undefined) return segment;
     }
-    // The announcements may be late, or somebody has a copy for convenience, so everybody is asked.
+    // Announcements may be late, or a member may have a cached copy, so all members are queried.
     const near = async () => {
       for (const [k, sources] of await this.#askAll(id, manifest, index)) {
         const segment = await attempt(k, sources);
@@ -210,8 +203,8 @@ export class Gather {
     throw new FaultError(
       'not-found',
       this.#tampered.has(id)
-        ? 'A piece of it did not match its hash and was refused: it was damaged or tampered with. Nobody here has a good copy now.'
-        : 'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
+        ? 'Part of the data did not match its hash: it was damaged or tampered with. No online peer has a good copy.'
+        : 'Too few holders of this part of the data are online. Try again when more of them, or the uploader, are back.',
     );
   }
 
@@ -228,7 +221,7 @@ export class Gather {
     return ranked.toSorted((a, b) => b.spare - a.spare || a.k - b.k)[0]?.k;
   }
 
-  /** Who may have which slices under k: those who say so, and those whom the manifest names. */
+  /** Possible holders of slices under k: those that announce them, and those listed in the manifest. */
   #sources(id: ObjectId, manifest: ObjectManifest, k: number): Source[] {
     const members = new Map(this.neighbours.members().map((member) => [member.peer, member]));
     const sources: Source[] = [];
@@ -244,10 +237,7 @@ export class Gather {
     return sources;
   }
 
-  /**
-   * Any k slices of a segment, checked. Those in this store come first, then data before parity, and the nearest and least busy holders
-   * first.
-   */
+  /** Fetches and verifies any k slices of a segment. Local slices come first, then data before parity, then the least busy and nearest holders. */
   async #collect(
     id: ObjectId,
     manifest: ObjectManifest,
@@ -305,7 +295,7 @@ export class Gather {
     if (k > 1) {
       const missing = data.filter((index) => !found.has(index));
       const made = missing.length === 0 ? [] : await this.platform.coder.recover(inOne(found), k, n, missing);
-      // The data slices are the segment itself, filled up with zeros at the end.
+      // The data slices are the segment itself, padded with zeros.
       const pieces = headOf(
         data.flatMap((index) => found.get(index) ?? [made[missing.indexOf(index)]!]),
         size,
@@ -322,13 +312,13 @@ export class Gather {
     return pieces;
   }
 
-  /** The slices are as listed but the segment is wrong, so whoever made the list is to blame. */
+  /** The slices match their listed hashes but the segment is wrong, so the author of the list is to blame. */
   async #lied(id: ObjectId, { k, by }: Layout): Promise<void> {
     this.#forged(by, `the coding ${k} of object ${id}`);
     await this.store.dropRecoding(id, k);
   }
 
-  /** `manifest` is passed in because the store may have had no room for it. */
+  /** `manifest` is passed in because the store may have had no space for it. */
   #codings(id: ObjectId, manifest: ObjectManifest): readonly number[] {
     return [...new Set([manifest.k, 1, ...this.store.codings(id)])];
   }
@@ -351,15 +341,15 @@ export class Gather {
       this.abroad.isHinted(id) && this.holdings.of(id).length === 0
         ? await firstOf(this.platform.clock, [far, near], readHedgeMs, (search) => search())
         : ((await near()) ?? (await far()));
-    if (found === undefined) throw new FaultError('not-found', 'Nobody who is here now knows this object.');
+    if (found === undefined) throw new FaultError('not-found', 'No online peer has this object.');
     return this.acceptManifest(id, found);
   }
 
-  /** Remembers a manifest that was checked against `id`. @throws FaultError 'not-found' if it has expired */
+  /** Stores or caches a manifest that was verified against `id`. @throws FaultError 'not-found' if it has expired */
   async acceptManifest(id: ObjectId, found: EncodedManifest): Promise<EncodedManifest> {
     const { manifest, bytes } = found;
     if (manifest.expires + afterLifeMs <= this.platform.clock.wall())
-      throw new FaultError('not-found', 'The object has expired: its slices are no longer kept.');
+      throw new FaultError('not-found', 'The object has expired: its slices are no longer stored.');
     // Other groups' results are many and soon bundled: a reader's store must not grow with them.
     const transient = this.abroad.isHinted(id) && isResultType(manifest.type) && isSmall(manifest);
     if (transient || !(await this.store.keepManifest(id, bytes, manifest)).ok) this.#unstored.put(id, [bytes]);
@@ -381,7 +371,7 @@ export class Gather {
     });
   }
 
-  /** Asks the holders of slices under k for the document that lists them. */
+  /** Requests the re-coding for k from the holders of its slices. */
   fetchRecoding(id: ObjectId, k: number): Promise<void> {
     const key = `${id}/${k}`;
     const now = this.platform.clock.now();
@@ -416,7 +406,7 @@ export class Gather {
       this.bus.ask(blocksContract, 'slices', 'get', { hash }, { peer, timeoutMs: transferMs(size) }),
     );
     if (!answer.ok) {
-      if (answer.fault.code === 'not-found') this.holdings.denied(peer, id);
+      if (answer.fault.code === 'not-found') this.holdings.reportMissing(peer, id);
       return undefined;
     }
     const { buffers } = answer.value;
@@ -426,7 +416,7 @@ export class Gather {
     return undefined;
   }
 
-  /** Asks all members which slices of the segment they have under any known coding; the answer is by k. */
+  /** Queries all members for their slices of the segment under any known coding. The result is keyed by k. */
   async #askAll(id: ObjectId, manifest: ObjectManifest, segment: number): Promise<Map<number, Source[]>> {
     const asked = this.#codings(id, manifest).flatMap((k) => {
       const layout = this.#layoutOf(id, manifest, k);
@@ -455,7 +445,7 @@ export class Gather {
 
   #forged(identity: IdentityId, what: string): void {
     this.neighbours.forged(identity, what, this.platform.clock.wall());
-    this.platform.report('warning', 'A member answered with bytes that are not what was asked for', { identity, what });
+    this.platform.report('warning', 'A member sent bytes that do not match the requested hash', { identity, what });
   }
 }
 

@@ -17,7 +17,7 @@ import type { WhoHolds } from './slots.ts';
 import { Throttle } from './throttle.ts';
 
 const checkEveryMs = 3_000;
-/** A group is draining when at most this many people keep data, and at most half as many as at its peak. */
+/** A group is draining when at most this many identities store data, and at most half as many as at its peak. */
 const drainingKeepersMax = 4;
 /** A group that has not shrunk hands over only if it stays this small, because a new one usually fills up. */
 const smallKeepersMax = 2;
@@ -27,7 +27,7 @@ const steadyAgeMs = 300_000;
 const bytesPerSecond = 1024 * 1024;
 const batchBytes = 4 * 1024 * 1024;
 const batchObjects = 64;
-/** The least that an object counts against the rate, for its manifest and messages. */
+/** The minimum that an object counts against the rate, for its manifest and messages. */
 const objectBytesMin = 4 * 1024;
 
 interface Transfer {

@@ -3,7 +3,7 @@ import { identityId, makePeerId, storeId } from '../../lib/ids.ts';
 import { healthOf, heldOf, lossEstimate } from './health.ts';
 import type { Holding } from './slots.ts';
 
-/** Who, which coding, which index. */
+/** Identity, k and index. */
 const holding = (person: number, k: number, index: number, status: Holding['status'] = 'alive'): Holding => {
   const identity = identityId(person.toString(16).padStart(64, '0'));
   return {
@@ -16,17 +16,17 @@ const holding = (person: number, k: number, index: number, status: Holding['stat
   };
 };
 
-describe('an object is held by', () => {
-  it('as many as have a slice that nobody else counts for', () => {
+describe('the health of an object', () => {
+  it('counts the identities with a distinct slice', () => {
     expect(heldOf([holding(1, 2, 0), holding(2, 2, 1), holding(3, 2, 1)], 2)).toBe(2);
     expect(heldOf([holding(1, 2, 0), holding(1, 2, 1), holding(1, 2, 2)], 2)).toBe(1);
-    // The one with two makes room for the one that has only the first.
+    // The holder of two slices leaves the first to the holder that has only that one.
     expect(heldOf([holding(1, 2, 0), holding(1, 2, 1), holding(2, 2, 0)], 2)).toBe(2);
     expect(heldOf([holding(1, 1, 0), holding(2, 1, 0), holding(3, 1, 0)], 1)).toBe(3);
     expect(heldOf([holding(1, 1, 0)], 2)).toBe(0);
   });
 
-  it('the coding with the most to spare', () => {
+  it('uses the coding with the most slices to spare', () => {
     const both = [holding(1, 1, 0), holding(2, 1, 0), ...[0, 1, 2, 3].map((index) => holding(index + 1, 2, index))];
     expect(healthOf(both, 1)).toEqual({ k: 2, held: 4, online: 4, placed: 6 });
     expect(healthOf(both.slice(0, 4), 2)).toMatchObject({ k: 1, held: 2 });
@@ -34,7 +34,7 @@ describe('an object is held by', () => {
     expect(healthOf([], 3)).toEqual({ k: 3, held: 0, online: 0, placed: 0 });
   });
 
-  it('and what that is worth when three in ten are away', () => {
+  it('estimates the probability of loss with 30 % of holders offline', () => {
     expect(lossEstimate(1, 1)).toBeCloseTo(0.3);
     expect(lossEstimate(3, 1)).toBeCloseTo(0.027);
     // The codings in use: 2 of 6, 3 of 12, 4 of 16.

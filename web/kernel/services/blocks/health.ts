@@ -1,13 +1,10 @@
-// How well an object is held: by how many identities with a slice of their own, and how likely that is to be enough.
+// Measures an object's redundancy: how many identities hold a distinct slice, and how likely it is to be unreadable.
 import type { Holding } from './slots.ts';
 
-/** The share of holders assumed to be away at the same time when a loss is estimated. */
+/** The assumed probability that a holder is offline. */
 export const awayShare = 0.3;
 
-/**
- * Under the coding `k`, the largest number of identities that can each be given a different index among those they hold (a maximum
- * matching). Two stores of one person count once, and so do two people with the same slice. For k = 1 every copy counts.
- */
+/** Under the coding `k`, the largest number of identities that can each be assigned a distinct index that they hold (a maximum matching). Two stores of one identity count once, as do two identities with the same slice. For k = 1 every copy counts. */
 export function heldOf(holdings: readonly Holding[], k: number): number {
   const indexesOf = new Map<string, Set<number>>();
   for (const { identity, k: of, index } of holdings) {
@@ -42,15 +39,15 @@ export function matching(indexesOf: ReadonlyMap<string, ReadonlySet<number>>): M
 
 export interface Health {
   readonly k: number;
-  /** Identities with a slice of their own, suspected ones included, under the coding with the most to spare. */
+  /** Identities with a distinct slice, suspected ones included, under the coding with the most to spare. */
   readonly held: number;
-  /** Those of them that answer. */
+  /** Those of them that are not suspected. */
   readonly online: number;
   /** Announced slots of any coding. */
   readonly placed: number;
 }
 
-/** Picks the coding with the most slices to spare, the smaller k if two are alike, and `k` if nothing is held. */
+/** Picks the coding with the most slices to spare, the smaller k on a tie, and `k` if nothing is held. */
 export function healthOf(holdings: readonly Holding[], k: number): Health {
   const alive = holdings.filter(({ status }) => status === 'alive');
   let best: Health = { k, held: 0, online: 0, placed: holdings.length };
@@ -62,10 +59,7 @@ export function healthOf(holdings: readonly Holding[], k: number): Health {
   return best;
 }
 
-/**
- * The probability that fewer than k of `held` are here, when each is away with probability `awayShare` (the tail of a binomial
- * distribution).
- */
+/** The probability that fewer than k of `held` holders are online, if each is offline with probability `offlineProbability` (a binomial tail). */
 export function lossEstimate(held: number, k: number): number {
   if (held < k) return 1;
   let sum = 0;
@@ -82,7 +76,7 @@ export const copiesOf = (identities: number, k: number) => Math.floor(identities
 
 type GroupHealth = Readonly<Record<'k' | 'n' | 'held' | 'online' | 'lossEstimate', number>>;
 
-/** Of an object that another group can read. Whole copies add up; slices of different groups may be the same ones, and do not. */
+/** Combines the health in this group with that in another that can read the object. Full copies add up; slices do not, because both groups may hold the same ones. */
 export function acrossGroups(here: GroupHealth, there: GroupHealth): GroupHealth {
   if (here.online < here.k) return there;
   const lost = here.lossEstimate * there.lossEstimate;

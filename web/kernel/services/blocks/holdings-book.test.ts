@@ -22,7 +22,7 @@ const slotArbitrary = fc
   .tuple(fc.nat(60), fc.constantFrom([1, 0], [2, 0], [2, 5], [4, 15]))
   .map(([number, [k, index]]) => slotBy(number, k, index));
 
-/** Asks until nothing differs, as Holdings does. @returns slots that travelled */
+/** Queries until nothing differs, as `HoldingsSync` does. @returns the number of slots transferred */
 function catchUp(book: HoldingsBook, { peer }: Speaker, theirs: SlotSet, slotsMax = 8): number {
   let travelled = 0;
   let digests: Uint8Array = book.slotsOf(peer)!.size === 0 ? new Uint8Array() : book.slotsOf(peer)!.digest();
@@ -45,7 +45,7 @@ const contents = (set: SlotSet) =>
     .toSorted();
 
 describe('a set of slots', () => {
-  it('has the digest of what is in it, however it came there, and whether it has buckets or not', () => {
+  it('has a digest that depends only on its contents, with or without buckets', () => {
     fc.assert(
       fc.property(fc.array(slotArbitrary), fc.array(slotArbitrary), (slots, passing) => {
         const [one, two] = [new SlotSet(), new SlotSet(3)];
@@ -62,7 +62,7 @@ describe('a set of slots', () => {
     );
   });
 
-  it('tells two indexes, two codings and two objects apart', () => {
+  it('distinguishes indexes, codings and objects', () => {
     const digests = [slotBy(1, 2, 0), slotBy(1, 2, 1), slotBy(1, 4, 0), slotBy(2, 2, 0)].map((slot) => {
       const set = new SlotSet();
       set.add(slot);
@@ -72,8 +72,8 @@ describe('a set of slots', () => {
   });
 });
 
-describe('what a member is known to have', () => {
-  it('becomes what it has after any losses, by asking', () => {
+describe('the indexed slots of a member', () => {
+  it('converge through queries after any lost updates', () => {
     const change = fc.record({ add: fc.boolean(), slot: slotArbitrary, lost: fc.boolean() });
     fc.assert(
       fc.property(fc.array(change, { maxLength: 120 }), fc.integer({ min: 10, max: 40 }), (changes, slotsMax) => {
@@ -93,7 +93,7 @@ describe('what a member is known to have', () => {
     );
   });
 
-  it('costs one bucket where one announcement was lost', () => {
+  it('cost one bucket to repair after one lost update', () => {
     const book = new HoldingsBook({ ...limits, identityMax: 50_000, allMax: 50_000 });
     const member = speaker(1);
     book.present([member]);
@@ -106,7 +106,7 @@ describe('what a member is known to have', () => {
     expect(book.of(slotBy(5).object, 0)).toHaveLength(1);
   });
 
-  it('goes with it, and is asked for anew when it comes back as another page', () => {
+  it('are dropped when it leaves, and queried again when its store returns', () => {
     const book = new HoldingsBook(limits);
     const [one, two] = [speaker(1), speaker(2)];
     book.present([one, two]);
@@ -119,7 +119,7 @@ describe('what a member is known to have', () => {
     expect(book.size).toBe(1);
   });
 
-  it('is not believed for a while where it was found untrue, unless it is announced anew', () => {
+  it('are ignored for a while once found missing, unless announced again', () => {
     const book = new HoldingsBook(limits);
     const member = speaker(1);
     book.present([member]);
@@ -132,13 +132,13 @@ describe('what a member is known to have', () => {
     book.update(member.peer, [], [slotBy(1)]);
     book.update(member.peer, [slotBy(1)], []);
     expect(book.of(object, 0)).toHaveLength(1);
-    // Only of what was announced, and only so many are remembered.
+    // Only announced objects can be marked, and their number is bounded.
     expect(book.deny(member.peer, slotBy(2).object, 500)).toBe(false);
   });
 });
 
-describe('the book', () => {
-  it('holds what one identity announces to a bound, and never takes another’s share for it', () => {
+describe('the holdings index', () => {
+  it('bounds the slots of one identity, without using the share of another', () => {
     const book = new HoldingsBook({ ...limits, identityMax: 400, allMax: 500, identityShare: 50 });
     const [greedy, twin, honest] = [speaker(1), speaker(2, 1), speaker(3)];
     book.present([greedy, twin, honest]);
@@ -156,14 +156,14 @@ describe('the book', () => {
     expect(book.size).toBe(50);
   });
 
-  it('takes nothing from members that are not here', () => {
+  it('ignores updates from non-members', () => {
     const book = new HoldingsBook(limits);
     expect(book.update(speaker(1).peer, [slotBy(1)], []).gained.size).toBe(0);
     expect(book.replace(speaker(1).peer, [0], [slotBy(1)]).gained.size).toBe(0);
     expect(book.size).toBe(0);
   });
 
-  it('leaves out of a message what can be no slot', () => {
+  it('skips invalid slots in a message', () => {
     const good = encodeSlots([slotBy(1, 2, 3)]);
     const bytes = new Uint8Array([...encodeSlots([slotBy(2, 0, 0), slotBy(3, 17, 0), slotBy(4, 2, 16), slotBy(5, 1, 1)]), ...good, 7, 7]);
     expect(decodeSlots(bytes)).toEqual([slotBy(1, 2, 3)]);

@@ -1,21 +1,20 @@
-// What the members' stores are known to keep. Pure: it is told who is here and what they announce, and answers who holds what. Its size is
-// bounded whatever is announced: each identity has a share that others cannot take, and a maximum.
+// An index of the slots that members' stores have announced. Pure. Its size is bounded whatever is announced: each identity has a reserved share and a maximum.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../lib/ids.ts';
 import { bucketCount, SlotSet, slotOf } from './slot-set.ts';
 import type { Slot } from './slots.ts';
 
 export interface BookLimits {
-  /** Slots of one identity's stores, at most. */
+  /** The maximum number of slots of one identity's stores. */
   readonly identityMax: number;
   /** Slots of all identities. Beyond this, only identities below their share can add more. */
   readonly allMax: number;
   readonly identityShare: number;
-  /** How many denials of one member are remembered. */
+  /** How many missing objects are remembered for one member. */
   readonly denialsMax: number;
 }
 
-/** A member that speaks for a store. */
+/** The leader tab of a store. */
 export interface Speaker {
   readonly peer: PeerId;
   readonly identity: IdentityId;
@@ -31,8 +30,8 @@ export const noChange = (): Change => ({ gained: new Set(), lost: new Set() });
 
 interface Announced extends Speaker {
   readonly slots: SlotSet;
-  /** Objects that it did not have when asked, and until when it is not believed about them. */
-  readonly denied: Map<ObjectId, number>;
+  /** Objects that the member announced but did not have, and until when those announcements are ignored. */
+  readonly missing: Map<ObjectId, number>;
 }
 
 export class HoldingsBook {
@@ -46,7 +45,7 @@ export class HoldingsBook {
     return this.#count;
   }
 
-  /** Sets who is here now. @returns those who are new, and what was lost with those who left */
+  /** Sets the current members. @returns the new ones, and the slots lost with those that left */
   present(speakers: readonly Speaker[]): { fresh: Speaker[]; change: Change } {
     const change = noChange();
     const here = new Map(speakers.map((speaker) => [speaker.peer, speaker]));
@@ -58,7 +57,7 @@ export class HoldingsBook {
     }
     const fresh = speakers.filter(({ peer }) => !this.#speakers.has(peer));
     for (const { peer, identity, store } of fresh)
-      this.#speakers.set(peer, { peer, identity, store, slots: new SlotSet(), denied: new Map() });
+      this.#speakers.set(peer, { peer, identity, store, slots: new SlotSet(), missing: new Map() });
     return { fresh, change };
   }
 
@@ -74,7 +73,7 @@ export class HoldingsBook {
     return this.#speakers.get(peer)?.slots;
   }
 
-  /** What has come to a member's store and gone from it. Ignored for somebody who is not here. */
+  /** Applies a member's added and removed slots. Unknown members are ignored. */
   update(peer: PeerId, added: readonly Slot[], removed: readonly Slot[]): Change {
     const change = noChange();
     const announced = this.#speakers.get(peer);
@@ -84,7 +83,7 @@ export class HoldingsBook {
     return change;
   }
 
-  /** Replaces all that a member's store has in these buckets. */
+  /** Replaces a member's slots in these buckets. */
   replace(peer: PeerId, buckets: Iterable<number>, slots: readonly Slot[]): Change {
     const change = noChange();
     const announced = this.#speakers.get(peer);
@@ -100,25 +99,22 @@ export class HoldingsBook {
     return change;
   }
 
-  /**
-   * A member did not have what it had announced. It is not believed about this object until `until`, or until it announces the object
-   * again.
-   */
+  /** A member did not have an object that it had announced. Its slots of that object are ignored until `until`, or until it announces the object again. */
   deny(peer: PeerId, object: ObjectId, until: number): boolean {
     const announced = this.#speakers.get(peer);
     if (announced === undefined || announced.slots.codes(object).length === 0) return false;
-    announced.denied.delete(object);
-    announced.denied.set(object, until);
-    forgetOldest(announced.denied, this.limits.denialsMax);
+    announced.missing.delete(object);
+    announced.missing.set(object, until);
+    forgetOldest(announced.missing, this.limits.denialsMax);
     return true;
   }
 
   /** Which stores have which slots of an object. */
   of(object: ObjectId, now: number): (Speaker & Slot)[] {
     const holding: (Speaker & Slot)[] = [];
-    for (const { peer, identity, store, slots, denied } of this.#speakers.values()) {
+    for (const { peer, identity, store, slots, missing } of this.#speakers.values()) {
       const codes = slots.codes(object);
-      if (codes.length === 0 || (denied.get(object) ?? -Infinity) > now) continue;
+      if (codes.length === 0 || (missing.get(object) ?? -Infinity) > now) continue;
       for (const code of codes) holding.push({ peer, identity, store, ...slotOf(object, code) });
     }
     return holding;
@@ -128,7 +124,7 @@ export class HoldingsBook {
     if (announced.slots.has(slot) || !this.#room(announced.identity)) return;
     announced.slots.add(slot);
     this.#counted(announced.identity, 1);
-    announced.denied.delete(slot.object);
+    announced.missing.delete(slot.object);
     change.gained.add(slot.object);
   }
 

@@ -11,7 +11,7 @@ import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { assumedMs, deniedMs, Holdings, tellAfterMs, tellEveryMsMax } from './holdings.ts';
 import type { Slot } from './slots.ts';
 
-/** A tab of the test: its slots, and what it knows of the others'. */
+/** A test tab: its own slots, and its index of the others'. */
 interface Tab {
   readonly self: Self;
   readonly store: StoreId;
@@ -29,7 +29,7 @@ class Group {
   /** By 'query' and 'update'. */
   readonly sent = { query: 0, update: 0, bytes: 0 };
   lossShare = 0;
-  /** Of updates, how many over a link, which loses nothing; unless it is cut and has not closed yet. */
+  /** How many updates went over a link, which loses nothing unless it is cut and has not closed yet. */
   told = 0;
   linked = false;
   cut = false;
@@ -120,7 +120,7 @@ const holders = (tab: Tab, object: ObjectId) =>
     .toSorted();
 
 describe('holdings', () => {
-  it('are told in full to a newcomer, and by a newcomer', async () => {
+  it('are exchanged in full with a new member', async () => {
     const group = new Group();
     const [a, b, c] = [slot(), slot(2, 3), slot()];
     const one = group.add(1, [a, b]);
@@ -134,7 +134,7 @@ describe('holdings', () => {
     expect(holders(one, c.object)).toEqual(['3:1.0']);
   });
 
-  it('are told when they change, together, and less often while they go on changing', async () => {
+  it('are announced in batches, less often while changes continue', async () => {
     const group = new Group();
     const [one, two] = [group.add(1), group.add(2)];
     await group.clock.advance(1_000);
@@ -152,7 +152,7 @@ describe('holdings', () => {
       await group.clock.advance(50);
     }
     expect(group.sent.update).toBeLessThan(30_000 / tellEveryMsMax + 6);
-    // What came and went in between is not worth a word.
+    // A slot that was added and removed in between is not announced.
     await group.clock.advance(10_000);
     group.sent.update = 0;
     one.add(a);
@@ -161,7 +161,7 @@ describe('holdings', () => {
     expect(group.sent.update).toBe(0);
   });
 
-  it('agree in the end, however much is lost on the way', async () => {
+  it('converge despite any message loss', async () => {
     const group = new Group();
     const all = Array.from({ length: 200 }, () => slot());
     const tabs = [1, 2, 3, 4, 5].map((number) => group.add(number, all.slice(number * 10, number * 10 + 20)));
@@ -181,7 +181,7 @@ describe('holdings', () => {
     }
   });
 
-  it('cost next to nothing while nothing changes', async () => {
+  it('cost almost no traffic while nothing changes', async () => {
     const group = new Group();
     for (let number = 1; number <= 20; number++)
       group.add(
@@ -196,7 +196,7 @@ describe('holdings', () => {
     expect(group.sent.bytes / 600).toBeLessThan(300);
   });
 
-  it('of somebody who is doubted stay until that member is gone, and are there again when its store comes back', async () => {
+  it('of a suspected member stay until it is gone, and return with its store', async () => {
     const group = new Group();
     const a = slot();
     const one = group.add(1);
@@ -215,13 +215,13 @@ describe('holdings', () => {
     expect(holders(one, a.object)).toEqual(['2:1.0']);
   });
 
-  it('that are untrue are struck when somebody finds out', async () => {
+  it('are ignored once a read finds them missing', async () => {
     const group = new Group();
     const a = slot();
     const one = group.add(1);
     const two = group.add(2, [a]);
     await group.clock.advance(100);
-    one.holdings.denied(two.self.peer, a.object);
+    one.holdings.reportMissing(two.self.peer, a.object);
     expect(one.holdings.of(a.object)).toEqual([]);
     await group.clock.advance(2 * holdingsCheckEveryMs);
     expect(one.holdings.of(a.object)).toEqual([]);
@@ -229,7 +229,7 @@ describe('holdings', () => {
     expect(holders(one, a.object)).toEqual(['2:1.0']);
   });
 
-  it('are told over a link without an answer, and asked for when the link has ended', async () => {
+  it('are sent one-way over a link, and queried after the link closes', async () => {
     const group = new Group();
     const [a, b] = [slot(), slot()];
     group.linked = true;
@@ -253,7 +253,7 @@ describe('holdings', () => {
     expect(holders(one, b.object)).toEqual(['2:1.0']);
   });
 
-  it('are told over a link by a tab whose store loads after its links are there, in a group that stays the same', async () => {
+  it('are sent over a link by a tab whose store loads after its links open, in an unchanging group', async () => {
     const group = new Group();
     const a = slot();
     group.linked = true;
@@ -268,7 +268,7 @@ describe('holdings', () => {
     expect(holders(one, a.object)).toEqual(['2:1.0']);
   });
 
-  it('count from the acknowledgement on, for a while', async () => {
+  it('count for a while from their acknowledgement', async () => {
     const group = new Group();
     const [a, b] = [slot(), slot()];
     const one = group.add(1);
@@ -286,7 +286,7 @@ describe('holdings', () => {
     expect(lost).toEqual([b.object]);
   });
 
-  it('that are more than anybody takes are not asked for again and again', async () => {
+  it('beyond the limit are not queried repeatedly', async () => {
     const group = new Group();
     const one = group.add(1);
     const two = group.add(2);
@@ -297,14 +297,14 @@ describe('holdings', () => {
       one.holdings.told(two.self.peer, liar);
       await group.clock.advance(100);
     }
-    // Each time the answer, which is true, agrees; and the next lie makes it be asked again, at most so often.
+    // Each truthful response matches, and the next false update triggers another query, at a bounded rate.
     expect(group.sent.query).toBeLessThan(600);
     one.holdings.told(one.self.peer, liar);
     one.holdings.told(two.self.peer, { ...liar, store: storeId('f'.repeat(32)) });
     expect(one.holdings.of(slot().object)).toEqual([]);
   });
 
-  it('of many thousand objects are known in moments', async () => {
+  it('of thousands of objects synchronise quickly', async () => {
     const group = new Group();
     const many = Array.from({ length: 20_000 }, () => slot());
     const one = group.add(1, many);

@@ -1,5 +1,4 @@
-// Which slots each member's store has, as the members announce it: everything when somebody is first seen, then each change. Every message
-// carries a digest, so that a lost one is noticed and its contents asked for. So nobody ever has to ask "who has this?".
+// Synchronises which slots each member's store has: a full exchange when a member is first seen, then incremental updates. Every update carries a digest, so a lost one is detected and fetched. Readers therefore know the holders without a lookup.
 import { backOffMs } from '../../lib/back-off.ts';
 import type { ObjectId, PeerId, StoreId } from '../../lib/ids.ts';
 import { holdingsAllMax, holdingsCheckEveryMs, holdingsPerIdentityMax, holdingsPerIdentityShare } from '../../limits.ts';
@@ -17,13 +16,13 @@ type Query = RequestOf<typeof blocksContract, 'holdings', 'query'>;
 type Page = ReplyOf<typeof blocksContract, 'holdings', 'query'>;
 type Update = RequestOf<typeof blocksContract, 'holdings', 'update'>;
 
-/** Changes are told together: at once while they are rare, and every two seconds while they go on. */
+/** Changes are batched: briefly while they are rare, and for up to two seconds while they continue. */
 export const tellAfterMs = 250;
 export const tellEveryMsMax = 2_000;
-/** A slot that a member was seen to take counts as held for this long before it is announced. */
+/** A slot that a member has acknowledged counts as held for this long without an announcement. */
 export const assumedMs = 10_000;
 const assumedMax = 16_384;
-/** How long a member is not believed about an object that it announced and did not have. */
+/** How long a member's announcement is ignored after it did not have the object. */
 export const deniedMs = 600_000;
 const denialsMax = 4_096;
 const slotsPerPage = holdingsPerMessageMax / 4;
@@ -35,17 +34,17 @@ export interface OwnSlots {
   onSlots(listener: (added: readonly Slot[], removed: readonly Slot[]) => void): void;
 }
 
-/** The exchange with one member. */
+/** The state of synchronisation with one member. */
 interface Exchange {
-  /** Whether there is a direct link. What is told over it arrives, unless the link ends first. */
+  /** Whether there is a direct link, which loses no update unless it closes. */
   linked: boolean;
-  /** When to ask it what it has. */
-  askAt: number;
-  /** When to send it our digest, because it has missed something. */
-  tellAt: number;
-  askFailures: number;
-  tellFailures: number;
-  asking: boolean;
+  /** When to query the member's holdings. */
+  queryAt: number;
+  /** When to send our digest, because the member has missed an update. */
+  announceAt: number;
+  queryFailures: number;
+  announceFailures: number;
+  querying: boolean;
 }
 
 export class Holdings implements WhoHolds {
@@ -61,7 +60,7 @@ export class Holdings implements WhoHolds {
   readonly #listeners = new Set<(change: Change) => void>();
   /** Slots that members have acknowledged and not announced yet, by object. */
   readonly #assumed = new Map<ObjectId, { readonly peer: PeerId; readonly code: number; readonly until: number }[]>();
-  /** This tab's slots that came (true) or went since the members were last told. */
+  /** Local slots added (`here`) or removed since the last announcement. */
   #untold = new Map<string, { readonly slot: Slot; readonly here: boolean }>();
   #tellMs = tellAfterMs;
   #toldAt = -Infinity;
@@ -102,17 +101,23 @@ export class Holdings implements WhoHolds {
     const now = this.platform.clock.now();
     const speakers: Speaker[] = this.members().filter(isKeeper);
     const { fresh, change } = this.#book.present(speakers);
-    // A tab that keeps nothing has nothing to announce, and still wants to know what others have. Links are noted below for newcomers too,
-    // because a quiet group may get no other view.
+    // A tab that stores nothing still needs the holdings of others. Links are recorded below for new members too, because a quiet group may get no further view.
     for (const { peer } of fresh)
-      this.#exchanges.set(peer, { linked: false, askAt: now, tellAt: Infinity, askFailures: 0, tellFailures: 0, asking: false });
+      this.#exchanges.set(peer, {
+        linked: false,
+        queryAt: now,
+        announceAt: Infinity,
+        queryFailures: 0,
+        announceFailures: 0,
+        querying: false,
+      });
     this.#status.clear();
     for (const { peer, status, rttMs } of this.members()) {
       this.#status.set(peer, status);
       const exchange = this.#exchanges.get(peer);
       if (exchange === undefined) continue;
-      // The last thing told over the old link may not have arrived.
-      if (exchange.linked && rttMs === null) exchange.askAt = Math.min(exchange.askAt, now + tellEveryMsMax);
+      // The last update over the closed link may have been lost.
+      if (exchange.linked && rttMs === null) exchange.queryAt = Math.min(exchange.queryAt, now + tellEveryMsMax);
       exchange.linked = rttMs !== null;
     }
     for (const peer of this.#exchanges.keys()) if (!this.#status.has(peer)) this.#exchanges.delete(peer);
@@ -126,7 +131,7 @@ export class Holdings implements WhoHolds {
     this.#listeners.add(listener);
   }
 
-  /** The stores that say they have slots of this object: those of members alive or suspected, and this tab's own. */
+  /** The stores that hold slots of this object: those of alive or suspected members, and this tab's own. */
   of(object: ObjectId): readonly Holding[] {
     const now = this.platform.clock.now();
     const holdings: Holding[] = this.#book
@@ -150,7 +155,7 @@ export class Holdings implements WhoHolds {
     return holdings;
   }
 
-  /** The objects of which this member says it has slots. */
+  /** The objects of which this member has announced slots. */
   objectsOf(peer: PeerId): Iterable<ObjectId> {
     return this.#book.slotsOf(peer)?.objects() ?? [];
   }
@@ -160,7 +165,7 @@ export class Holdings implements WhoHolds {
     return this.#own.codes(object);
   }
 
-  /** This member has acknowledged a slot, which counts from now on, before it is announced. */
+  /** Counts a slot that the member has acknowledged but not yet announced. */
   assume(peer: PeerId, slot: Slot): void {
     const until = this.platform.clock.now() + assumedMs;
     const code = codeOf(slot);
@@ -170,8 +175,8 @@ export class Holdings implements WhoHolds {
     this.#forgetAssumed();
   }
 
-  /** A member did not have what it had announced. */
-  denied(peer: PeerId, object: ObjectId): void {
+  /** A member did not have an object that it had announced. */
+  reportMissing(peer: PeerId, object: ObjectId): void {
     const now = this.platform.clock.now();
     const struck = this.#book.deny(peer, object, now + deniedMs);
     const assumed = this.#assumed.get(object)?.filter((other) => other.peer !== peer) ?? [];
@@ -180,7 +185,7 @@ export class Holdings implements WhoHolds {
     if (struck) this.#tellListeners({ gained: new Set(), lost: new Set([object]) });
   }
 
-  /** Answers a member that asks what is here. */
+  /** Responds to a member's query of this store's holdings. */
   answer({ digests, from }: Query): Page {
     const store = this.ownStore();
     const own = store === null ? new SlotSet() : this.#own;
@@ -188,17 +193,18 @@ export class Holdings implements WhoHolds {
     return { store, same, buckets, entries: encodeSlots(slots), next };
   }
 
-  /** A member tells what has come and gone. One that is not in view yet is asked once it is. */
+  /** Applies a member's update. A member that is not yet in the view is queried once it is. */
   told(peer: PeerId, { store, added, removed, digest }: Update): void {
     if (!this.#running || this.#book.storeOf(peer) !== store) return;
     const change = this.#book.update(peer, decodeSlots(added), decodeSlots(removed));
     const exchange = this.#exchanges.get(peer);
-    if (exchange !== undefined && !exchange.asking) {
+    if (exchange !== undefined && !exchange.querying) {
       const now = this.platform.clock.now();
       const agree = sameBytes(this.#book.slotsOf(peer)!.digest(), digest);
-      // If asking did not help, because it announces more than is accepted, it is asked less and less often.
+      // Back off if queries do not help, which happens when the member announces more than the index accepts.
       if (agree) this.#asked(exchange, true);
-      else exchange.askAt = Math.min(exchange.askAt, now + (exchange.askFailures === 0 ? tellAfterMs : retryMs(exchange.askFailures)));
+      else
+        exchange.queryAt = Math.min(exchange.queryAt, now + (exchange.queryFailures === 0 ? tellAfterMs : retryMs(exchange.queryFailures)));
       this.#schedule();
     }
     this.#tellListeners(change);
@@ -208,7 +214,7 @@ export class Holdings implements WhoHolds {
     const change: Change = { gained: new Set(), lost: new Set() };
     const note = (slot: Slot, here: boolean) => {
       const key = `${slot.object}${codeOf(slot)}`;
-      // It came and went (or the reverse) since the last message, so there is nothing to tell.
+      // An addition and a removal since the last announcement cancel out.
       if (this.#untold.get(key)?.here === !here) this.#untold.delete(key);
       else this.#untold.set(key, { slot, here });
     };
@@ -233,7 +239,7 @@ export class Holdings implements WhoHolds {
     const wait = Math.max(tellAfterMs, this.#toldAt + this.#tellMs - clock.now());
     this.#cancelTell = clock.after(wait, () => {
       this.#cancelTell = undefined;
-      // The pause doubles while changes go on, and starts from the beginning after a quiet time.
+      // The delay doubles while changes continue, and is reset after a quiet period.
       const steady = clock.now() - this.#toldAt < 2 * this.#tellMs;
       this.#tellMs = steady ? Math.min(tellEveryMsMax, 2 * this.#tellMs) : tellAfterMs;
       this.#toldAt = clock.now();
@@ -249,12 +255,11 @@ export class Holdings implements WhoHolds {
       const run = untold.slice(at, at + holdingsPerMessageMax);
       const added = encodeSlots(run.filter(({ here }) => here).map(({ slot }) => slot));
       const removed = encodeSlots(run.filter(({ here }) => !here).map(({ slot }) => slot));
-      // When there are several pages, the digest already covers all of them. A member that is not told the rest in time asks for it, and
-      // gets it twice.
+      // With several pages, the digest already covers all of them. A member that does not get the rest in time queries it, and receives it twice.
       for (const { peer, status } of this.members()) {
         const exchange = this.#exchanges.get(peer);
-        // A suspected member without a link is sent our digest when it is back, and then asks.
-        if (status === 'suspect' && exchange?.linked === false) exchange.tellAt = 0;
+        // A suspected member without a link gets our digest when it is back, and then queries.
+        if (status === 'suspect' && exchange?.linked === false) exchange.announceAt = 0;
         else void this.#tellTo(peer, added, removed);
       }
     }
@@ -264,31 +269,31 @@ export class Holdings implements WhoHolds {
     const store = this.ownStore();
     if (store === null) return;
     const request = { store, added, removed, digest: this.#own.digest() };
-    // What is sent over a link arrives unless the link ends, and then the other side asks.
+    // A link loses nothing unless it closes, and then the member queries.
     if (this.#exchanges.get(peer)?.linked === true) return this.bus.tell(blocksContract, 'holdings', 'update', request, peer);
     const answer = await this.bus.ask(blocksContract, 'holdings', 'update', request, { peer, timeoutMs: askTimeoutMs });
     const exchange = this.#exchanges.get(peer);
     if (!this.#running || exchange === undefined) return;
-    exchange.tellFailures = answer.ok ? 0 : exchange.tellFailures + 1;
-    exchange.tellAt = answer.ok ? Infinity : this.platform.clock.now() + retryMs(exchange.tellFailures);
+    exchange.announceFailures = answer.ok ? 0 : exchange.announceFailures + 1;
+    exchange.announceAt = answer.ok ? Infinity : this.platform.clock.now() + retryMs(exchange.announceFailures);
     this.#schedule();
   }
 
   #asked(exchange: Exchange, well: boolean): void {
     const { clock, random } = this.platform;
-    exchange.askFailures = well ? 0 : exchange.askFailures + 1;
-    exchange.askAt = clock.now() + (well ? holdingsCheckEveryMs * (0.75 + 0.5 * random.fraction()) : retryMs(exchange.askFailures));
+    exchange.queryFailures = well ? 0 : exchange.queryFailures + 1;
+    exchange.queryAt = clock.now() + (well ? holdingsCheckEveryMs * (0.75 + 0.5 * random.fraction()) : retryMs(exchange.queryFailures));
   }
 
   async #ask(peer: PeerId, exchange: Exchange): Promise<void> {
-    exchange.asking = true;
+    exchange.querying = true;
     const well = await this.#fetch(peer);
-    exchange.asking = false;
+    exchange.querying = false;
     this.#asked(exchange, well);
     this.#schedule();
   }
 
-  /** Asks a member for whatever differs from what is on record. False if that failed. */
+  /** Fetches whatever differs from the index. Returns false on failure. */
   async #fetch(peer: PeerId): Promise<boolean> {
     const store = this.#book.storeOf(peer);
     const slots = this.#book.slotsOf(peer);
@@ -297,7 +302,7 @@ export class Holdings implements WhoHolds {
     let digests: Uint8Array = slots.size === 0 ? new Uint8Array() : slots.digest();
     let from = 0;
     let well = false;
-    // After a first answer that may only say that something differs, each page gets at least one bucket further.
+    // The first response may only report a difference. After that, each page advances by at least one bucket.
     for (let page = 0; page <= bucketCount + 1; page++) {
       const answer = await this.bus.ask(blocksContract, 'holdings', 'query', { digests, from }, { peer, timeoutMs: askTimeoutMs });
       if (!this.#running || !answer.ok || answer.value.body.store !== store || this.#book.slotsOf(peer) !== slots) break;
@@ -316,18 +321,18 @@ export class Holdings implements WhoHolds {
     return well;
   }
 
-  /** Asks and tells everybody who is due. */
+  /** Sends all queries and digests that are due. */
   #tick(): void {
     this.#cancelTick?.();
     this.#cancelTick = undefined;
     this.#tickAt = Infinity;
     const now = this.platform.clock.now();
     for (const [peer, exchange] of this.#exchanges) {
-      // A suspected member is asked once it is back.
+      // A suspected member is queried once it is back.
       if (this.#status.get(peer) !== 'alive') continue;
-      if (exchange.askAt <= now && !exchange.asking) void this.#ask(peer, exchange);
-      if (exchange.tellAt <= now) {
-        exchange.tellAt = Infinity;
+      if (exchange.queryAt <= now && !exchange.querying) void this.#ask(peer, exchange);
+      if (exchange.announceAt <= now) {
+        exchange.announceAt = Infinity;
         void this.#tellTo(peer, new Uint8Array(), new Uint8Array());
       }
     }
@@ -339,9 +344,9 @@ export class Holdings implements WhoHolds {
     if (!this.#running) return;
     const { clock } = this.platform;
     let at = Infinity;
-    for (const [peer, { askAt, tellAt, asking }] of this.#exchanges) {
+    for (const [peer, { queryAt, announceAt, querying }] of this.#exchanges) {
       if (this.#status.get(peer) !== 'alive') continue;
-      at = Math.min(at, tellAt, asking ? Infinity : askAt);
+      at = Math.min(at, announceAt, querying ? Infinity : queryAt);
     }
     for (const assumed of this.#assumed.values()) {
       at = Math.min(at, Math.max(...assumed.map(({ until }) => until)));
@@ -353,7 +358,7 @@ export class Holdings implements WhoHolds {
     this.#cancelTick = clock.after(Math.max(0, at - clock.now()), () => this.#tick());
   }
 
-  /** Oldest first. What was announced in the meantime is in the book. */
+  /** Oldest first. Slots that were announced in the meantime are in the index. */
   #forgetAssumed(): void {
     const now = this.platform.clock.now();
     const lost = new Set<ObjectId>();

@@ -14,7 +14,7 @@ const sha256 = (...parts: readonly Uint8Array[]) => {
   return hash.digest();
 };
 
-test('of up to a leaf is the SHA-256, of more the SHA-256 of the tag and those of the leaves', async () => {
+test('is the SHA-256 of up to one leaf, and otherwise of the tag and the leaf hashes', async () => {
   for (const size of [0, 1, leafBytes]) {
     const short = bytes.subarray(0, size);
     expect(await leafHash(testDigest, short)).toBe(sha256(short).toString('hex'));
@@ -23,7 +23,7 @@ test('of up to a leaf is the SHA-256, of more the SHA-256 of the tag and those o
   expect(await leafHash(testDigest, bytes)).toBe(sha256(new TextEncoder().encode('lull leaves 1'), ...leaves).toString('hex'));
 });
 
-test('is the same in however many pieces the bytes lie', async () => {
+test('does not depend on how the bytes are chunked', async () => {
   for (const size of [leafBytes, leafBytes + 1, bytes.length]) {
     const whole = bytes.subarray(0, size);
     const expected = await leafHash(testDigest, whole);
@@ -38,7 +38,7 @@ test('is the same in however many pieces the bytes lie', async () => {
   }
 });
 
-test('is told apart by a single bit in any piece', async () => {
+test('changes with a single bit in any chunk', async () => {
   const pieces = [bytes.slice(0, 300_000), bytes.slice(300_000, 300_010), bytes.slice(300_010)];
   const expected = await leafHash(testDigest, pieces);
   for (const piece of pieces) {

@@ -1,12 +1,12 @@
-// The hash that names segments and slices. It is made of leaves of 256 KiB, which the browser can hash on several threads at once.
+// The content hash of segments and slices. It has leaves of 256 KiB, which the browser can hash in parallel.
 import { concatBytes, hexOf } from '../../lib/bytes.ts';
 import { lengthOf, runsOf, type Pieces } from '../../lib/pieces.ts';
 import { leafBytes } from '../../limits.ts';
 import type { Digest } from '../../platform.ts';
 
-/** 'lull leaves 1' in UTF-8. It makes sure that no root is also the hash of a leaf. */
+/** 'lull leaves 1' in UTF-8. It separates root hashes from leaf hashes. */
 const rootTag = Uint8Array.of(108, 117, 108, 108, 32, 108, 101, 97, 118, 101, 115, 32, 49);
-/** Leaves that came in pieces are put together here. That is safe because the digest copies each one before the next is made. */
+/** Scratch space for leaves that span several chunks. Sharing it is safe because the digest copies each leaf before the next is assembled. */
 const room = new Uint8Array(leafBytes);
 
 /**

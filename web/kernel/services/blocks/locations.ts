@@ -1,4 +1,4 @@
-// Which other groups may hold an object, and whom to ask there. All of it is hearsay: what is read is checked against its hash.
+// Finds which other groups may hold an object, and their contacts. These are only hints: what is read is verified against its hash.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { GroupId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
@@ -65,7 +65,7 @@ export class Locations {
     return [...groups].slice(0, hintedGroupsMax);
   }
 
-  /** `peer` has delivered, so it is asked first next time. */
+  /** `peer` has delivered, so it is tried first next time. */
   confirm(id: ObjectId, { group, contacts }: GroupContacts, peer: PeerId): void {
     this.hint([id], [group]);
     this.#cache(group, [peer, ...contacts.filter((other) => other !== peer)]);
@@ -89,19 +89,19 @@ export class Locations {
     return (await Promise.all(this.#withBundle(id).map((each) => lookUp(trackerKey(kind, each))))).flat();
   }
 
-  /** They hold more objects than the tracker lets them announce. */
+  /** Store nodes hold more objects than the tracker lets them announce. */
   storeNodes(): Promise<GroupContacts[]> {
     return once(this.#lookups, 'store nodes', async () =>
       (await findStoreNodes(this.bus)).map(({ group, peer }) => ({ group, contacts: [peer] })),
     );
   }
 
-  /** The neighbouring groups that are in reach. */
+  /** The neighbouring groups that are reachable. */
   neighbours(): Neighbour[] {
     return this.#view?.neighbours.filter(({ up }) => up) ?? [];
   }
 
-  /** A few members of each neighbour. Each tab picks others, which spreads the load. */
+  /** A few members of each neighbour. Each tab picks different ones, which spreads the load. */
   nearby(): GroupContacts[] {
     return this.neighbours().map(({ group, members }) => {
       const peers = members.map(({ peer }) => peer);

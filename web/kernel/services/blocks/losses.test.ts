@@ -1,4 +1,4 @@
-// Ways in which something that was said to be kept could once be lost, or be kept worse than it should be for as long as nothing changed.
+// Edge cases in which acknowledged data could be lost, or stay under-replicated until the next change.
 import { afterEach, expect, it } from 'vitest';
 import { unwrap, failure } from '../../lib/outcome.ts';
 import { memoryStorage } from '../../memory-storage.ts';
@@ -19,7 +19,7 @@ afterEach(() => {
   if (bugs.length > 0) throw new Error(bugs.join('\n'));
 });
 
-it('what was put while everybody else was doubted is given to them when they answer again', async () => {
+it('an object uploaded while all other members are suspected is replicated when they recover', async () => {
   world = new World('doubted');
   const [one, ...others] = await world.group(4);
   await world.clock.advance(30_000);
@@ -27,7 +27,7 @@ it('what was put while everybody else was doubted is given to them when they ans
   world.view();
   const ref = await world.put(one!, [bytesOf(900)]);
   expect(ref.copies).toBe(0);
-  // Looked at, and nobody to give it to.
+  // Repair has checked it and found no holder.
   await world.clock.advance(5_000);
   for (const other of others) other.suspect = false;
   world.view();
@@ -35,7 +35,7 @@ it('what was put while everybody else was doubted is given to them when they ans
   expect(await world.copies(one!, ref.id)).toBe(2);
 });
 
-it('what was put while nobody was there is given at once to whoever comes', async () => {
+it('an object uploaded by a lone tab is replicated as soon as a member joins', async () => {
   world = new World('nobody yet');
   const one = await world.add('one', { donating: false });
   world.view();
@@ -44,18 +44,18 @@ it('what was put while nobody was there is given at once to whoever comes', asyn
   await world.clock.advance(100);
   await world.add('two');
   world.view();
-  // Not three seconds, for which what others have put is let alone.
+  // Without the three-second delay that applies to other tabs' new objects.
   await world.clock.advance(200);
   expect(await world.copies(one, ref.id)).toBe(1);
 });
 
-it('the only copy of what was put is not said to be kept where the browser will not have it so', async () => {
+it('a put fails if its only copy cannot be made non-evictable', async () => {
   world = new World('refused');
   const inner = memoryStorage(seededRandom('refusing'), { durable: true });
   const lasting = (value: unknown) => (value as { pinned?: boolean }).pinned === false;
   const storage: Storage = {
     ...inner,
-    // The slice itself is taken; that it is to stay is not.
+    // The slice is written, but the write that retains it fails.
     write: async (ops) =>
       ops.some((op) => op.table === 'meta' && 'value' in op && lasting(op.value)) ? failure('storage', 'Aborted.') : inner.write(ops),
   };
@@ -73,7 +73,7 @@ it('the only copy of what was put is not said to be kept where the browser will 
   expect(await world.clock.finish(put)).toMatchObject({ ok: false, fault: { code: 'storage' } });
 });
 
-it('a copy that makes room for its own manifest is written again before it is said to be kept', async () => {
+it('a copy evicted for its own manifest is rewritten before it is acknowledged', async () => {
   world = new World('room');
   const one = await world.add('one');
   const { platform } = one.tab;
@@ -95,7 +95,7 @@ it('a copy that makes room for its own manifest is written again before it is sa
     holders: [],
   });
   unwrap(await store.keep(hash, bytes, { expires, pinned: true }));
-  // All of it but a few bytes is taken up by the copy that is here for convenience.
+  // The cached copy fills all but a few bytes of the quota.
   store.limit(bytes.length + manifest.length - 10);
   const kept = await store.keep(hash, bytes, { expires }, [await idOfManifest(testDigest, manifest), manifest]);
   const again = new SliceStore({ ...platform, storage }, () => undefined);
@@ -106,7 +106,7 @@ it('a copy that makes room for its own manifest is written again before it is sa
     claimed: false,
     read: undefined,
   });
-  // With room for both it is there, whole.
+  // With space for both, it is stored completely.
   store.limit(bytes.length + manifest.length);
   unwrap(await store.keep(hash, bytes, { expires }, [await idOfManifest(testDigest, manifest), manifest]));
   const third = new SliceStore({ ...platform, storage }, () => undefined);
@@ -114,7 +114,7 @@ it('a copy that makes room for its own manifest is written again before it is sa
   expect(await third.pieces(hash)).toEqual([bytes]);
 });
 
-it('a write of the page before that ends while the store is read leaves its slice whole', async () => {
+it('a write by the previous page that commits during loading leaves its slice intact', async () => {
   world = new World('reload');
   const one = await world.add('one');
   const ref = await world.put(one, [bytesOf(300)]);
@@ -128,7 +128,7 @@ it('a write of the page before that ends while the store is read leaves its slic
   const between =
     <A extends unknown[], R>(read: (...args: A) => Promise<R>) =>
     async (...args: A): Promise<R> => {
-      // In the order in which they are asked for; the write comes after the first of them.
+      // Reads complete in call order; the write commits after the first.
       if (reads++ === 1) await inner.write([...last, ...metas]);
       return read(...args);
     };
@@ -139,7 +139,7 @@ it('a write of the page before that ends while the store is read leaves its slic
   expect([...loaded.slices.keys()]).toEqual([hash]);
 });
 
-it('a browser that does not tell how much it gives is taken at its word when it refuses, not before', async () => {
+it('a browser that reports no quota is not considered full until it refuses a write', async () => {
   world = new World('untold');
   const inner = memoryStorage(seededRandom('untold'), { durable: true });
   const one = await world.add('one', { storage: { ...inner, estimate: async () => ({ usedBytes: 0, quotaBytes: 0 }) } });

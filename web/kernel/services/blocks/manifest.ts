@@ -1,5 +1,4 @@
-// Manifests and re-codings as bytes. An object's id is the SHA-256 of its manifest's bytes, so these are kept and passed on exactly as they
-// were made.
+// Encodes, parses and verifies manifests and re-codings. An object's id is the SHA-256 of its encoded manifest, so those bytes are stored and forwarded unchanged.
 import { hexOf } from '../../lib/bytes.ts';
 import { objectId, type ObjectId } from '../../lib/ids.ts';
 import { parse } from '../../lib/parse.ts';
@@ -18,7 +17,7 @@ export interface EncodedManifest {
 
 export const encodeManifest = (manifest: ObjectManifest) => encodeWire(manifest);
 
-/** Undefined if the bytes are no manifest, or contradict themselves. */
+/** Undefined if the bytes are not a valid, consistent manifest. */
 export function parseManifest(bytes: Uint8Array): ObjectManifest | undefined {
   if (bytes.length > manifestBytesMax) return undefined;
   const parsed = parse(objectManifestSchema, decodeWire(bytes));
@@ -30,7 +29,7 @@ export function parseManifest(bytes: Uint8Array): ObjectManifest | undefined {
   return fits ? parsed.output : undefined;
 }
 
-/** Undefined if the bytes are no re-coding, or contradict themselves. */
+/** Undefined if the bytes are not a valid, consistent re-coding. */
 export function parseRecoding(bytes: Uint8Array): Recoding | undefined {
   if (bytes.length > manifestBytesMax) return undefined;
   const parsed = parse(recodingSchema, decodeWire(bytes));

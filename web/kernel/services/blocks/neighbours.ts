@@ -1,4 +1,4 @@
-// The other members, as blocks needs to know them: who is here, how many transfers each has, and who has sent forged bytes.
+// The group's members as this service sees them: who is online, how many transfers each has, and who has sent forged bytes.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import { failure, type Outcome } from '../../lib/outcome.ts';
@@ -8,7 +8,7 @@ import { networkContract } from '../../protocol/contracts/network.ts';
 import type { Cancel, Clock } from '../../platform.ts';
 import type { Bus } from '../../service.ts';
 
-/** How many identities are remembered for forging. The oldest may be forgotten. */
+/** How many forgers are remembered; the oldest are evicted. */
 export const forgersMax = 256;
 
 export interface Forger {
@@ -21,16 +21,16 @@ export interface Forger {
 const transferBaseMs = 3_000;
 const transferBytesPerSecondMin = 200_000;
 
-/** How long a suspected member has to answer before transfers with it are given up. */
+/** How long a suspected member has to refute the suspicion before its transfers are abandoned. */
 export const objectionMs = 2_000;
 const patience = 2;
-/** No line is assumed to be slower than this; if data comes more slowly, the sender is slow. */
+/** The minimum assumed download bandwidth. If data arrives more slowly, the sender is to blame. */
 const lineBytesPerSecondMin = 100_000;
 
-/** How long to wait for a transfer of `size` bytes while nothing arrives, see network/while-moving.ts. @returns ms */
+/** The stall timeout for a transfer of `size` bytes, see network/while-moving.ts. @returns ms */
 export const transferMs = (size: number) => transferBaseMs + (size / transferBytesPerSecondMin) * 1_000;
 
-/** Whether nothing has changed that matters for where objects are kept. */
+/** Whether the two are equal in everything that matters for placement. */
 const isAsBefore = (a: Member, b: Member) =>
   a.peer === b.peer &&
   a.identity === b.identity &&
@@ -53,14 +53,11 @@ export class Neighbours {
   constructor(
     private readonly bus: Bus,
     private readonly clock: Clock,
-    /** Called when a forger was named. */
+    /** Called when a forger has been recorded. */
     private readonly named: () => void = () => {},
   ) {}
 
-  /**
-   * Calls `changed` when members, links, or who keeps data for others have changed. What members offer changes all the time and does not
-   * count.
-   */
+  /** Calls `changed` when members, links or storage consent change. The rest of an offer changes constantly and is ignored. */
   watch(changed: () => void): Cancel {
     let known: readonly Member[] = [];
     return this.bus.watch(membershipContract, 'view', (view: GroupView) => {
@@ -92,7 +89,7 @@ export class Neighbours {
     return this.#load.get(peer) ?? 0;
   }
 
-  /** Whoever sent or signed something false is named, and asked last from now on. */
+  /** Records an identity that sent or signed false data. It is tried last from then on. */
   forged(identity: IdentityId, what: string, at: number): void {
     this.forgers.delete(identity);
     this.forgers.add(identity);
@@ -101,12 +98,12 @@ export class Neighbours {
     this.named();
   }
 
-  /** The latest last. */
+  /** Oldest first. */
   lastForgers(): readonly Forger[] {
     return this.#lastForgers;
   }
 
-  /** Runs `read`, and counts its `bytes` as being on their way. */
+  /** Runs `read`, and counts its `bytes` as in flight. */
   async coming<T>(bytes: number, read: () => Promise<T>): Promise<T> {
     this.#coming += bytes;
     try {
@@ -116,24 +113,17 @@ export class Neighbours {
     }
   }
 
-  /**
-   * Whether to ask somebody else too for what has not come from any of `peers` for `waitedMs`. Not while this tab's own line is the
-   * bottleneck: the two answers would share it, and both come later. So while data arrives from these peers, everything on its way gets
-   * twice the time it would take at the line's best recent speed.
-   */
+  /** Whether to send a hedged request after `peers` have not delivered for `waitedMs`. Not while this tab's own connection is the bottleneck: both responses would share it and arrive later. So while data arrives from these peers, everything in flight gets twice the time it would take at the recent peak rate. */
   async mayHedge(peers: readonly PeerId[], waitedMs: number, quietMsMin: number): Promise<boolean> {
     const answer = await this.bus.ask(networkContract, 'transfers', 'query', { peers: [...peers] });
     if (!answer.ok) return true;
     const { links, dataMsAgo, best } = answer.value.body;
-    // Data from a peer without a direct link comes over somebody else's.
+    // Data from a peer without a direct link arrives over a relay's link.
     const quiet = links.every((link) => ((link === null ? dataMsAgo : link.dataMsAgo) ?? Infinity) >= quietMsMin);
     return quiet || waitedMs >= quietMsMin + patience * (this.#coming / Math.max(best, lineBytesPerSecondMin)) * 1_000;
   }
 
-  /**
-   * A member with running transfers is suspected. On a slow line its answer waits behind the data that it sends, so it gets some time; but
-   * a frozen tab must not hold the transfers up.
-   */
+  /** A member with running transfers is suspected. On a slow connection its ack may be queued behind its data, so it gets a grace period; but a frozen tab must not block the transfers. */
   #doubt(peer: PeerId): void {
     if (this.#doubted.has(peer)) return;
     this.#doubted.add(peer);
@@ -144,14 +134,14 @@ export class Neighbours {
     });
   }
 
-  /** Runs `ask`, but gives up once the member has been suspected for a while. */
+  /** Runs `request`, but fails once the member has been suspected for the grace period. */
   async while<T>(peer: PeerId, ask: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
     const waiting = this.#waiting.get(peer) ?? new Set();
     this.#waiting.set(peer, waiting);
     this.#load.set(peer, this.loadOf(peer) + 1);
     let lose = () => {};
     const lost = new Promise<Outcome<T>>((resolve) => {
-      lose = () => resolve(failure('unreachable', 'That member has stopped answering.'));
+      lose = () => resolve(failure('unreachable', 'The member has stopped responding.'));
     });
     waiting.add(lose);
     const answer = await Promise.race([ask(), lost]);

@@ -1,4 +1,4 @@
-// The manifests and re-codings that a store has, and which slots its slices make up. All in memory: it is told what the store holds.
+// The in-memory index of a store's manifests and re-codings, and of the slots that its slices complete.
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { codingsPerObjectMax } from '../../limits.ts';
 import type { ObjectManifest } from '../../protocol/object.ts';
@@ -7,10 +7,10 @@ import { parseManifest, parseRecoding } from './manifest.ts';
 import { nMaxOf } from './redundancy.ts';
 import type { Recoding, SignedRecoding, Slot } from './slots.ts';
 
-/** How many bytes of manifests are kept parsed. */
+/** The size of the cache of parsed manifests. */
 const parsedBytesMax = 8 * 1024 * 1024;
 
-/** What is often asked about a manifest, read from it once. */
+/** The frequently used fields of a manifest. */
 export interface ObjectFacts {
   readonly name: string;
   readonly type: string;
@@ -34,7 +34,7 @@ export class ObjectBook {
   readonly #parsed = new Map<ObjectId, ObjectManifest>();
   #parsedBytes = 0;
   #bytes = 0;
-  /** Sorted ids; undefined once one has come or gone. */
+  /** Sorted ids; undefined after an insertion or deletion. */
   #sorted: readonly ObjectId[] | undefined;
 
   get size(): number {
@@ -86,7 +86,7 @@ export class ObjectBook {
     this.#remember(id, manifest, bytes.length);
   }
 
-  /** @returns the slots that went with it */
+  /** @returns the object's slots */
   delete(id: ObjectId): readonly Slot[] {
     const known = this.#objects.get(id);
     if (known === undefined) return [];
@@ -164,16 +164,13 @@ export class ObjectBook {
     return this.#objects.get(id)?.slots ?? [];
   }
 
-  /**
-   * Works out again which slots are complete. `keeps` tells whether a slice is here to stay. @returns the slots that came and those that
-   * went
-   */
+  /** Recomputes which slots are complete. `isRetained` tells whether a slice is stored and not evictable. @returns the added and removed slots */
   review(id: ObjectId, keeps: (hash: string) => boolean): { added: Slot[]; removed: Slot[] } {
     const known = this.#objects.get(id);
     if (known === undefined) return { added: [], removed: [] };
     const slots: Slot[] = [];
     for (const layout of this.layouts(id)) {
-      // Checked from the end: slices arrive in order, so an incomplete slot shows at the first look.
+      // Checked from the end: slices arrive in order, so an incomplete slot is detected immediately.
       const complete = (index: number) => {
         for (let segment = known.facts.segments - 1; segment >= 0; segment--) if (!keeps(layout.hash(segment, index))) return false;
         return true;

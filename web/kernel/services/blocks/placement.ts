@@ -1,20 +1,17 @@
-// Which stores are asked to hold an object, in which order, and which holder is read from first.
+// Ranks members as holders of a new slot, and as sources of a read.
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import { orderByRendezvous } from '../../lib/rendezvous.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 
-/** A member that speaks for a store. */
+/** The leader tab of a store. */
 export type Keeper = Member & { readonly store: NonNullable<Member['store']> };
 
 export const isKeeper = (member: Member): member is Keeper => member.store !== null;
 
-/** Only those who agreed to it keep other people's data. */
+/** Whether the member has agreed to store data for others. */
 export const consents = (member: Member) => isKeeper(member) && member.offer?.storage.keeps === true;
 
-/**
- * The members to ask, best first: the owner's store, then those that keep others' data, in rendezvous order for `key` and weighted by the
- * room they offer. One store for each identity, and none of `without`.
- */
+/** Candidate holders, best first: the owner's store, then consenting stores in rendezvous order for `key`, weighted by free space. One store for each identity, and none of `without`. */
 export function placementOrder(key: string, members: readonly Member[], without: ReadonlySet<IdentityId>, owner?: IdentityId): Keeper[] {
   const able = members
     .filter(isKeeper)
@@ -27,7 +24,7 @@ export function placementOrder(key: string, members: readonly Member[], without:
   );
 }
 
-/** How far away a member is taken to be that has no direct link. */
+/** The assumed round trip to a member without a direct link. */
 const relayedMs = 500;
 
 /** Whom to read from, best first: honest so far, alive, least busy with our requests, nearest. */

@@ -1,4 +1,4 @@
-// Gives slices, manifests and re-codings to other stores, and answers once each has said that it keeps them durably.
+// Places slices, manifests and re-codings on other stores, and waits for their durable acknowledgements.
 import { bytesOfHex, concatBytes } from '../../lib/bytes.ts';
 import type { IdentityId, ObjectId, StoreId } from '../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
@@ -16,7 +16,7 @@ import type { SliceStore } from './slice-store.ts';
 import type { SignedRecoding } from './slots.ts';
 import { Stragglers } from './stragglers.ts';
 
-/** How many members are sent the manifest of a new object besides its holders. Nobody checks that it arrives. */
+/** How many members besides its holders are sent a new object's manifest, on a best-effort basis. */
 const shownMax = 48;
 
 export interface PutSettings {
@@ -42,29 +42,26 @@ export interface Placed {
   readonly id: ObjectId;
   readonly size: number;
   readonly k: number;
-  readonly given: readonly Given[];
+  readonly acknowledged: readonly Given[];
   /** How many complete copies other identities hold. If this tab has no store, another tab of the same identity counts too. */
   readonly copies: number;
-  /** Whether fewer members have it than should. */
+  /** Whether the object has fewer holders than planned. */
   readonly short: boolean;
 }
 
-/**
- * How to hold an object: slot 0 in this tab, if it keeps data, and the others with those in `order`. That has more members than are needed,
- * in case some fail.
- */
+/** Where to place an object: slot 0 in this tab, if it stores data, and the others on `order`, which includes fallbacks. */
 export interface Plan {
   readonly coding: Coding;
   /** How many slots to place, this tab's own included. */
   readonly slots: number;
-  readonly selfKeeps: boolean;
+  readonly storesLocally: boolean;
   readonly order: Keeper[];
 }
 
 export interface Own {
-  /** The name of this tab's store, if it has one that others can see. */
+  /** This tab's store, if it has one that other peers can see. */
   store(): StoreId | null;
-  /** Whether this tab keeps data for others. */
+  /** Whether this tab stores data for others. */
   keeps(): boolean;
 }
 
@@ -84,18 +81,18 @@ export class Placer {
   plan(key: string, small: boolean, settings: PutSettings): Plan {
     const alive = this.neighbours.alive();
     const self = this.bus.self.identity;
-    // If this tab has no store, another tab of the same person may have one. That is then the first to be asked.
+    // If this tab has no store, another tab of the same identity may have one, which is then tried first.
     const storeless = this.own.store() === null;
     const owner = settings.owner ?? (storeless ? self : undefined);
     const order = placementOrder(key, alive, new Set(storeless ? [] : [self]), owner);
     const keepers = alive.filter((member) => isKeeper(member) && (consents(member) || member.identity === owner));
     const others = new Set(keepers.map(({ identity }) => identity));
     if (!storeless) others.delete(self);
-    // If nobody else keeps anything, this store does, even if it does not keep data for others.
-    const selfKeeps = this.own.keeps() || others.size === 0;
-    const identities = others.size + (selfKeeps ? 1 : 0);
+    // If no other member stores data, this store does, even without consent to store for others.
+    const storesLocally = this.own.keeps() || others.size === 0;
+    const identities = others.size + (storesLocally ? 1 : 0);
     const coding = codingFor(identities, small);
-    return { coding, slots: placedOf(coding, identities), selfKeeps, order };
+    return { coding, slots: placedOf(coding, identities), storesLocally, order };
   }
 
   sendSlice(to: Keeper, slice: Slice, settings: Pick<PutSettings, 'expires' | 'owner'>, manifest?: Uint8Array): Promise<Outcome<unknown>> {
@@ -124,29 +121,25 @@ export class Placer {
     return this.neighbours.while(to.peer, () => this.bus.ask(blocksContract, 'recodings', 'insert', { recoding: 0, signature }, options));
   }
 
-  /**
-   * Stores an object of one segment. Each holder gets its slice and the manifest in one message, so that a copy of a result costs only two
-   * messages. A holder that fails is replaced by the next in order. With a `coder` the segment is coded like those of larger objects, else
-   * it is copied. Faults: 'storage' if nobody could keep it, not even this tab.
-   */
+  /** Stores an object of one segment. Each holder gets its slice and the manifest in one message, so a copy of a result costs one round trip. A failed holder is replaced by the next in order. With a `coder` the segment is erasure-coded, otherwise replicated. Faults: 'storage' if no store took it, not even the local one. */
   async placeSmall(segment: Uint8Array, settings: PutSettings, coder?: Coder): Promise<Outcome<Placed>> {
     const { expires } = settings;
     const hash = await this.hash(segment);
-    const { coding, slots, selfKeeps, order } = this.plan(hash, coder === undefined, settings);
+    const { coding, slots, storesLocally, order } = this.plan(hash, coder === undefined, settings);
     const { k, n } = coding;
     const slices = coder === undefined || k === 1 ? [] : await this.slicesOf(await coder.encode(segment, k, n));
-    const own = selfKeeps ? this.own.store() : null;
-    const named = order.splice(0, slots - (selfKeeps ? 1 : 0));
+    const own = storesLocally ? this.own.store() : null;
+    const named = order.splice(0, slots - (storesLocally ? 1 : 0));
     const holders = [...(own === null ? [] : [own]), ...named.map(({ store }) => store)];
     const manifest = this.manifestOf(settings, coding, [{ size: segment.length, hash, slices: hashesOf(slices) }], holders);
     const bytes = encodeManifest(manifest);
     const id = await idOfManifest(this.platform.digest, bytes);
-    // If the object is coded, the whole segment is kept here for convenience, and this tab's slot is kept as others keep theirs.
-    const kept = this.store.keep(hash, segment, { expires, pinned: k > 1 || !selfKeeps }, [id, bytes]);
+    // For a coded object the full segment is only cached here, and this tab's slot is stored like any other.
+    const kept = this.store.keep(hash, segment, { expires, pinned: k > 1 || !storesLocally }, [id, bytes]);
     const ownSlot = kept.then((whole) => {
-      // If there is no room for the whole segment, there may be some for its manifest.
+      // Even if the segment does not fit, its manifest may.
       if (!whole.ok) return this.store.keepManifest(id, bytes, manifest);
-      return selfKeeps && k > 1 ? this.#keepSlot(slices[0]!, expires, id) : whole;
+      return storesLocally && k > 1 ? this.#keepSlot(slices[0]!, expires, id) : whole;
     });
     const stragglers = this.stragglers(named.length, segment.length);
     const give = async (to: Keeper | undefined, index: number, first = false): Promise<Given[]> => {
@@ -155,15 +148,15 @@ export class Placer {
       const answer = await (first ? stragglers.first(sending) : sending);
       return answer.ok ? [{ to, index }] : give(order.shift(), index);
     };
-    const given = (await Promise.all(named.map((to, at) => give(to, k === 1 ? 0 : at + (selfKeeps ? 1 : 0), true)))).flat();
+    const acknowledged = (await Promise.all(named.map((to, at) => give(to, k === 1 ? 0 : at + (storesLocally ? 1 : 0), true)))).flat();
     await ownSlot;
-    if (coder !== undefined) this.#show(bytes, given);
-    return this.placed({ id, size: segment.length, k, given, short: given.length < named.length }, await kept);
+    if (coder !== undefined) this.#show(bytes, acknowledged);
+    return this.placed({ id, size: segment.length, k, acknowledged, short: acknowledged.length < named.length }, await kept);
   }
 
-  /** Sends the manifest to those who hold nothing of the object, so that they need not ask for it when they want to read. */
-  #show(manifest: Uint8Array, given: readonly Given[]): void {
-    const holding = new Set(given.map(({ to }) => to.peer));
+  /** Sends the manifest to members that hold no slot, which saves them a request when they read. */
+  #show(manifest: Uint8Array, acknowledged: readonly Given[]): void {
+    const holding = new Set(acknowledged.map(({ to }) => to.peer));
     for (const other of this.neighbours.alive().slice(0, shownMax)) if (!holding.has(other.peer)) void this.sendManifest(other, manifest);
   }
 
@@ -180,16 +173,13 @@ export class Placer {
     return this.store.keep(hash, bytes, { expires, object, orphan: true });
   }
 
-  /**
-   * Makes the manifest and keeps it here, gives it to those who hold a slot and waits until they have it, and shows it to the other
-   * members. `holders` are in the order of the slots.
-   */
+  /** Creates and stores the manifest, waits until the holders have it, and broadcasts it to the other members. `holders` are in slot order. */
   async placeManifest(
     settings: PutSettings,
-    { coding, slots, selfKeeps }: Plan,
+    { coding, slots, storesLocally }: Plan,
     segments: ObjectManifest['segments'],
     holders: readonly StoreId[],
-    given: readonly Given[],
+    acknowledged: readonly Given[],
     ownKept: Outcome<void>,
   ): Promise<Outcome<Placed>> {
     const manifest = this.manifestOf(settings, coding, segments, holders);
@@ -197,21 +187,21 @@ export class Placer {
     const id = await idOfManifest(this.platform.digest, bytes);
     const [kept, ...told] = await Promise.all([
       this.store.keepManifest(id, bytes, manifest),
-      ...given.map(({ to }) => this.sendManifest(to, bytes)),
+      ...acknowledged.map(({ to }) => this.sendManifest(to, bytes)),
     ]);
-    this.#show(bytes, given);
-    const acknowledged = given.filter((_, i) => told[i]!.ok);
-    const wanted = slots - (selfKeeps ? 1 : 0);
-    const short = acknowledged.length < wanted;
-    return this.placed({ id, size: manifest.size, k: coding.k, given: acknowledged, short }, ownKept.ok ? kept : ownKept);
+    this.#show(bytes, acknowledged);
+    const confirmed = acknowledged.filter((_, i) => told[i]!.ok);
+    const wanted = slots - (storesLocally ? 1 : 0);
+    const short = confirmed.length < wanted;
+    return this.placed({ id, size: manifest.size, k: coding.k, acknowledged: confirmed, short }, ownKept.ok ? kept : ownKept);
   }
 
-  /** If the object cannot be read without this tab's copy, the copy is kept like a slot. */
+  /** If the object cannot be read without this tab's copy, that copy is made non-evictable. */
   private async placed(placed: Omit<Placed, 'copies'>, kept: Outcome<void>): Promise<Outcome<Placed>> {
-    const copies = copiesOf(placed.given.length, placed.k);
+    const copies = copiesOf(placed.acknowledged.length, placed.k);
     if (copies === 0 && !kept.ok) return kept;
     if (copies === 0 && !(await this.store.insist(placed.id)))
-      return failure('storage', 'Nobody else could keep it, and here it has gone.');
+      return failure('storage', 'No other peer could store the object, and the local copy could not be retained.');
     return success({ ...placed, copies });
   }
 
@@ -226,5 +216,5 @@ export class Placer {
   }
 }
 
-/** As a manifest lists them. A segment that is copied has no slices, so the list is empty. */
+/** The hashes as a manifest lists them; empty for a replicated segment. */
 export const hashesOf = (slices: readonly Slice[]) => concatBytes(slices.map(({ hash }) => bytesOfHex(hash)));

@@ -34,7 +34,7 @@ function member(
 }
 
 describe('placement', () => {
-  it('asks only live stores that consented, one of each identity, never the excluded', () => {
+  it('picks only live, consenting stores, one for each identity, and no excluded ones', () => {
     const members = [
       member('a'),
       member('a'),
@@ -56,7 +56,7 @@ describe('placement', () => {
     }
   });
 
-  it('prefers room: nine times the room is first nine times as often', () => {
+  it('weights by free space: nine times the space ranks first nine times as often', () => {
     const members = [member('big', { allowedMiB: 1_000, usedMiB: 100 }), member('small', { allowedMiB: 100 })];
     const first = Array.from({ length: 1_000 }, (_, i) => placementOrder(`key ${i}`, members, new Set())[0]).filter(
       (chosen) => chosen === members[0],
@@ -66,8 +66,8 @@ describe('placement', () => {
   });
 });
 
-describe('the order of reading', () => {
-  it('is: honest, alive, least asked, nearest, and one hop away last', () => {
+describe('read order', () => {
+  it('prefers honest, alive, least loaded and nearest holders, and relayed ones last', () => {
     const [near, far, relayed, busy, suspect, forger] = [
       member('near', { rttMs: 1 }),
       member('far', { rttMs: 90 }),
@@ -85,11 +85,11 @@ describe('the order of reading', () => {
   });
 });
 
-describe('the first of several ways', () => {
+describe('a hedged request for one value', () => {
   const after = (clock: VirtualClock, ms: number, value: string | undefined) =>
     new Promise<string | undefined>((resolve) => void clock.after(ms, () => resolve(value)));
 
-  it('tries the next at once after a failure, and beside a slow one', async () => {
+  it('tries the next candidate immediately after a failure, and alongside a slow one', async () => {
     const clock = new VirtualClock();
     const begun: string[] = [];
     const at = clock.now();
@@ -103,7 +103,7 @@ describe('the first of several ways', () => {
     expect(begun).toEqual(['fails 0', 'slow 10', 'good 110']);
   });
 
-  it('leaves a slow one alone for as long as another could not help', async () => {
+  it('does not hedge while another attempt could not help', async () => {
     const clock = new VirtualClock();
     const begun: string[] = [];
     const asked: string[] = [];
@@ -126,14 +126,14 @@ describe('the first of several ways', () => {
     expect(asked).toEqual(['a 100', 'a 200', 'a 300', 'a 400']);
   });
 
-  it('is undefined when there is none or all have failed', async () => {
+  it('returns undefined if there are no candidates or all fail', async () => {
     const clock = new VirtualClock();
     expect(await firstOf(clock, [], 100, async () => 'never')).toBeUndefined();
     expect(await clock.finish(firstOf(clock, [1, 2, 3], 5, () => after(clock, 50, undefined)))).toBeUndefined();
   });
 });
 
-describe('the first few of many ways', () => {
+describe('a hedged request for several distinct values', () => {
   interface Way {
     readonly key: number;
     readonly ms: number;
@@ -161,7 +161,7 @@ describe('the first few of many ways', () => {
     return { found: [...found.keys()].toSorted((a, b) => a - b), begun };
   };
 
-  it('runs as many as are wanted, and no more while they answer', async () => {
+  it('runs only as many attempts as needed while they respond', async () => {
     const { found, begun } = await run(2, [
       { key: 0, ms: 10 },
       { key: 1, ms: 20 },
@@ -171,7 +171,7 @@ describe('the first few of many ways', () => {
     expect(begun).toEqual(['0 0', '1 0']);
   });
 
-  it('turns to others when some fail or are slow, to the same key last', async () => {
+  it('tries other keys after failures or delays, and the same key last', async () => {
     const { found, begun } = await run(2, [
       { key: 0, ms: 10_000 },
       { key: 0, ms: 10_000 },
@@ -192,7 +192,7 @@ describe('the first few of many ways', () => {
     expect(found).toEqual([0, 1]);
   });
 
-  it('gives what there is when the rest has failed', async () => {
+  it('returns a partial result when the rest fails', async () => {
     const { found } = await run(3, [
       { key: 0, ms: 5 },
       { key: 1, ms: 5, fails: true },
@@ -206,7 +206,7 @@ describe('the byte cache', () => {
   const cacheOf = (bytesMax: number) => new ByteCache(bytesMax, () => random.fraction());
   const random = seededRandom('cache');
 
-  it('never holds more than it may, and nothing that is worth no room', () => {
+  it('stays within its limit, and skips oversized values', () => {
     const cache = cacheOf(100);
     for (let i = 0; i < 1_000; i++) {
       cache.put(`key ${i % 37}`, [new Uint8Array(1 + (i % 25))]);
@@ -216,7 +216,7 @@ describe('the byte cache', () => {
     expect(cache.get('large')).toBeUndefined();
   });
 
-  it('finds some of what is read over and over, though all of it does not fit', () => {
+  it('gets some hits on a repeated scan that exceeds its size', () => {
     const cache = cacheOf(100);
     let found = 0;
     for (let i = 0; i < 1_500; i++) {
@@ -227,7 +227,7 @@ describe('the byte cache', () => {
     expect(found).toBeGreaterThan(300);
   });
 
-  it('lets what nobody has asked for yet go last, and once asked for like the rest', () => {
+  it('evicts awaited entries last, until their first read', () => {
     const cache = cacheOf(100);
     for (let i = 0; i < 10; i++) cache.put(`old ${i}`, [new Uint8Array(10)]);
     for (let i = 0; i < 8; i++) cache.put(`new ${i}`, [new Uint8Array(10)], true);
@@ -238,14 +238,14 @@ describe('the byte cache', () => {
     expect(kept()).toBeLessThan(8);
   });
 
-  it('drops by lot where everything is still to be asked for', () => {
+  it('evicts at random when all entries are awaited', () => {
     const cache = cacheOf(100);
     for (let i = 0; i < 200; i++) cache.put(`new ${i}`, [new Uint8Array(10)], true);
     expect(cache.bytes).toBe(100);
     expect(cache.get('new 199')).toBeDefined();
   });
 
-  it('gives back what was put last under a key, and nothing once it is deleted', () => {
+  it('returns the latest value of a key, and nothing after a delete', () => {
     const cache = cacheOf(100);
     cache.put('a', [Uint8Array.of(1)]);
     cache.put('b', [Uint8Array.of(2)]);
@@ -254,7 +254,7 @@ describe('the byte cache', () => {
     expect([cache.get('a'), cache.get('b'), cache.bytes]).toEqual([[Uint8Array.of(3)], undefined, 1]);
   });
 
-  it('lets go what nobody has wanted for a while', () => {
+  it('evicts idle entries', () => {
     const cache = cacheOf(100);
     for (const key of ['a', 'b']) cache.put(key, [Uint8Array.of(1)]);
     cache.dropIdle();
@@ -297,7 +297,7 @@ describe('the coding of an object', () => {
     [15, 5],
     [16, 6],
     [24, 6],
-  ])('that is small is as many copies as is right for %i identities: %i', (identities, copies) => {
+  ])('is plain replication if it is small: %i identities get %i copies', (identities, copies) => {
     const coding = codingFor(identities, true);
     expect(coding.k).toBe(1);
     expect(placedOf(coding, identities)).toBe(copies);

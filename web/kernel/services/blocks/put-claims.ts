@@ -1,7 +1,4 @@
-/**
- * Counts which puts need which slices in this tab's store. Two objects with the same content share their slices, so when one put gives up,
- * what the other needs must stay.
- */
+/** Reference counts for the local slices of running puts. Objects with the same content share slices, so aborting one put must not delete what another needs. */
 export class PutClaims {
   readonly #claims = new Map<string, number>();
 
@@ -11,7 +8,7 @@ export class PutClaims {
     this.#claims.set(hash, (this.#claims.get(hash) ?? 0) + 1);
   }
 
-  /** The put no longer needs these. What no other put needs is forgotten, unless an object names it by now. */
+  /** Deletes the slices that no other put needs, unless a manifest references them by now. */
   async release(hashes: Iterable<string>): Promise<void> {
     const free: string[] = [];
     for (const hash of hashes) {

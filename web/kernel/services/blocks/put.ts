@@ -1,5 +1,4 @@
-// Stores one object in pieces: each segment is coded, and its slices go to this tab's store and to the holders. A few segments are under
-// way at a time, so that the link is never idle and memory holds no more than those.
+// Uploads one object segment by segment: each is coded, and its slices go to the local store and the holders. A few segments are in flight at a time, which keeps the link busy and bounds memory.
 import { failure, success, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { joined } from '../../lib/pieces.ts';
 import { objectSegmentsMax, putSegmentsInFlightMax, segmentBytesMax, smallBytesMax } from '../../limits.ts';
@@ -16,14 +15,14 @@ export class Put {
   readonly #segments: (Segment | undefined)[] = [];
   #plan: Plan | undefined;
   #senders: SlotSender[] = [];
-  /** What this tab's store answered. After one refusal nothing more is kept, because a copy with a gap is useless. */
+  /** The outcome of the local writes. They stop after the first failure, because an incomplete copy is useless. */
   #whole: Outcome<void> = success(undefined);
   #ownSlot: Outcome<void> = success(undefined);
-  /** What this put has brought into this tab's store: segments, and slices of its own slot. */
+  /** What this put has written to the local store: segments, and slices of its own slot. */
   readonly #segmentsHere = new Set<string>();
   readonly #slicesHere = new Set<string>();
   #over = false;
-  /** Segments under way. These promises never reject. */
+  /** Segments in flight. These promises never reject. */
   readonly #running = new Set<Promise<unknown>>();
   #turn: Promise<unknown> = Promise.resolve();
   touchedAt: number;
@@ -39,10 +38,7 @@ export class Put {
     this.touchedAt = now;
   }
 
-  /**
-   * Adds the next segment, in the order of the calls; `bytes` belong to the put from now on. Resolves once each slot that has a holder has
-   * its slice. Faults: 'too-large'; 'storage' if too few could keep it, this tab included.
-   */
+  /** Adds the next segment, in call order, and takes ownership of `bytes`. Resolves once each slot's holder has its slice. Faults: 'too-large'; 'storage' if too few stores took it, including the local one. */
   add(bytes: Uint8Array): Promise<Outcome<void>> {
     const turn = this.#turn;
     let pass = () => {};
@@ -52,13 +48,13 @@ export class Put {
       while (this.#running.size >= putSegmentsInFlightMax) await Promise.race(this.#running);
       if (this.#over) {
         pass();
-        return failure('not-found', 'That put has ended.');
+        return failure('not-found', 'The upload has already ended.');
       }
       if (bytes.length > segmentBytesMax || this.#segments.length >= objectSegmentsMax) {
         pass();
         return bytes.length > segmentBytesMax
-          ? failure('too-large', `A segment has at most ${segmentBytesMax} bytes.`)
-          : failure('too-large', `An object has at most ${objectSegmentsMax} segments.`);
+          ? failure('too-large', `A segment may have at most ${segmentBytesMax} bytes.`)
+          : failure('too-large', `An object may have at most ${objectSegmentsMax} segments.`);
       }
       const at = this.#segments.push(undefined) - 1;
       const hashing = this.placer.hash(bytes);
@@ -82,14 +78,14 @@ export class Put {
     // An object without segments has only a manifest.
     const plan = this.#plan ?? this.#begin('');
     const slotOf = (index: number) => (plan.coding.k === 1 ? 0 : index);
-    const given = this.#senders.flatMap(({ holder, index }): Given[] =>
+    const acknowledged = this.#senders.flatMap(({ holder, index }): Given[] =>
       holder === undefined ? [] : [{ to: holder, index: slotOf(index) }],
     );
-    const own = plan.selfKeeps && this.#ownSlot.ok ? this.placer.own.store() : null;
+    const own = plan.storesLocally && this.#ownSlot.ok ? this.placer.own.store() : null;
     const holders = [...(own === null ? [] : [own])];
-    // A manifest names its holders in the order of the slots, so the list ends at a gap. The others are found by what they announce.
+    // A manifest lists its holders in slot order, so the list ends at a gap. The others are found through their announcements.
     for (const { holder } of this.#senders) {
-      if (holder === undefined || (plan.selfKeeps && own === null)) break;
+      if (holder === undefined || (plan.storesLocally && own === null)) break;
       holders.push(holder.store);
     }
     const segments = this.#segments.filter((segment) => segment !== undefined);
@@ -97,10 +93,10 @@ export class Put {
       await this.giveUp();
       return failure('storage', 'A part of the object could not be stored.');
     }
-    // A copy with a gap would only take the room that the manifest needs.
+    // An incomplete copy would only take the space that the manifest needs.
     if (!this.#whole.ok) await this.#leave(this.#segmentsHere);
     if (!this.#ownSlot.ok) await this.#leave(this.#slicesHere);
-    const placed = await this.placer.placeManifest(this.settings, plan, segments, holders, given, this.#whole);
+    const placed = await this.placer.placeManifest(this.settings, plan, segments, holders, acknowledged, this.#whole);
     await Promise.all([this.#segmentsHere, this.#slicesHere].map((hashes) => this.#leave(hashes)));
     return placed;
   }
@@ -127,7 +123,7 @@ export class Put {
     }
   }
 
-  /** Gives the object up, and frees what it has taken in this tab's store. */
+  /** Aborts the upload and frees its space in the local store. */
   async giveUp(): Promise<void> {
     this.#over = true;
     await this.#turn;
@@ -141,7 +137,7 @@ export class Put {
     await this.claims.release(left);
   }
 
-  /** Keeps a slice in this tab's store, unless something was refused before. `known` collects the hashes. */
+  /** Writes a slice to the local store, unless an earlier write failed. `written` collects the hashes. */
   async #keep(before: Outcome<void>, known: Set<string>, { hash, bytes }: Slice, pinned: boolean): Promise<Outcome<void>> {
     if (!before.ok) return before;
     if (!known.has(hash)) {
@@ -157,21 +153,21 @@ export class Put {
     const host = {
       send: (to: Given['to'], slice: Slice) => this.placer.sendSlice(to, slice, this.settings),
       next: () => plan.order.shift(),
-      again: (segment: number, index: number) => this.#again(segment, index),
+      recomputeSlice: (segment: number, index: number) => this.#again(segment, index),
     };
-    for (let index = plan.selfKeeps ? 1 : 0; index < plan.slots; index++) this.#senders.push(new SlotSender(host, index));
+    for (let index = plan.storesLocally ? 1 : 0; index < plan.slots; index++) this.#senders.push(new SlotSender(host, index));
     return plan;
   }
 
   async #add(at: number, hash: string, bytes: Uint8Array): Promise<Outcome<void>> {
-    const { coding, selfKeeps } = this.#plan!;
+    const { coding, storesLocally } = this.#plan!;
     const { k } = coding;
     // For k = 1 the copy in this store is the slot, if this tab has one.
-    const keeping = this.#keep(this.#whole, this.#segmentsHere, { hash, bytes }, k > 1 || !selfKeeps);
-    // Somebody who is waiting for the segment will ask for it next.
+    const keeping = this.#keep(this.#whole, this.#segmentsHere, { hash, bytes }, k > 1 || !storesLocally);
+    // A reader that is waiting for the segment will request it next.
     void this.store.remember(hash, [bytes], true);
     const slices = await this.#slicesOf(hash, bytes);
-    const keepingSlot = k > 1 && selfKeeps ? this.#keep(this.#ownSlot, this.#slicesHere, slices[0]!, false) : undefined;
+    const keepingSlot = k > 1 && storesLocally ? this.#keep(this.#ownSlot, this.#slicesHere, slices[0]!, false) : undefined;
     const sent = (index: number) => slices[k === 1 ? 0 : index]!;
     const stragglers = this.placer.stragglers(this.#senders.length, sent(0).bytes.length);
     await Promise.all(this.#senders.map((sender) => sender.deliver(at, sent(sender.index), stragglers)));
@@ -180,7 +176,7 @@ export class Put {
     if (slot?.ok === false) this.#ownSlot = slot;
     else if (k === 1 && !whole.ok) this.#ownSlot = whole;
     this.#segments[at] = { size: bytes.length, hash, slices: k === 1 ? new Uint8Array(0) : hashesOf(slices) };
-    const held = this.#senders.filter(({ holder }) => holder !== undefined).length + (selfKeeps && this.#ownSlot.ok ? 1 : 0);
+    const held = this.#senders.filter(({ holder }) => holder !== undefined).length + (storesLocally && this.#ownSlot.ok ? 1 : 0);
     return this.#whole.ok || held >= k ? success(undefined) : this.#whole;
   }
 
@@ -190,7 +186,7 @@ export class Put {
     return this.placer.slicesOf(await this.coder.encode(bytes, k, n));
   }
 
-  /** Makes the slice again from this tab's own copy. */
+  /** Recomputes a slice from the local copy. */
   async #again(segment: number, index: number): Promise<Slice | undefined> {
     const known = this.#segments[segment];
     const pieces = known === undefined ? undefined : await this.store.pieces(known.hash);

@@ -1,7 +1,7 @@
-// Tries several ways to the same thing, or to any few of many things, in order. When one is slow, the next is tried as well.
+// Hedged requests: tries candidates in order, and starts another attempt when one is slow.
 import type { Clock } from '../../platform.ts';
 
-/** Whether one more attempt besides those in `running` could help, when nothing has come for `waitedMs`. Never rejects. */
+/** Whether another attempt could help, after those in `running` have not delivered for `waitedMs`. Never rejects. */
 export type MayHedge<T> = (running: readonly T[], waitedMs: number) => Promise<boolean>;
 
 /**
@@ -19,11 +19,7 @@ export async function firstOf<T, R>(
   return found.get(0);
 }
 
-/**
- * Finds values for any `wanted` different keys. As many attempts run at once as keys are missing, in the order of the candidates. One more
- * starts when one fails, and whenever nothing has come for `hedgeMs` and `mayHedge` agrees. `attempt` never rejects; undefined means that
- * it failed. @returns at most `wanted` values, fewer if everything else has failed
- */
+/** Finds values for any `count` distinct keys. It runs one attempt for each missing key, in candidate order. Another starts when one fails, and whenever nothing has arrived for `hedgeMs` and `mayHedge` agrees. `attempt` never rejects; undefined means failure. @returns at most `count` values, fewer if the candidates run out */
 export function firstDistinct<T, R>(
   clock: Clock,
   wanted: number,
@@ -54,11 +50,11 @@ export function firstDistinct<T, R>(
       });
     };
     const useful = (candidate: T) => !found.has(keyOf(candidate));
-    /** Starts one more attempt than needed, if possible for a key that nobody is being asked for. */
+    /** Starts an extra attempt, preferably for a key that has none running. */
     const hedge = async () => {
       const period = periods;
       const helps = await mayHedge([...running], clock.now() - waitsSince);
-      // Something came in the meantime and started a new wait.
+      // An attempt finished in the meantime and restarted the timer.
       if (done || period !== periods) return;
       if (!helps) return watchAgain();
       const next = waiting.find((candidate) => useful(candidate) && !isRunning(keyOf(candidate))) ?? waiting.find(useful);

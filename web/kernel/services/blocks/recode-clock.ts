@@ -1,4 +1,4 @@
-// Decides when the number of identities is a reason to code everything differently. Pure: it is told the time.
+// Hysteresis for re-coding: decides when the number of identities has been stable for long enough to change k. Pure.
 import { kFor } from './redundancy.ts';
 
 const ks = [2, 3, 4] as const;
@@ -14,7 +14,7 @@ export class RecodeClock {
     private readonly calmMs: number,
   ) {}
 
-  /** Sets how many identities keep data now. */
+  /** Sets how many identities currently store data. */
   update(identities: number, now: number): void {
     for (const k of ks) {
       if (kFor(identities) < k) this.#since.delete(k);
@@ -35,7 +35,7 @@ export class RecodeClock {
     return Math.min(Infinity, ...[...this.#since.values()].map((since) => since + this.upAfterMs).filter((at) => at > now));
   }
 
-  /** When a growing group has settled. Before that, slices that seem to be missing may be on their way back. */
+  /** When a growing group counts as settled. Until then, holders of missing slices may still be returning. */
   calmAt(): number {
     return this.#roseAt + this.calmMs;
   }

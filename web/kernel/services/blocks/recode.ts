@@ -1,5 +1,4 @@
-// Re-codings: the document that names an object's slices under another k, made and signed by a steward; and the check that such a document
-// is true, before anything is dropped because of it.
+// Creates and verifies re-codings. A re-coding is a signed list of an object's slice hashes under another k. It is verified before anything is dropped because of it.
 import { bytesOfHex, concatBytes, hexOf } from '../../lib/bytes.ts';
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { encodeWire } from '../../lib/wire-codec.ts';
@@ -10,12 +9,12 @@ import { recodingMessage } from './manifest.ts';
 import { nMaxOf } from './redundancy.ts';
 import type { SignedRecoding } from './slots.ts';
 
-export const falseRecoding = 'A re-coding names slices that the object does not have.';
+export const falseRecoding = 'A re-coding lists slices that do not belong to the object.';
 
 /** The hash of slice `index` of a segment, from the 32-byte hashes of all its slices. */
 export const hashAt = (hashes: Uint8Array, index: number) => hexOf(hashes.subarray(32 * index, 32 * index + 32));
 
-/** All slices of a segment under k, and their hashes one after the other. */
+/** All slices of a segment under k, and their concatenated hashes. */
 export async function slicesOf(platform: Platform, segment: Uint8Array, k: number): Promise<{ slices: Uint8Array[]; hashes: Uint8Array }> {
   if (k === 1) return { slices: [segment], hashes: new Uint8Array() };
   const slices = await platform.coder.encode(segment, k, nMaxOf(k));
@@ -36,10 +35,7 @@ export async function signRecoding(
   return { signed: { bytes, signature }, recoding };
 }
 
-/**
- * Whether a re-coding names the slices that the object's segments really have. Each segment is read, checked against the manifest like
- * every read, and coded again. Rejects when `segmentOf` does, because a segment cannot be read.
- */
+/** Whether a re-coding lists the object's real slices. Each segment is read, verified against the manifest and coded again. Rejects if `segmentOf` does. */
 export async function isTrue(
   platform: Platform,
   recoding: Recoding,

@@ -1,7 +1,7 @@
-// How many slices restore a segment, and how many are made, depending on how many identities keep data.
+// The redundancy policy: k, n and the number of copies, by how many identities store data.
 import { copiesMax } from '../../limits.ts';
 
-/** From how many identities on each coding is used. */
+/** Each coding applies from this number of identities. */
 const steps = [
   { from: 16, k: 4, n: 16 },
   { from: 12, k: 3, n: 12 },
@@ -9,10 +9,7 @@ const steps = [
   { from: 0, k: 1, n: 3 },
 ] as const;
 
-/**
- * Small objects are copied, because for them messages cost more than bytes. When people leave, the copies stay, because most people come
- * back.
- */
+/** Small objects are replicated, because for them messages cost more than bytes. Copies are not dropped when donors leave, because most return. */
 const copySteps = [
   { from: 16, copies: copiesMax },
   { from: 12, copies: 5 },

@@ -1,5 +1,4 @@
-// Drops slots that this store holds for nothing. That must have been so for a while, only one store drops at a time, and an unchecked
-// document is never the reason, because then one lie would make everybody drop data at once.
+// Drops this store's surplus slots. A slot must have been surplus for a while, and stores drop one at a time. An unverified re-coding is never a reason, or one forgery would make all stores drop their data.
 import { forgetOldest } from '../../lib/forget-oldest.ts';
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { releaseAfterMs } from '../../limits.ts';
@@ -10,17 +9,17 @@ import type { Facts, Release } from './repair-plan.ts';
 import type { SliceStore } from './slice-store.ts';
 import type { Throttle } from './throttle.ts';
 
-/** The pause between two stores that drop the same thing: by then the first one's announcement must have arrived. */
+/** The delay between two stores dropping slots of one object, long enough for the first one's announcement to arrive. */
 export const releaseSpacingMs = 5_000;
 
 const retainedMax = 4_096;
 
 export class Releases {
-  /** Slots here that are held for nothing, and since when. */
+  /** Surplus local slots, and since when. */
   readonly #needless = new Map<ObjectId, { since: number; k: number; for: number }>();
   readonly #verified = new Set<string>();
   readonly #retained = new Set<ObjectId>();
-  /** One after the other, so that reading for this does not hold up repair. */
+  /** Releases run sequentially, so that their reads do not hold up repair. */
   #work: Promise<void> = Promise.resolve();
   #life = 0;
 
@@ -29,9 +28,9 @@ export class Releases {
     private readonly store: SliceStore,
     private readonly gather: Gather,
     private readonly throttle: Throttle,
-    /** Called when somebody has signed something false. */
+    /** Called when an identity has signed false data. */
     private readonly lied: (identity: IdentityId, what: string) => void,
-    /** What the plan says now. */
+    /** The release in the current repair plan. */
     private readonly releaseOf: (facts: Facts) => Release | undefined,
   ) {}
 
@@ -40,7 +39,7 @@ export class Releases {
     this.#needless.clear();
   }
 
-  /** This tab needs the object itself, so the copies of others do not replace its own while the page is open. */
+  /** This tab needs the object itself, so its copy is never surplus while the page is open. */
   retain(id: ObjectId): void {
     this.#retained.delete(id);
     this.#retained.add(id);
@@ -51,7 +50,7 @@ export class Releases {
     this.#needless.delete(id);
   }
 
-  /** Takes what the plan says about a slot here. @returns the ms after which to look again, if it is too early */
+  /** Applies the plan's verdict on a local slot. @returns the ms after which to check again, if it is too early to drop */
   consider(facts: Facts, release: Release | undefined): number | undefined {
     const now = this.platform.clock.now();
     if (release === undefined || this.platform.profileRole === 'store' || this.#retained.has(facts.id)) {
@@ -69,13 +68,13 @@ export class Releases {
     return undefined;
   }
 
-  /** This tab made the document of this coding itself. */
+  /** For a re-coding that this tab has computed or verified itself. */
   knownTrue(id: ObjectId, k: number): void {
     this.#verified.add(`${id} ${k}`);
     forgetOldest(this.#verified, 1_024);
   }
 
-  /** A re-coding turned out to be false: it is dropped, and its author named. */
+  /** Drops a false re-coding and reports its author. */
   async lies(id: ObjectId, k: number): Promise<void> {
     const by = this.store.recoding(id, k)?.by;
     await this.store.dropRecoding(id, k);
@@ -113,7 +112,7 @@ export class Releases {
         return true;
       }
     } catch {
-      // It cannot be read now. The next change brings it up again.
+      // The object is unreadable now. The next change triggers another attempt.
       return false;
     }
     await this.lies(id, k);

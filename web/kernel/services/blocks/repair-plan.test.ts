@@ -42,11 +42,11 @@ const seenBy = (person: number, members: readonly Member[], over: Partial<Stance
   members,
   ownStore: member(person).store,
   upK: 1,
-  mayGoDown: true,
+  mayLowerK: true,
   refusing: new Set<PeerId>(),
   ...over,
 });
-const peersOf = (plan: ReturnType<typeof planFor>) => plan.job?.gifts.map(({ to }) => to.peer) ?? [];
+const peersOf = (plan: ReturnType<typeof planFor>) => plan.job?.placements.map(({ to }) => to.peer) ?? [];
 
 describe('an object of 2 of 6', () => {
   const nine = group(9);
@@ -56,16 +56,16 @@ describe('an object of 2 of 6', () => {
     expect(planFor(large, six, seenBy(1, nine))).toMatchObject({ k: 2, held: 6, lacking: 0, spare: 4, job: undefined, release: undefined });
   });
 
-  it('is filled up when four have gone: what they had goes to people who have none', () => {
+  it('is refilled after four holders leave, on members without a slice', () => {
     const five = nine.filter((_, i) => [0, 1, 6, 7, 8].includes(i));
     const plan = planFor(large, six.slice(0, 2), seenBy(1, five));
     expect(plan).toMatchObject({ k: 2, held: 2, lacking: 3, spare: 0 });
     expect(plan.job?.k).toBe(2);
-    expect(plan.job?.gifts.map(({ index }) => index)).toEqual([2, 3, 4]);
+    expect(plan.job?.placements.map(({ index }) => index)).toEqual([2, 3, 4]);
     expect(new Set(peersOf(plan))).toEqual(new Set([7, 8, 9].map((person) => member(person).peer)));
   });
 
-  it('waits for who is only doubted, unless one more loss would leave too little', () => {
+  it('waits for suspected holders, unless one more loss would endanger it', () => {
     const doubted = group(9, { 5: { status: 'suspect' }, 6: { status: 'suspect' } });
     const seen = [1, 2, 3, 4, 5, 6].map((person) => holds(doubted, person, 2, person - 1));
     expect(planFor(large, seen, seenBy(1, doubted))).toMatchObject({ held: 6, job: undefined });
@@ -73,12 +73,12 @@ describe('an object of 2 of 6', () => {
     const few = [1, 2, 3, 4, 5, 6].map((person) => holds(more, person, 2, person - 1));
     const plan = planFor(large, few, seenBy(1, more));
     expect(plan).toMatchObject({ held: 3, spare: 1 });
-    expect(plan.job?.gifts.map(({ index }) => index)).toEqual([3, 4, 5]);
-    // Whoever is doubted gets nothing, and what they have is not given twice to one person.
+    expect(plan.job?.placements.map(({ index }) => index)).toEqual([3, 4, 5]);
+    // A suspected member gets nothing, and no identity gets two slices.
     expect(new Set(peersOf(plan))).toEqual(new Set([7, 8, 9].map((person) => member(person).peer)));
   });
 
-  it('is given to no person twice, and to nobody who keeps nothing for others', () => {
+  it('is placed on no identity twice, and only on consenting members', () => {
     const members = [
       ...group(4),
       { ...member(2), peer: makePeerId(member(2).identity, new Uint8Array(8).fill(99)), store: storeId('f'.repeat(32)) },
@@ -86,10 +86,10 @@ describe('an object of 2 of 6', () => {
     ];
     const plan = planFor({ ...large, by: member(9).identity }, [holds(members, 1, 2, 0), holds(members, 2, 2, 1)], seenBy(1, members));
     expect(new Set(peersOf(plan))).toEqual(new Set([3, 4].map((person) => member(person).peer)));
-    expect(planFor(large, [holds(members, 1, 2, 0), holds(members, 2, 2, 1)], seenBy(1, members)).job?.gifts).toHaveLength(2);
+    expect(planFor(large, [holds(members, 1, 2, 0), holds(members, 2, 2, 1)], seenBy(1, members)).job?.placements).toHaveLength(2);
   });
 
-  it('goes to the next where somebody has refused', () => {
+  it('goes to the next member after a refusal', () => {
     const plan = planFor(large, six.slice(0, 5), seenBy(1, nine));
     const next = planFor(large, six.slice(0, 5), seenBy(1, nine, { refusing: new Set(peersOf(plan)) }));
     expect(peersOf(plan)).toHaveLength(1);
@@ -97,16 +97,16 @@ describe('an object of 2 of 6', () => {
     expect(peersOf(next)).not.toEqual(peersOf(plan));
   });
 
-  it('is coded anew when fewer than four are left, and whole copies suffice', () => {
+  it('is re-coded to full copies when fewer than four identities are left', () => {
     const three = group(3);
     const seen = [1, 2, 3].map((person) => holds(three, person, 2, person));
     expect(planFor(large, seen, seenBy(1, three)).job).toMatchObject({ k: 1 });
-    expect(planFor(large, seen, seenBy(1, three)).job?.gifts).toHaveLength(3);
-    // A group that is coming back is given time.
-    expect(planFor(large, seen, seenBy(1, three, { mayGoDown: false })).job).toBeUndefined();
+    expect(planFor(large, seen, seenBy(1, three)).job?.placements).toHaveLength(3);
+    // A returning group gets a grace period.
+    expect(planFor(large, seen, seenBy(1, three, { mayLowerK: false })).job).toBeUndefined();
   });
 
-  it('drops its old slices only when the new ones are on everybody', () => {
+  it('drops its old slices only when the new coding is fully placed', () => {
     const three = group(3);
     const old = [1, 2, 3].map((person) => holds(three, person, 2, person));
     const two = [1, 2].map((person) => holds(three, person, 1, 0));
@@ -121,7 +121,7 @@ describe('an object of 2 of 6', () => {
     });
   });
 
-  it('keeps one of two slices that are the same', () => {
+  it('keeps one of two duplicate slices', () => {
     const seen = [...six, holds(nine, 7, 2, 2)];
     const third = planFor(large, seen, seenBy(3, nine));
     const seventh = planFor(large, seen, seenBy(7, nine));
@@ -130,26 +130,26 @@ describe('an object of 2 of 6', () => {
   });
 });
 
-describe('a coding for more people', () => {
+describe('a re-coding for a larger group', () => {
   const twelve = group(12);
   const held = [1, 2, 3, 4, 5, 6].map((person) => holds(twelve, person, 2, person - 1));
 
-  it('is asked for only after the time it takes to believe in them', () => {
+  it('is planned only after the group has been stable for long enough', () => {
     expect(planFor(large, held, seenBy(1, twelve)).job).toBeUndefined();
     const plan = planFor(large, held, seenBy(1, twelve, { upK: 3 }));
     expect(plan.job?.k).toBe(3);
-    expect(plan.job?.gifts).toHaveLength(12);
-    expect(new Set(plan.job?.gifts.map(({ index }) => index)).size).toBe(12);
+    expect(plan.job?.placements).toHaveLength(12);
+    expect(new Set(plan.job?.placements.map(({ index }) => index)).size).toBe(12);
   });
 
-  it('comes after what is there, where that is in danger', () => {
+  it('waits for the repair of an endangered current coding', () => {
     const plan = planFor(large, held.slice(0, 3), seenBy(1, twelve, { upK: 3 }));
     expect(plan.job?.k).toBe(2);
   });
 });
 
 describe('a small object', () => {
-  it('has as many copies as the number of people asks for, and none is dropped when that number falls', () => {
+  it('has a number of copies that depends on the group size, and drops none when the group shrinks', () => {
     for (const [people, copies] of [
       [1, 1],
       [2, 2],
@@ -160,7 +160,7 @@ describe('a small object', () => {
     ] as const) {
       const members = group(people);
       const plan = planFor(small, [holds(members, 1, 1, 0)], seenBy(1, members));
-      expect([people, 1 + (plan.job?.gifts.length ?? 0)]).toEqual([people, copies]);
+      expect([people, 1 + (plan.job?.placements.length ?? 0)]).toEqual([people, copies]);
     }
     const members = group(7);
     const six = [1, 2, 3, 4, 5, 6].map((person) => holds(members, person, 1, 0));
@@ -172,14 +172,14 @@ describe('a small object', () => {
     expect(new Set(releasing)).toEqual(new Set([0, 1, 2, 3, 4, 5, 6]));
   });
 
-  it('is never coded otherwise', () => {
+  it('is never re-coded', () => {
     const members = group(20);
     expect(planFor(small, [holds(members, 1, 1, 0)], seenBy(1, members, { upK: 4 })).job?.k).toBe(1);
   });
 });
 
-describe('whatever is held by whom', () => {
-  it('repair brings every object to what can be held, and dropping never takes it below that', () => {
+describe('for arbitrary holdings', () => {
+  it('repair reaches the achievable redundancy, and releases never reduce it', () => {
     const scene = fc.record({
       people: fc.integer({ min: 1, max: 20 }),
       k: fc.constantFrom(1, 2, 3, 4),
@@ -196,7 +196,7 @@ describe('whatever is held by whom', () => {
         for (let turn = 0; turn < 6; turn++) {
           const { job } = planFor(facts, holdings, seenBy(1, members));
           if (job === undefined) break;
-          for (const { to, index } of job.gifts) {
+          for (const { to, index } of job.placements) {
             expect(holdings.some((holding) => holding.identity === to.identity && holding.k === job.k)).toBe(false);
             holdings = [...holdings, { ...to, k: job.k, index }];
           }
@@ -205,7 +205,7 @@ describe('whatever is held by whom', () => {
         expect(filled.job).toBeUndefined();
         const enough = (of: number) => Math.min(isSmall ? smallCopiesFor(people) : nMaxOf(of), people);
         const before = heldOf(holdings, filled.k);
-        // Each drops its own, one after the other, as the delays make it.
+        // Stores release one after the other, as the delays ensure.
         for (let turn = 0; turn < 60; turn++) {
           const releasing = members.map(({ store }) => ({
             store,
@@ -223,8 +223,8 @@ describe('whatever is held by whom', () => {
   });
 });
 
-describe('the number of people', () => {
-  it('asks for a higher k when it has lasted, and a break begins the time anew', () => {
+describe('re-coding hysteresis', () => {
+  it('raises k after a stable period, which restarts after a dip', () => {
     const clock = new RecodeClock(600, 20);
     clock.update(4, 0);
     clock.update(5, 100);
@@ -240,7 +240,7 @@ describe('the number of people', () => {
     expect(kFor(4)).toBe(1);
   });
 
-  it('is waited for while it grows, and not when somebody has gone', () => {
+  it('waits while the group grows, but not after a member leaves', () => {
     const clock = new RecodeClock(600, 20);
     clock.update(1, 0);
     clock.update(2, 10);

@@ -1,4 +1,4 @@
-// What an object lacks, who should get it, and what is held for nothing, worked out from what the group is known to hold. Pure.
+// Plans the repair of one object from the group's holdings: which slots are missing, who should get them, and which local slot is surplus. Pure.
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../lib/ids.ts';
 import { rendezvousRank } from '../../lib/rendezvous.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
@@ -7,10 +7,10 @@ import { healthOf, heldOf, matching } from './health.ts';
 import { consents, placementOrder, type Keeper } from './placement.ts';
 import type { Holding } from './slots.ts';
 
-/** What decides how an object is to be held. */
+/** The properties of an object that determine its coding. */
 export interface Facts {
   readonly id: ObjectId;
-  /** Always held as whole copies. */
+  /** Always replicated, never coded. */
   readonly small: boolean;
   /** The k in the manifest. */
   readonly k: number;
@@ -24,8 +24,8 @@ export interface Stance {
   readonly ownStore: StoreId | null;
   /** The highest k for which there have been enough identities for long enough; 1 if there is none. */
   readonly upK: number;
-  /** Whether a lack of identities is now a reason to change to a lower k. */
-  readonly mayGoDown: boolean;
+  /** Whether a shortage of identities currently justifies a lower k. */
+  readonly mayLowerK: boolean;
   /** Members that have just refused slices. */
   readonly refusing: ReadonlySet<PeerId>;
 }
@@ -37,16 +37,16 @@ export interface Gift {
 
 export interface Job {
   readonly k: number;
-  readonly gifts: readonly Gift[];
+  readonly placements: readonly Gift[];
 }
 
 export interface Release {
   readonly k: number;
   /** How many others should release theirs first. */
   readonly rank: number;
-  /** The coding that makes this slot needless. */
+  /** The coding that makes this slot surplus. */
   readonly for: number;
-  /** Somebody waits for this: the store can take a missing slice only after it has dropped the needless one. */
+  /** A repair is blocked: the store can take a missing slice only after dropping the surplus one. */
   readonly urgent: boolean;
 }
 
@@ -54,9 +54,9 @@ export interface Plan {
   /** The coding with the most slices to spare. */
   readonly k: number;
   readonly held: number;
-  /** Slots that are missing in the coding being worked on, and that members could hold if they all agreed. */
+  /** Slots of the target coding that are missing, and that members could hold if none refused. */
   readonly lacking: number;
-  /** How many more slices may be lost before the object is: the slices that answer, less k. */
+  /** How many more slices may be lost without losing the object: online slices minus k. */
   readonly spare: number;
   /** How many stewards come before this tab. */
   readonly rank: number;
@@ -64,17 +64,17 @@ export interface Plan {
   readonly release: Release | undefined;
 }
 
-/** Identities that keep data for others, and those that hold something of this object anyway. */
+/** Identities that store data for others, or already hold a slot of this object. */
 const keepersOf = (members: readonly Member[], present: readonly Holding[]) =>
   new Set([...members.filter(consents), ...present].map(({ identity }) => identity));
 
-/** How many slots of a coding are enough, however many members could hold one. */
+/** The target number of slots, however many members could hold one. */
 export const capacityOf = ({ small }: Facts, k: number, identities: number) => (small ? smallCopiesFor(identities) : nMaxOf(k));
 const capacityMaxOf = ({ small }: Facts, k: number) => (small ? smallCopiesFor(Infinity) : nMaxOf(k));
 
 export function planFor(facts: Facts, holdings: readonly Holding[], stance: Stance): Plan {
   const alive = holdings.filter(({ status }) => status === 'alive');
-  // A suspected member is often back in a moment, so it still counts, unless one or two more losses would be the end of the object.
+  // A suspected member often recovers, so it still counts, unless one or two more losses would lose the object.
   const likely = healthOf(holdings, facts.k);
   const strict = heldOf(alive, likely.k) <= likely.k + 1;
   const present = strict ? alive : holdings;
@@ -86,21 +86,21 @@ export function planFor(facts: Facts, holdings: readonly Holding[], stance: Stan
 
   const goal = goalFor(facts, current, identities, stance);
   const own = lackOf(facts, current, holdings, present, stance, identities);
-  // On the way to a higher k, the existing slices are looked after first, because it takes long.
-  const work = goal !== current && !(goal > current && spare <= 1 && own.gifts.length > 0) ? goal : current;
+  // Moving to a higher k takes long, so an endangered current coding is repaired first.
+  const work = goal !== current && !(goal > current && spare <= 1 && own.placements.length > 0) ? goal : current;
   const lack = work === current ? own : lackOf(facts, work, holdings, present, stance, identities);
-  const job = lack.gifts.length > 0 ? { k: work, gifts: lack.gifts } : undefined;
+  const job = lack.placements.length > 0 ? { k: work, placements: lack.placements } : undefined;
   const release = strict
     ? undefined
-    : releaseFor(facts, current, goal, alive, stance, identities, lack.lacking > 0 && lack.gifts.length === 0);
+    : releaseFor(facts, current, goal, alive, stance, identities, lack.lacking > 0 && lack.placements.length === 0);
   return { k: current, held, lacking: lack.lacking, spare, rank, job, release };
 }
 
 /** The k that the object should be held under. */
-function goalFor(facts: Facts, current: number, identities: number, { upK, mayGoDown }: Stance): number {
+function goalFor(facts: Facts, current: number, identities: number, { upK, mayLowerK }: Stance): number {
   if (facts.small) return 1;
   // With fewer than k + 2 identities, one more loss would leave no slice to spare.
-  if (identities < current + 2 && mayGoDown) return Math.min(current, kFor(identities));
+  if (identities < current + 2 && mayLowerK) return Math.min(current, kFor(identities));
   return Math.max(current, Math.min(upK, kFor(identities)));
 }
 
@@ -111,7 +111,7 @@ function lackOf(
   present: readonly Holding[],
   { members, refusing }: Stance,
   identities: number,
-): { lacking: number; gifts: Gift[] } {
+): { lacking: number; placements: Gift[] } {
   const indexesOf = new Map<IdentityId, Set<number>>();
   for (const holding of present) {
     if (holding.k !== k) continue;
@@ -119,22 +119,19 @@ function lackOf(
   }
   const taken = k === 1 ? new Set<number>() : new Set(matching(indexesOf).keys());
   const held = k === 1 ? indexesOf.size : taken.size;
-  // A store keeps one slice. So whoever has one is not given another, even while suspected.
+  // A store holds one slice, so a holder gets no second one, even while suspected.
   const without = new Set(holdings.filter((holding) => holding.k === k).map(({ identity }) => identity));
   const able = placementOrder(facts.id, members, without);
   const lacking = Math.max(0, Math.min(capacityOf(facts, k, identities), held + able.length) - held);
   const free = Array.from({ length: nMaxOf(k) }, (_, index) => index).filter((index) => !taken.has(index));
-  const gifts = able
+  const placements = able
     .filter(({ peer }) => !refusing.has(peer))
     .slice(0, lacking)
     .map((to, i): Gift => ({ to, index: k === 1 ? 0 : free[i]! }));
-  return { lacking, gifts };
+  return { lacking, placements };
 }
 
-/**
- * The slot of this tab's store that is held for nothing, if there is one. A slot is never released that would be missed if one more member
- * left.
- */
+/** This store's surplus slot, if any. A slot that would be needed after one more member leaves is never released. */
 function releaseFor(
   facts: Facts,
   current: number,
@@ -158,7 +155,7 @@ function releaseFor(
   const enough = Math.min(held, capacityMaxOf(facts, current));
   const surplus = alive.filter((holding) => holding.k === current && needless(holding.store) >= enough);
   if (!surplus.some(({ store }) => store === ownStore)) return undefined;
-  // The owner's own slot goes last, and that of somebody who no longer keeps data for others goes first.
+  // The owner's slot goes last, and that of a store which no longer consents goes first.
   const consenting = new Set(members.filter(consents).map(({ store }) => store));
   const order = (holding: Holding) => (holding.identity === facts.by ? 2 : consenting.has(holding.store) ? 1 : 0);
   const mine = surplus.find(({ store }) => store === ownStore)!;

@@ -1,5 +1,4 @@
-// Repair looks at an object whenever something new is known about it. If slices are missing and it is this tab's turn, it gives them to
-// members that have none, starting with the objects in most danger. Each store drops by itself what it holds for nothing.
+// Schedules repair. An object is checked whenever its holdings or the membership change. If slices are missing and this tab is the acting steward (rule 8), it places them, most endangered objects first. Each store drops its own surplus slots.
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../lib/ids.ts';
 import { recodeUpAfterMs, repairBurstBytes, repairBytesPerSecond, stewardDelayMs } from '../../limits.ts';
 import type { Cancel, Platform } from '../../platform.ts';
@@ -19,15 +18,15 @@ import type { SliceStore } from './slice-store.ts';
 import type { Holding } from './slots.ts';
 import { Throttle } from './throttle.ts';
 
-/** How long to let things settle: a tab that opens or leaves causes several views and announcements. */
+/** Debounce delay: a tab that joins or leaves causes several views and announcements. */
 export const settleMs = 500;
 /** How long an object counts as new: its holders are still announcing it. */
 export const freshMs = 3_000;
-/** A peer that has just stored an object gives it to newcomers after this short wait, because nobody else may have it yet. */
+/** The uploader of a new object places it on new members after this short delay, because it may have the only copy. */
 const handOutMs = 50;
-/** How long to wait before trying again what has failed, or asking again a member that refused. */
+/** Delay before retrying a failed repair, or a member that refused. */
 export const retryEveryMs = 15_000;
-/** In a growing group, what seems to be missing may be on its way back. It is no longer waited for this long after the last newcomer. */
+/** In a growing group, holders of missing slices may be returning. Repair waits for them until this long after the last join. */
 export const calmMs = 20_000;
 const calmMsMax = 60_000;
 const objectsPerTurn = 256;
@@ -35,7 +34,7 @@ const smallPerTurn = 256;
 const factsMax = 65_536;
 
 export interface RepairStatus {
-  /** Objects with missing slices that this tab is to make. */
+  /** Objects that are queued for repair by this tab. */
   readonly waiting: number;
   readonly running: number;
   /** Bytes of slices sent since the page was loaded. */
@@ -55,26 +54,24 @@ export class Repair {
   readonly #filler: Filler;
   readonly releases: Releases;
   readonly #facts = new Map<ObjectId, Known>();
-  /** When to look at each object next. */
+  /** When to check each object next. */
   readonly #due = new Map<ObjectId, number>();
-  /**
-   * New objects, and until when their holders may not have announced them yet. Until then they are not looked at, whatever else happens.
-   */
+  /** New objects, and until when their holders may still be announcing them. They are not checked before that. */
   readonly #fresh = new Map<ObjectId, number>();
-  /** Objects to work on, grouped by how many slices they can spare, in the order in which they were found. */
+  /** Objects to repair, by how many slices they can spare, each queue in order of detection. */
   readonly #queues = new Map<number, Set<ObjectId>>();
   readonly #queuedAt = new Map<ObjectId, number>();
   /** Since when an object has lacked slices without any progress. */
   readonly #lacking = new Map<ObjectId, { since: number; held: number; lacking: number }>();
-  /** Objects that this tab has just stored with fewer holders than wanted. It knows that already, and acts without waiting. */
+  /** Objects that this tab has just uploaded to too few holders. They are repaired without waiting. */
   readonly #short = new Set<ObjectId>();
-  /** Objects that this tab has just stored, and until when they count as such. It knows who has them, without being told. */
+  /** Objects that this tab has just uploaded, and until when they count as such. Their holders are known without announcements. */
   readonly #justPut = new Map<ObjectId, number>();
-  /** Objects that were in the store before this page was loaded. Their other holders may be on their way back. */
+  /** Objects stored before this page was loaded. Their other holders may be returning too. */
   readonly #returning = new Set<ObjectId>();
   readonly #refusing = new Map<PeerId, number>();
   readonly #suspects = new Set<PeerId>();
-  /** Objects looked at while a member was suspected, which could not be given anything then. */
+  /** Objects checked while a member was suspected and so could not be given a slot. */
   readonly #doubtful = new Set<ObjectId>();
   #stance: Stance | undefined;
   #known = '';
@@ -101,9 +98,9 @@ export class Repair {
     placer: Placer,
     private readonly ownStore: () => StoreId | null,
     private readonly changed: () => void,
-    /** Called when somebody has signed something false. */
+    /** Called when an identity has signed false data. */
     lied: (identity: IdentityId, what: string) => void,
-    /** Whether a copy here is only a cache of what another group looks after. */
+    /** Whether the local copy is only a cache of an object that another group repairs. */
     private readonly isForeign: (id: ObjectId) => boolean,
   ) {
     this.#throttle = new Throttle(platform.clock, repairBytesPerSecond, repairBurstBytes);
@@ -146,7 +143,7 @@ export class Repair {
     this.releases.stop();
   }
 
-  /** This tab has stored an object. If fewer members hold it than should, this tab soon makes up for it. */
+  /** Call after this tab has uploaded an object. If it has too few holders (`short`), it is repaired soon. */
   put(id: ObjectId, short: boolean): void {
     if (!this.#running) return;
     const now = this.platform.clock.now();
@@ -170,7 +167,7 @@ export class Repair {
     };
   }
 
-  /** Whether this tab gives slices of it now, or is about to. */
+  /** Whether this tab is repairing the object, or has queued it. */
   repairing(id: ObjectId): boolean {
     return this.#queuedAt.has(id) || this.#work === id;
   }
@@ -187,7 +184,7 @@ export class Repair {
       if (status === 'alive') back = this.#suspects.delete(peer) || back;
       else if (!this.#suspects.has(peer)) {
         this.#suspects.add(peer);
-        // If little is left of an object, nobody waits until they are gone.
+        // An endangered object is repaired without waiting for the suspicion to be confirmed.
         for (const id of this.holdings.objectsOf(peer)) if (this.#holds(id)) this.#lookIn(id, settleMs);
       }
     }
@@ -209,7 +206,7 @@ export class Repair {
     this.#allLater();
   }
 
-  /** Looks at everything again when time alone changes what is to be done. */
+  /** Schedules a full scan for when the passage of time alone changes the plan. */
   #allLater(): void {
     const now = this.platform.clock.now();
     const calmAt = this.#recodes.calmAt();
@@ -236,7 +233,7 @@ export class Repair {
     }
   }
 
-  /** Whether this tab holds something of an object, and so helps to look after it. */
+  /** Whether this tab holds part of the object, and so shares responsibility for its repair. */
   #holds(id: ObjectId): boolean {
     return this.holdings.ownSlots(id).length > 0 || (this.store.wholeHere(id) && !this.isForeign(id));
   }
@@ -267,7 +264,7 @@ export class Repair {
     this.#cancelLook = this.platform.clock.after(Math.max(0, at - this.platform.clock.now()), () => void this.#look());
   }
 
-  /** Looks at everything that is due, a few hundred objects at a time. */
+  /** Checks all due objects, yielding every few hundred. */
   async #look(): Promise<void> {
     this.#lookAt = Infinity;
     if (this.#looking) return;
@@ -304,7 +301,7 @@ export class Repair {
       members: this.#members(),
       ownStore: this.ownStore(),
       upK: this.#recodes.upK(now),
-      mayGoDown: now >= this.#recodes.calmAt(),
+      mayLowerK: now >= this.#recodes.calmAt(),
       refusing: new Set(this.#refusing.keys()),
     };
   }
@@ -340,7 +337,7 @@ export class Repair {
     } else this.#enqueue(id, plan.spare);
   }
 
-  /** After a restart the whole group may be coming back, so what is missing may only be late. */
+  /** After a restart the entire group may be returning, so missing holders may only be late. */
   #awaitsOthers({ id, holders }: Known, now: number): boolean {
     if (!this.#returning.has(id)) return false;
     const until = Math.min(this.#recodes.calmAt(), this.#startedAt + calmMsMax);
@@ -353,15 +350,15 @@ export class Repair {
     return false;
   }
 
-  /** When it is this tab's turn. Each steward waits one delay longer than the one before it, and only acts if nobody has made progress. */
+  /** When this tab may act. Each steward waits one delay longer than the previous one, and acts only if there was no progress. */
   #turn({ id, size }: Known, { rank, held, lacking, job }: Plan): number {
     const now = this.platform.clock.now();
     let waiting = this.#lacking.get(id);
     if (waiting === undefined || held > waiting.held || lacking < waiting.lacking)
       this.#lacking.set(id, (waiting = { since: now, held, lacking }));
     if (rank === 0 || this.#short.has(id)) return now;
-    // A slot is announced only once it is complete, so with a large one nothing is seen for a while.
-    const bytes = job === undefined ? 0 : (size / job.k) * job.gifts.length;
+    // A slot is announced only once it is complete, so a large one shows no progress for a while.
+    const bytes = job === undefined ? 0 : (size / job.k) * job.placements.length;
     return waiting.since + rank * (stewardDelayMs + ((2 * bytes) / repairBytesPerSecond) * 1_000);
   }
 
@@ -421,7 +418,7 @@ export class Repair {
     return this.#factsOf(id)?.small === true && (this.#factsOf(id)?.size ?? 0) > 0;
   }
 
-  /** What an object still lacks when its turn comes: others may have acted in the meantime. */
+  /** Plans again when the object is dequeued, because another steward may have acted meanwhile. */
   #stillLacks(id: ObjectId): { facts: Known; job: Job } | undefined {
     const facts = this.#factsOf(id);
     if (facts === undefined) return undefined;
@@ -436,14 +433,14 @@ export class Repair {
     if (found === undefined) return;
     const { job } = found;
     this.#work = id;
-    const passed = (bytes: number) => {
+    const onSent = (bytes: number) => {
       this.#doneBytes += bytes;
       this.changed();
     };
     try {
-      const filled = await this.#filler.fill(id, job, () => life === this.#life, passed);
+      const filled = await this.#filler.fill(id, job, () => life === this.#life, onSent);
       if (life !== this.#life) return;
-      if (filled.documented) this.releases.knownTrue(id, job.k);
+      if (filled.madeRecoding) this.releases.knownTrue(id, job.k);
       this.#gave(id, job.k, filled);
     } catch (error) {
       this.platform.report('info', 'An object could not be repaired now', String(error));
@@ -456,10 +453,10 @@ export class Repair {
   async #giveSmall(ids: readonly ObjectId[], life: number): Promise<void> {
     const jobs = ids.flatMap((id) => {
       const found = this.#stillLacks(id);
-      return found === undefined ? [] : [{ id, gifts: found.job.gifts }];
+      return found === undefined ? [] : [{ id, placements: found.job.placements }];
     });
-    const passed = (bytes: number) => void (this.#doneBytes += bytes);
-    const filled = await this.#filler.fillSmall(jobs, () => life === this.#life, passed);
+    const onSent = (bytes: number) => void (this.#doneBytes += bytes);
+    const filled = await this.#filler.fillSmall(jobs, () => life === this.#life, onSent);
     if (life !== this.#life) return;
     for (const { id } of jobs) {
       const result = filled.get(id);
@@ -468,12 +465,12 @@ export class Repair {
     }
   }
 
-  #gave(id: ObjectId, k: number, { given, refused }: Filled): void {
-    for (const { to, index } of given) if (to.peer !== this.bus.self.peer) this.holdings.assume(to.peer, { object: id, k, index });
+  #gave(id: ObjectId, k: number, { stored, refused }: Filled): void {
+    for (const { to, index } of stored) if (to.peer !== this.bus.self.peer) this.holdings.assume(to.peer, { object: id, k, index });
     for (const { to } of refused) this.#refusing.set(to.peer, this.platform.clock.now() + retryEveryMs);
     this.#lacking.delete(id);
     if (refused.length === 0) this.#short.delete(id);
-    // If some refused, others are asked at once. What was given is seen when it is announced.
+    // After a refusal, other members are tried immediately. Otherwise, check again once the new slots have been announced.
     this.#lookIn(id, refused.length > 0 ? 0 : freshMs);
   }
 
@@ -490,7 +487,7 @@ export class Repair {
   }
 }
 
-/** Whether these make up any k slices of one coding. */
+/** Whether the holdings include k distinct slices of one coding. */
 function enoughOf(holdings: readonly Holding[]): boolean {
   const indexes = new Map<number, Set<number>>();
   for (const { k, index } of holdings) indexes.set(k, (indexes.get(k) ?? new Set()).add(index));

@@ -1,12 +1,12 @@
-// How much a store uses, and how much it may use: the person's limit, and what the browser allows.
+// Accounts a store's usage against its quota: the lower of the user's limit and what the browser allows.
 import { failure, type Outcome } from '../../lib/outcome.ts';
 import type { Storage } from '../../platform.ts';
 
-/** Until the person's limit is known. */
+/** Applies until the user's limit is known. */
 export const allowedBytesDefault = 512 * 1024 * 1024;
-/** The share of the browser's quota that is left alone. Near the limit, browsers fail writes in ways that are hard to recognise. */
+/** The share of the browser's quota that stays unused. Near the limit, browsers fail writes in ways that are hard to recognise. */
 const hostReserveShare = 0.1;
-/** When the browser has given less than it said, how much more is tried at each look. */
+/** After the browser has granted less than its estimate, each refresh raises the observed limit by this much. */
 const growBytes = 4 * 1024 * 1024;
 const MiB = 1024 * 1024;
 
@@ -22,11 +22,11 @@ export class Room {
   #reservedBytes = 0;
   #limitBytes = allowedBytesDefault;
   #hostBytes = Infinity;
-  /** What the browser has really given, whatever it estimates. */
+  /** The limit observed from failed writes, whatever the browser estimates. */
   #provenBytes = Infinity;
-  /** What the browser said when it last refused a write. */
+  /** The error of the last write, if it failed. */
   #refusal = '';
-  /** What there was no room for last time. It may fit by now, without anybody having asked again. */
+  /** The size of the last write that did not fit. The store is reported as full only while it still would not. */
   #lackedBytes = 0;
 
   constructor(
@@ -34,7 +34,7 @@ export class Room {
     private readonly changed: () => void,
   ) {}
 
-  /** Sets the person's limit. */
+  /** Sets the user's limit. */
   limit(bytes: number): void {
     this.#limitBytes = bytes;
     this.changed();
@@ -44,7 +44,7 @@ export class Room {
     this.#usedBytes += bytes;
   }
 
-  /** Replaces the reservation, in which `usedBytes` count in any case. Returns how much of `wantedBytes` fits. */
+  /** Replaces the reservation, in which `usedBytes` count in any case. Returns how much of `requestedBytes` fits. */
   async reserve(usedBytes: number, wantedBytes: number, makeRoom: (bytes: number) => Promise<unknown>): Promise<number> {
     const available = () => Math.max(0, this.#allowed() - this.#usedBytes + this.#reservedBytes);
     if (wantedBytes > available()) await makeRoom(wantedBytes - this.#reservedBytes);
@@ -69,27 +69,24 @@ export class Room {
     return lacking;
   }
 
-  /** There is no room for this many bytes; Infinity if their size is not the reason. */
+  /** Records that `bytes` did not fit, and returns the fault. Pass Infinity if their size is not the reason. */
   full(bytes: number): Outcome<void> {
     this.#lackedBytes = bytes;
     this.changed();
     return failure('storage', this.#fullMessage());
   }
 
-  /**
-   * The browser had no room for this many bytes. So what is stored now is taken as the most it will give, until later looks raise that bit
-   * by bit.
-   */
+  /** The browser rejected a write for lack of space, so the current usage becomes the limit until refreshes raise it. */
   shrink(pendingBytes: number): void {
     this.#provenBytes = Math.min(this.#provenBytes, this.#usedBytes - pendingBytes);
   }
 
-  /** What was written did fit, so a little more may fit too. */
+  /** A write succeeded, so a little more may fit too. */
   fitted(): void {
     if (this.#usedBytes > this.#provenBytes) this.#provenBytes = this.#usedBytes + growBytes;
   }
 
-  /** '' once a write has succeeded again. */
+  /** Pass '' once a write has succeeded again. */
   refused(message: string): void {
     const next = message.slice(0, 300);
     if (next === this.#refusal) return;
@@ -97,17 +94,17 @@ export class Room {
     this.changed();
   }
 
-  /** Everything is gone, for the reason in `message`. */
+  /** All data is gone, for the reason in `message`. */
   empty(message: string): void {
     this.#usedBytes = this.#reservedBytes = this.#hostBytes = 0;
     this.#lackedBytes = 0;
     this.#refusal = message;
   }
 
-  /** Looks again at what the browser allows, and raises bit by bit what it was last seen to give. */
+  /** Reads the browser's estimate again, and gradually raises the observed limit. */
   async look(): Promise<void> {
     const { quotaBytes, usedBytes } = await this.storage.estimate();
-    // No quota means that the browser does not say, not that there is no room.
+    // A quota of 0 means unknown, not full.
     if (quotaBytes > 0) this.#hostBytes = Math.max(0, quotaBytes * (1 - hostReserveShare) - Math.max(0, usedBytes - this.#usedBytes));
     this.#provenBytes += growBytes;
   }
@@ -117,6 +114,6 @@ export class Room {
   }
 
   #fullMessage(): string {
-    return `The ${Math.floor(this.#allowed() / MiB)} MiB that Lull may store here are full.`;
+    return `Storage is full: Lull may use ${Math.floor(this.#allowed() / MiB)} MiB here.`;
   }
 }

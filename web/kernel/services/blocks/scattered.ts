@@ -26,7 +26,7 @@ export class Scattered {
     private readonly holdings: WhoHolds,
   ) {}
 
-  /** Yields k checked slices of the segment for each coding of which as many can be found. */
+  /** Yields k verified slices of the segment for each coding that has enough. */
   async *slices(id: ObjectId, manifest: ObjectManifest, segment: number): AsyncGenerator<[Layout, Map<number, Pieces>]> {
     if (manifest.k === 1 && isSmall(manifest)) return;
     const contacts = (await this.locations.announced('object', id)).flatMap((group) => group.contacts);

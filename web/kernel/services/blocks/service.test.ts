@@ -13,14 +13,14 @@ const MiB = 1024 * 1024;
 
 let world: World;
 afterEach(() => {
-  // Bugs are reported, never thrown: no test passes over one.
+  // Bugs are reported, not thrown, so every test checks for them.
   const bugs = world.keepers.flatMap(({ tab }) => tab.reports.filter((report) => report.startsWith('bug')));
   if (bugs.length > 0) throw new Error(bugs.join('\n'));
 });
 
 describe('objects', () => {
   it.each([0, 1, segmentBytes - 1, segmentBytes, segmentBytes + 1])(
-    'of %i bytes are put in pieces and read elsewhere, byte for byte',
+    'of %i bytes are uploaded by segment and read elsewhere, byte for byte',
     async (size) => {
       world = new World(`size ${size}`);
       const [one, , , four] = [await world.add('one'), await world.add('two'), await world.add('three'), await world.add('four')];
@@ -47,7 +47,7 @@ describe('objects', () => {
         at += segment.length;
       }
       expect(at).toBe(size);
-      // An object without bytes is its manifest, and that every member has.
+      // An empty object is only its manifest, which every member has.
       await world.clock.advance(5_000);
       expect(await world.copies(one, ref.id)).toBe(size === 0 ? 3 : 2);
     },
@@ -80,7 +80,7 @@ describe('objects', () => {
     expect(await world.get(reader, ref.id)).toEqual(bytesOf(5_000));
   });
 
-  it('say cleanly that nobody has them when nobody has', async () => {
+  it('fail with a clear message when no peer has them', async () => {
     world = new World('nobody');
     const [one, two] = [await world.add('one', { donating: false }), await world.add('two', { donating: false })];
     const ref = await world.put(one, [bytesOf(10)]);
@@ -89,7 +89,7 @@ describe('objects', () => {
     await expect(world.get(two, ref.id)).rejects.toMatchObject({ code: 'not-found' });
   });
 
-  it('are replaced on the next store in order where a holder refuses, dies or freezes', async () => {
+  it('are placed on the next store when a holder refuses, dies or freezes', async () => {
     world = new World('replaced');
     const one = await world.add('one', { donating: false });
     const others = [await world.add('two'), await world.add('three'), await world.add('four'), await world.add('five')];
@@ -103,7 +103,7 @@ describe('objects', () => {
     expect((await slicesOf(others[2]!)).length + (await slicesOf(others[3]!)).length).toBe(4);
   });
 
-  it('do not wait out the deadline for a holder that is doubted meanwhile', async () => {
+  it('do not wait for the deadline when a holder becomes suspected', async () => {
     world = new World('doubted');
     const one = await world.add('one');
     const two = await world.add('two');
@@ -117,7 +117,7 @@ describe('objects', () => {
     expect(world.clock.now() - at).toBeLessThan(objectionMs + 500);
   });
 
-  it('are counted by identity: two tabs of one person are one copy', async () => {
+  it('are counted by identity: two tabs of one user are one copy', async () => {
     world = new World('identities');
     const one = await world.add('one');
     await world.add('two a', { identity: 'two' });
@@ -131,7 +131,7 @@ describe('objects', () => {
   it.each([
     ['small', [bytesOf(300)]],
     ['large', [bytesOf(900), bytesOf(901)]],
-  ])('go from a tab without a store to the one that its browser has, which need not donate: %s', async (_, segments) => {
+  ])('from a storeless tab go to the store of the same browser, which need not donate: %s', async (_, segments) => {
     world = new World('two tabs of one browser');
     const speaker = await world.add('speaker', { identity: 'one', donating: false });
     const second = await world.add('second', { identity: 'one', storage: memoryStorage(seededRandom('second')), donating: false });
@@ -143,11 +143,11 @@ describe('objects', () => {
     speaker.tab.sent.clear();
     for (const [at, bytes] of segments.entries()) expect(await world.get(speaker, ref.id, at)).toEqual(bytes);
     expect(speaker.tab.sent.size).toBe(0);
-    // Of its own it is not a copy.
+    // The owner's store does not count it as a copy.
     expect(await world.copies(speaker, ref.id)).toBe(0);
   });
 
-  it('flow home to their owner, who need not donate', async () => {
+  it('are also placed with their owner, who need not donate', async () => {
     world = new World('home');
     const submitter = await world.add('submitter', { donating: false });
     const donor = await world.add('donor');
@@ -159,7 +159,7 @@ describe('objects', () => {
     expect(submitter.tab.sent.size).toBe(0);
   });
 
-  it('are not forced on who has not consented', async () => {
+  it('are not placed on a store without consent', async () => {
     world = new World('consent');
     const one = await world.add('one');
     const two = await world.add('two', { donating: false });
@@ -169,7 +169,7 @@ describe('objects', () => {
 });
 
 describe('reading', () => {
-  it('never uses a forged slice, reports it, and asks the forger last from then on', async () => {
+  it('never uses a forged slice, reports it, and tries the forger last from then on', async () => {
     world = new World('forged');
     const keepers = [await world.add('one'), await world.add('two'), await world.add('three'), await world.add('reader')];
     const reader = keepers[3]!;
@@ -177,7 +177,7 @@ describe('reading', () => {
     reader.publishState();
     world.view();
     const refs = [await world.put(keepers[0]!, [bytesOf(1_000)]), await world.put(keepers[0]!, [bytesOf(1_001)])] as const;
-    // Two of three holders lie, whatever they are asked for.
+    // Two of the three holders forge every response.
     const lying = (keeper: Keeper) => {
       const { dispatcher } = keeper.tab;
       const receive = dispatcher.receive.bind(dispatcher);
@@ -190,7 +190,7 @@ describe('reading', () => {
         };
       };
     };
-    // Equally near, so they are asked in the order of their ids: the liars first.
+    // They are equally near, so they are tried in id order: the forgers first.
     const [first, second] = keepers.slice(0, 3).toSorted((a, b) => (a.tab.self.peer < b.tab.self.peer ? -1 : 1));
     lying(first!);
     lying(second!);
@@ -198,11 +198,11 @@ describe('reading', () => {
     const warned = reader.tab.reports.length;
     expect(warned).toBe(2);
     expect(await world.get(reader, refs[1].id)).toEqual(bytesOf(1_001));
-    // Whoever was caught is behind the honest one now.
+    // The detected forgers now rank behind the honest holder.
     expect(reader.tab.reports.length).toBe(warned);
   });
 
-  it('takes a flipped bit in the own store for absence, and mends it', async () => {
+  it('treats a corrupt local slice as missing, and repairs it', async () => {
     world = new World('bit flip');
     const [one] = [await world.add('one'), await world.add('two')];
     const ref = await world.put(one, [bytesOf(700)]);
@@ -215,7 +215,7 @@ describe('reading', () => {
     expect(one.tab.reports.some((report) => report.includes('damaged'))).toBe(true);
   });
 
-  it('asks once for what several want at once, and not again for what it has just read', async () => {
+  it('coalesces concurrent reads, and caches the result', async () => {
     world = new World('coalesced');
     const one = await world.add('one');
     const reader = await world.add('reader', { donating: false });
@@ -228,7 +228,7 @@ describe('reading', () => {
     expect(reader.tab.sent.get('blocks/manifests get')).toBe(1);
   });
 
-  it('gives each reader bytes of its own, which it may keep, change or hand on', async () => {
+  it('gives each reader its own copy of the bytes', async () => {
     world = new World('aliasing');
     const one = await world.add('one');
     const ref = await world.put(one, [bytesOf(100)]);
@@ -236,7 +236,7 @@ describe('reading', () => {
     expect(await world.get(one, ref.id)).toEqual(bytesOf(100));
   });
 
-  it('turns to the next holder when one is slow', async () => {
+  it('hedges to the next holder when one is slow', async () => {
     world = new World('slow');
     const keepers = [await world.add('one'), await world.add('two'), await world.add('three')];
     const reader = await world.add('reader', { donating: false });
@@ -255,39 +255,39 @@ describe('reading', () => {
     const ref = await world.put(one, [bytesOf(100)]);
     await world.get(two, ref.id, 0, true);
     expect(await slicesOf(two)).toHaveLength(1);
-    // A pinned copy may be dropped for room, so it is not promised as a copy.
+    // A pinned copy may be evicted, so it does not count as a copy.
     expect(await world.copies(one, ref.id)).toBe(0);
   });
 });
 
-describe('room', () => {
-  it('is bounded by the limit: past it others are refused and told so, and reads go on', async () => {
+describe('the storage quota', () => {
+  it('refuses writes beyond the limit with a reason, while reads continue', async () => {
     world = new World('quota');
     const one = await world.add('one', { storageMiB: 100 });
     const two = await world.add('two', { storageMiB: 1 });
     const refs = [await world.put(two, [bytesOf(600_000)]), await world.put(one, [bytesOf(600_001)])] as const;
     expect(refs.map(({ copies }) => copies)).toEqual([1, 0]);
     await world.clock.advance(1_000);
-    expect(two.problem()).toBe('The 1 MiB that Lull may store here are full.');
+    expect(two.problem()).toBe('Storage is full: Lull may use 1 MiB here.');
     expect(Buffer.compare(await world.get(two, refs[1].id), bytesOf(600_001))).toBe(0);
     expect(two.usedBytes()).toBeLessThanOrEqual(MiB);
   });
 
-  it('is no longer called full once the person allows more', async () => {
+  it('is no longer reported as full once the user raises it', async () => {
     world = new World('more room');
     const one = await world.add('one', { storageMiB: 100 });
     const two = await world.add('two', { storageMiB: 1 });
     await world.put(two, [bytesOf(600_000)]);
     await world.put(one, [bytesOf(600_001)]);
     await world.clock.advance(1_000);
-    expect(two.problem()).toContain('are full');
+    expect(two.problem()).toContain('Storage is full');
     two.storageMiB = 100;
     two.publishState();
     await world.clock.advance(1_000);
     expect(two.problem()).toBe('');
   });
 
-  it('that is refused by the browser ends in a sentence, not in a crash, and the object lives elsewhere', async () => {
+  it('reports a write that the browser refuses, and the object is stored elsewhere', async () => {
     world = new World('refused');
     const broken = memoryStorage(seededRandom('broken'), { durable: true });
     const one = await world.add('one', {
@@ -304,7 +304,7 @@ describe('room', () => {
     expect(await world.get(two, ref.id)).toEqual(bytesOf(10));
   });
 
-  it('is made by dropping what has expired and what is only pinned, never what is kept', async () => {
+  it('evicts expired and cached data, but never retained slots', async () => {
     world = new World('pressure');
     const one = await world.add('one', { donating: false });
     const two = await world.add('two', { storageMiB: 1 });
@@ -323,7 +323,7 @@ describe('room', () => {
     expect(await slicesOf(two)).toHaveLength(1);
   });
 
-  it('is given back a day after a thing has expired', async () => {
+  it('frees an object a day after it expires', async () => {
     world = new World('expiry');
     const one = await world.add('one');
     const ref = await world.put(one, [bytesOf(100)]);
@@ -332,7 +332,7 @@ describe('room', () => {
     await expect(world.get(one, ref.id)).rejects.toMatchObject({ code: 'not-found' });
   }, 30_000);
 
-  it('is not spent for ever on slices whose manifest never came', async () => {
+  it('frees slices whose manifest never arrives', async () => {
     world = new World('orphans');
     const [one, two] = [await world.add('one'), await world.add('two')];
     const { put } = unwrap(
@@ -347,7 +347,7 @@ describe('room', () => {
     expect(await slicesOf(two)).toEqual([]);
   });
 
-  it('holds after a reload what it held before', async () => {
+  it('has the same usage after a reload', async () => {
     world = new World('reload');
     const one = await world.add('one');
     const ref = await world.put(one, [bytesOf(100)]);
@@ -361,7 +361,7 @@ describe('room', () => {
   });
 });
 
-describe('a put that comes to nothing', () => {
+describe('a failed put', () => {
   const begin = async (keeper: Keeper, segments: readonly Uint8Array[]) => {
     const { bus } = keeper.tab;
     const created = bus.ask(blocksContract, 'puts', 'create', { name: '', type: '', expires: world.clock.wall() + day });
@@ -371,7 +371,7 @@ describe('a put that comes to nothing', () => {
     return put;
   };
 
-  it('leaves nothing in the own store when it is called off, but for what another put has brought too', async () => {
+  it('leaves nothing in the local store when aborted, except slices that another put shares', async () => {
     world = new World('called off');
     const one = await world.add('one');
     const [shared, alone] = [bytesOf(100_000, 'shared'), bytesOf(100_000, 'alone')];
@@ -385,16 +385,16 @@ describe('a put that comes to nothing', () => {
     expect(one.usedBytes()).toBeLessThan(110_000);
   });
 
-  it('leaves room for the next when it was too large', async () => {
+  it('frees its space for the next put when it was too large', async () => {
     world = new World('too large');
     const one = await world.add('one', { storageMiB: 0.3 });
     const large = Array.from({ length: 5 }, (_, i) => bytesOf(100_000, `large ${i}`));
-    await expect(world.put(one, large)).rejects.toThrow('are full');
+    await expect(world.put(one, large)).rejects.toThrow('Storage is full');
     const ref = await world.put(one, large.slice(0, 2));
     expect(await world.get(one, ref.id, 1)).toEqual(large[1]);
   });
 
-  it('where others have room for it is known to who put it, whose own copy has a gap and makes way', async () => {
+  it('to the local store drops the incomplete copy and keeps the manifest, if others have space', async () => {
     world = new World('gap');
     const [one, two] = [await world.add('one', { storageMiB: 0.3 }), await world.add('two')];
     const large = Array.from({ length: 5 }, (_, i) => bytesOf(100_000, `large ${i}`));
@@ -407,8 +407,8 @@ describe('a put that comes to nothing', () => {
   });
 });
 
-describe('who gives no room', () => {
-  it.each([true, false])('puts and reads what others keep, donating or not (%s)', async (donating) => {
+describe('a tab with no storage quota', () => {
+  it.each([true, false])('uploads to and reads from other stores, donating or not (%s)', async (donating) => {
     world = new World('no room');
     const one = await world.add('one', { donating, storageMiB: 0 });
     const [two] = [await world.add('two'), await world.add('three')];
@@ -422,15 +422,15 @@ describe('who gives no room', () => {
     expect(one.usedBytes()).toBe(0);
   });
 
-  it('is told so where nobody else is there', async () => {
+  it('gets an error if it is alone', async () => {
     world = new World('no room, alone');
     const one = await world.add('one', { storageMiB: 0 });
-    await expect(world.put(one, [bytesOf(100)])).rejects.toThrow('The 0 MiB that Lull may store here are full.');
+    await expect(world.put(one, [bytesOf(100)])).rejects.toThrow('Storage is full: Lull may use 0 MiB here.');
   });
 });
 
 describe('a list of objects', () => {
-  it("comes by id and in pages, one's own apart from those kept for others, also while some come and go", async () => {
+  it('is paged by id, separates own objects from those held for others, and tolerates concurrent changes', async () => {
     world = new World('list');
     const [one, two] = [await world.add('one'), await world.add('two')];
     const put = async (keeper: Keeper, bytes: number) => (await world.put(keeper, [bytesOf(bytes)])).id;
@@ -457,8 +457,8 @@ describe('a list of objects', () => {
   });
 });
 
-describe('copies are made up for', () => {
-  it('when donors come to a lone submitter', async () => {
+describe('missing copies are repaired', () => {
+  it('when donors join a lone submitter', async () => {
     world = new World('lone');
     const one = await world.add('one', { donating: false });
     const small = await world.put(one, [bytesOf(100)]);
@@ -506,7 +506,7 @@ describe('copies are made up for', () => {
     expect(await world.get(reader, ref.id)).toEqual(bytesOf(100));
   });
 
-  it('by the next steward where the first does nothing', async () => {
+  it('by the next steward if the first does nothing', async () => {
     world = new World('second steward');
     const keepers = [
       await world.add('one'),
@@ -520,7 +520,7 @@ describe('copies are made up for', () => {
     const [hash] = (await slicesOf(keepers[0]!)) as [string];
     const holders = await world.holders(hash);
     world.kill(holders[0]!);
-    // One of the two left hears of nothing and does nothing.
+    // One of the two remaining tabs receives nothing and does nothing.
     void holders[1]!.service.stop();
     await world.clock.advance(3 * stewardDelayMs);
     expect((await world.holders(hash)).filter(({ tab }) => tab.state === 'live')).toHaveLength(3);
@@ -528,7 +528,7 @@ describe('copies are made up for', () => {
 });
 
 describe('messages from members', () => {
-  it('that lie about a slice or a manifest, or ask for too long a life, are refused', async () => {
+  it('are refused if a slice or manifest is false, or the expiry is too late', async () => {
     world = new World('lies');
     const [one, two] = [await world.add('one'), await world.add('two')];
     const { peer } = two.tab.self;
@@ -558,7 +558,7 @@ describe('messages from members', () => {
     expect(await slicesOf(two)).toEqual([]);
   });
 
-  it('that want to fill the store are refused while there is room for others, and a person who does not donate keeps less', async () => {
+  it('cannot fill more than the share of one identity, which is smaller for a non-donor', async () => {
     world = new World('hoarder');
     const [hoarder, donor, other] = [await world.add('hoarder'), await world.add('donor', { storageMiB: 8 }), await world.add('other')];
     const watcher = await world.add('watcher', { donating: false, storageMiB: 8 });

@@ -1,16 +1,16 @@
-// How much of the room here each other identity has filled since this page was loaded, so that nobody fills it alone.
+// Tracks how much each other identity has stored here since the page was loaded, so that none can fill the store alone.
 
 export class Shares<K extends string> {
   readonly #filled = new Map<string, { bytes: number; readonly keys: Map<K, number> }>();
 
   constructor(
-    /** Whether what was charged is still kept. */
+    /** Whether a charged entry is still stored. */
     private readonly keeps: (key: K) => boolean,
-    /** The least that an entry counts, because the number of entries is limited too. */
+    /** The minimum charge for an entry, because the number of entries is limited too. */
     private readonly entryBytesMin: number,
   ) {}
 
-  /** Whether `bytes` more of `identity` stay within `bytesMax`. What is no longer kept does not count. */
+  /** Whether `bytes` more of `identity` stay within `bytesMax`. Deleted entries do not count. */
   hasRoom(identity: string, bytes: number, bytesMax: number): boolean {
     const fits = () => (this.#filled.get(identity)?.bytes ?? 0) + Math.max(bytes, this.entryBytesMin) <= bytesMax;
     if (!fits()) this.#recount(identity);
@@ -26,7 +26,7 @@ export class Shares<K extends string> {
     filled.bytes += size;
   }
 
-  /** Forgets what is no longer kept. */
+  /** Refunds entries that are no longer stored. */
   prune(): void {
     for (const identity of this.#filled.keys()) this.#recount(identity);
   }

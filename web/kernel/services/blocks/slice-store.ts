@@ -1,4 +1,4 @@
-// The slices and manifests in this tab's store: checked on every read, kept within the person's limit, dropped when they expire.
+// The local store of slices and manifests. Slices are verified on every read, limited by the quota, and deleted when they expire.
 import type { ObjectId } from '../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { joined, type Pieces } from '../../lib/pieces.ts';
@@ -17,9 +17,9 @@ import type { KeepOptions, Recoding, SignedRecoding, Slot } from './slots.ts';
 import { goneBecause, loadStore, recodingKey } from './store-loading.ts';
 
 export const slicesMax = 200_000;
-/** Held in memory for a minute or two, because what was just put or read is often asked for again. */
+/** Segments stay cached for a minute or two, because recently written or read data is often requested again. */
 export const cacheBytesMax = 64 * 1024 * 1024;
-/** How long a slice is kept whose manifest does not come. */
+/** How long a slice is stored without a manifest. */
 export const orphanMs = 3_600_000;
 
 type Listener = (added: readonly Slot[], removed: readonly Slot[]) => void;
@@ -28,18 +28,18 @@ export type NamedManifest = readonly [ObjectId, Uint8Array];
 
 export class SliceStore {
   readonly #slices = new Map<string, SliceMeta>();
-  /** The objects here that name each slice. */
+  /** The local objects that reference each slice. */
   readonly #users = new Map<string, Set<ObjectId>>();
   readonly #book = new ObjectBook();
   readonly #writing = new Map<string, Promise<Outcome<void>>>();
   readonly #reading = new Map<string, Promise<Pieces | undefined>>();
-  /** Slices that were damaged or missing, with their details: they are stored again once they have been fetched. */
+  /** Metadata of damaged or missing slices, which are stored again once they have been fetched. */
   readonly #damaged = new Map<string, SliceMeta>();
   readonly #cache: ByteCache;
   readonly #listeners: Listener[] = [];
   readonly #room: Room;
   #gone = false;
-  spare: Spare = { readable: () => false, needless: () => false };
+  spare: Spare = { readable: () => false, isSurplus: () => false };
 
   constructor(
     private readonly platform: Platform,
@@ -49,7 +49,7 @@ export class SliceStore {
     this.#cache = new ByteCache(cacheBytesMax, () => platform.random.fraction());
   }
 
-  /** Reads what is held. If the storage refuses, `usage` says so, and the store counts as empty. */
+  /** Loads the index from storage. On failure the store counts as empty, and `usage` reports the problem. */
   async load(): Promise<void> {
     const loaded = await loadStore(this.platform.storage);
     if (!loaded.ok) {
@@ -81,7 +81,7 @@ export class SliceStore {
 
   has = (hash: string): boolean => this.#slices.has(hash);
 
-  /** Whether it is held, and will not be dropped for room before it expires. */
+  /** Whether the slice is stored and not merely cached. (`pinned` marks a cached copy, which may be evicted.) */
   keeps(hash: string): boolean {
     return this.#slices.get(hash)?.pinned === false;
   }
@@ -115,7 +115,7 @@ export class SliceStore {
     return this.#book.signedRecoding(id, k);
   }
 
-  /** The slots that are complete here and kept. */
+  /** The slots that are complete and retained. */
   *slots(): Iterable<Slot> {
     for (const id of this.#book.ids()) yield* this.#book.slots(id);
   }
@@ -124,7 +124,7 @@ export class SliceStore {
     this.#listeners.push(listener);
   }
 
-  /** Whether every segment is here as a whole, so that any slice can be made without asking anybody. */
+  /** Whether every segment is stored in full, so that any slice can be computed locally. */
   wholeHere(id: ObjectId): boolean {
     return this.#book.manifest(id)?.segments.every(({ hash }) => this.#slices.has(hash)) === true;
   }
@@ -167,7 +167,7 @@ export class SliceStore {
     return undefined;
   }
 
-  /** Remembers checked bytes for a while, longest if they are `awaited`. If the store's copy was damaged, it is replaced. */
+  /** Caches verified bytes in memory, longest if they are `awaited`. A damaged copy in the store is replaced. */
   async remember(hash: string, pieces: Pieces, awaited = false): Promise<void> {
     this.#cache.put(hash, pieces, awaited);
     const meta = this.#damaged.get(hash);
@@ -176,12 +176,9 @@ export class SliceStore {
     await this.keep(hash, joined(pieces), { expires: meta.expires, pinned: meta.pinned });
   }
 
-  /**
-   * Keeps `bytes`, together with `manifest` in the same write. The caller has checked that their leaf hash is `hash`. Durable when it
-   * resolves. Faults: 'storage' if there is no room or the browser refuses; 'overloaded' if there are too many manifests.
-   */
+  /** Stores `bytes`, and `manifest` in the same write. The caller has verified their leaf hash. Durable when it resolves. Faults: 'storage' if the store is full or the browser refuses; 'overloaded' if there are too many manifests. */
   async keep(hash: string, bytes: Uint8Array, options: KeepOptions, manifest?: NamedManifest): Promise<Outcome<void>> {
-    // If the same slice comes twice at once, the second write waits, so that it sees what the first has done.
+    // Concurrent writes of one slice are serialised, so that the second sees the first.
     const before = this.#writing.get(hash);
     const work = (async () => {
       await before;
@@ -207,7 +204,8 @@ export class SliceStore {
     const added = (held === undefined ? bytes.length : 0) + (parsed === undefined ? 0 : named![1].length);
     if (held === undefined && this.#slices.size >= slicesMax) return this.#room.full(Infinity);
     if (parsed !== undefined) {
-      if (!(await this.#makeManifestRoom(named![1].length))) return failure('overloaded', 'This tab keeps as many manifests as it may.');
+      if (!(await this.#makeManifestRoom(named![1].length)))
+        return failure('overloaded', 'This tab has reached its limit of stored objects.');
       last.push({ table: 'objects', key: named![0], value: ownBytes(named![1]) });
     }
     const writes = held === undefined ? sliceWrites(hash, bytes, last) : [last];
@@ -217,8 +215,7 @@ export class SliceStore {
       return written;
     }
     if (held !== undefined && !this.#slices.has(hash)) {
-      // It was dropped in the meantime, perhaps to make room for just this. What was written now describes bytes that are gone, so it is
-      // undone.
+      // The slice was evicted meanwhile, perhaps for this very write. The new metadata describes missing bytes, so it is rolled back.
       this.#room.took(-added);
       const untrue = named !== undefined && this.#book.has(named[0]) ? last.slice(0, 1) : last;
       await this.#write(untrue.map(({ table, key }) => ({ table, key, delete: true })));
@@ -233,10 +230,10 @@ export class SliceStore {
     return written;
   }
 
-  /** Keeps a manifest, and marks the slices here that it names as belonging to it. */
+  /** Stores a manifest, and adopts the local slices that it lists. */
   async keepManifest(id: ObjectId, bytes: Uint8Array, manifest: ObjectManifest): Promise<Outcome<void>> {
     if (!this.#book.has(id)) {
-      if (!(await this.#makeManifestRoom(bytes.length))) return failure('overloaded', 'This tab keeps as many manifests as it may.');
+      if (!(await this.#makeManifestRoom(bytes.length))) return failure('overloaded', 'This tab has reached its limit of stored objects.');
       const written = await this.#writeNew(bytes.length, [[{ table: 'objects', key: id, value: ownBytes(bytes) }]]);
       if (!written.ok) return written;
       this.#book.add(id, ownBytes(bytes), manifest);
@@ -244,12 +241,13 @@ export class SliceStore {
     return this.#adoptDurably(id);
   }
 
-  /** Keeps a re-coding whose signature the caller has checked, and marks the slices here that it names. Faults: 'refused', 'storage'. */
+  /** Stores a re-coding whose signature the caller has verified, and adopts the local slices that it lists. Faults: 'refused', 'storage'. */
   async keepRecoding(signed: SignedRecoding, { object, k, slices }: Recoding): Promise<Outcome<void>> {
     if (this.#book.signedRecoding(object, k) !== undefined) return this.#adoptDurably(object);
     const facts = this.#book.facts(object);
-    if (facts === undefined || slices.length !== facts.segments) return failure('refused', 'That is no coding of an object known here.');
-    if (!this.#book.mayRecode(object, k)) return failure('refused', 'There are as many codings of that object as there may be.');
+    if (facts === undefined || slices.length !== facts.segments)
+      return failure('refused', 'The re-coding does not match any object in this store.');
+    if (!this.#book.mayRecode(object, k)) return failure('refused', 'The object already has the maximum number of codings.');
     const value = { bytes: ownBytes(signed.bytes), signature: ownBytes(signed.signature) };
     const written = await this.#writeNew(signed.bytes.length, [[{ table: 'objects', key: recodingKey(object, k), value }]]);
     if (!written.ok) return written;
@@ -257,7 +255,7 @@ export class SliceStore {
     return this.#adoptDurably(object);
   }
 
-  /** Forgets a re-coding, and the slices that only it names. */
+  /** Deletes a re-coding, and the slices that only it references. */
   async dropRecoding(id: ObjectId, k: number): Promise<void> {
     const signed = this.#book.signedRecoding(id, k);
     const manifest = this.#book.manifest(id);
@@ -270,10 +268,7 @@ export class SliceStore {
     await this.#dropUnused(id, hashes);
   }
 
-  /**
-   * Drops the slices of that coding that nothing else here needs. Segments of one's own objects stay until room is needed. An object
-   * without bytes is dropped completely.
-   */
+  /** Drops the slices of coding `k` that no other object needs. Segments of the user's own objects stay cached. An empty object is dropped completely. */
   async release(id: ObjectId, k: number): Promise<void> {
     const manifest = this.#book.manifest(id);
     const recoding = this.#book.recoding(id, k);
@@ -289,19 +284,19 @@ export class SliceStore {
     await this.#drop(own.filter((hash) => !stay.includes(hash)));
   }
 
-  /** Keeps what was here only for convenience as firmly as what others rely on. False if that was not possible for all of it. */
+  /** Makes an object's cached segments non-evictable. Returns false unless that succeeded for all of them. */
   async insist(id: ObjectId): Promise<boolean> {
     const hashes = [...new Set(this.#book.manifest(id)?.segments.map(({ hash }) => hash))];
     for (const run of inRuns(hashes.filter((hash) => !this.keeps(hash)))) await this.#setPinned(run, false);
     return this.#book.has(id) && hashes.every((hash) => this.keeps(hash));
   }
 
-  /** Drops those of `hashes` that no object here names. */
+  /** Drops those of `hashes` that no local object references. */
   forget(hashes: readonly string[]): Promise<void> {
     return this.#drop(hashes.filter((hash) => !this.#users.has(hash)));
   }
 
-  /** Drops objects completely, with the slices that nothing else here names. */
+  /** Drops objects completely, with the slices that no other object references. */
   async dropObjects(ids: readonly ObjectId[]): Promise<void> {
     const known = ids.filter((id) => this.#book.facts(id) !== undefined);
     const hashes = new Set(known.flatMap((id) => [...this.#book.hashes(id)]));
@@ -309,7 +304,7 @@ export class SliceStore {
     await this.#drop([...hashes].filter((hash) => (this.#users.get(hash)?.size ?? 0) === 0));
   }
 
-  /** Drops what has expired, and looks again at what the browser allows. */
+  /** Drops what has expired, and refreshes the quota. */
   async sweep(): Promise<void> {
     this.#cache.dropIdle();
     if (await this.#vanished()) return;
@@ -325,7 +320,7 @@ export class SliceStore {
     this.changed();
   }
 
-  /** Notes which slices here the object names, so that they are no longer orphans. @returns the slices whose details have to be written */
+  /** Links the object's local slices to it, so that they are no longer orphans. @returns the slices whose metadata must be written */
   #adopt(id: ObjectId): Map<string, SliceMeta> {
     const adopted = new Map<string, SliceMeta>();
     const expires = this.#book.facts(id)?.expires ?? 0;
@@ -384,18 +379,18 @@ export class SliceStore {
     this.#review(new Set(hashes.flatMap((hash) => [...(this.#users.get(hash) ?? [])])));
   }
 
-  /** Drops those of `hashes` that no object here names any more. */
+  /** Drops those of `hashes` that no local object references any more. */
   async #dropUnused(id: ObjectId, hashes: readonly string[]): Promise<void> {
     const named = this.#book.hashes(id);
     await this.#drop([...new Set(hashes)].filter((hash) => this.#slices.has(hash) && !named.has(hash) && this.#isOnlyOf(hash, id)));
     this.#review([id]);
   }
 
-  /** Writes something that makes the store larger. If the browser has no more room, some is made, and the write tried once more. */
+  /** Writes data that grows the store. If the browser is out of space, evicts and retries once. */
   async #writeNew(bytes: number, writes: readonly (readonly WriteOp[])[]): Promise<Outcome<void>> {
-    if (this.#gone) return failure('storage', 'The browser has cleared what Lull kept here.');
+    if (this.#gone) return failure('storage', 'The browser has cleared the data that Lull stored here.');
     if (!(await this.#makeRoom(bytes))) return this.#room.full(bytes);
-    // Counted before the write, so that several writes at once cannot pass the limit together.
+    // Counted before the write, so that concurrent writes cannot exceed the limit together.
     this.#room.took(bytes);
     let written: Outcome<void> = success(undefined);
     for (let at = 0, tries = 0; at < writes.length; at++) {
@@ -411,7 +406,7 @@ export class SliceStore {
     return written;
   }
 
-  /** Drops what may go to make room for `bytes` more, but only if that will be enough. For a try, whatever can be dropped will do. */
+  /** Evicts slices so that `bytes` more fit, but only if enough can be freed. With `bestEffort`, any amount will do. */
   async #makeRoom(bytes: number, isTry = false): Promise<boolean> {
     const lacking = this.#room.lacking(bytes);
     if (lacking <= 0) return true;
@@ -434,7 +429,7 @@ export class SliceStore {
   }
 
   #contents(): Contents {
-    return { slices: this.#slices, users: this.#users, book: this.#book, identity: this.platform.signer.identity };
+    return { slices: this.#slices, referrers: this.#users, catalog: this.#book, identity: this.platform.signer.identity };
   }
 
   async #dropManifests(ids: readonly ObjectId[]): Promise<void> {
@@ -482,7 +477,7 @@ export class SliceStore {
     return written;
   }
 
-  /** Whether the data was cleared or closed while the page was using it. Then nothing of it is here any more, and nothing more is kept. */
+  /** Detects that the database was cleared or closed while in use. The store is then empty and accepts no more writes. */
   async #vanished(): Promise<boolean> {
     const because = this.#gone ? undefined : await goneBecause(this.platform.storage, this.#slices.keys().next().value);
     if (because === undefined || this.#gone) return this.#gone;
@@ -492,7 +487,7 @@ export class SliceStore {
     this.#users.clear();
     for (const id of this.#book.ids()) this.#book.delete(id);
     this.#room.empty(because);
-    this.platform.report('warning', 'The data of this site went while it was in use', because);
+    this.platform.report('warning', 'The data of this site was removed while it was in use', because);
     this.#tell([], removed);
     this.changed();
     return true;

@@ -1,7 +1,4 @@
-// How a slice is stored in the database: in runs of 1 MiB under `<hash>/<number>`, at most 4 in a transaction, and its details under
-// `slice/<hash>`. The details are written last, so a slice without them was never complete and is not counted. Browsers keep every value
-// above 64 KiB in a file of its own, so larger values cost less: in Chromium, 64 MiB took 0.3 CPU seconds to read and hash and 0.6 to write
-// in values of 1 MiB, but 0.4 and 0.9 in values of 256 KiB.
+// The database layout of a slice: values of 1 MiB under `<hash>/<number>`, at most 4 in a transaction, and metadata under `slice/<hash>`. The metadata is written last, so a slice without it is incomplete and ignored. Browsers put every value above 64 KiB in its own file, so larger values cost less: in Chromium, 64 MiB took 0.3 CPU seconds to read and hash and 0.6 to write in values of 1 MiB, but 0.4 and 0.9 in values of 256 KiB.
 import * as v from 'valibot';
 import { concatBytes } from '../../lib/bytes.ts';
 import { success, type Outcome } from '../../lib/outcome.ts';
@@ -17,9 +14,9 @@ const changesPerWrite = 256;
 export const metaSchema = v.strictObject({
   size: natural,
   expires: amount,
-  /** Kept only for convenience, and the first to be dropped when room is needed. */
+  /** Marks a cached copy, which is evicted first when space is needed. */
   pinned: v.boolean(),
-  /** No manifest has named it yet. If none does, it is dropped at this time. */
+  /** Set while no manifest references the slice. If none does by this time, it is dropped. */
   orphanUntil: v.nullable(amount),
 });
 export type SliceMeta = v.InferOutput<typeof metaSchema>;
@@ -30,7 +27,7 @@ const runKey = (hash: string, run: number) => `${hash}/${run.toString(16).padSta
 
 export const metaWrite = (hash: string, meta: SliceMeta): WriteOp => ({ table: 'meta', key: metaKey(hash), value: meta });
 
-/** The writes that store a slice, in order. `last` goes with the final one, so that it is there exactly when the slice is. */
+/** The transactions that store a slice, in order. `last` goes into the final one, so that it exists exactly when the slice does. */
 export function sliceWrites(hash: string, bytes: Uint8Array, last: readonly WriteOp[]): WriteOp[][] {
   const ops: WriteOp[] = [];
   for (let run = 0; run < runsOf(bytes.length); run++) {
@@ -48,7 +45,7 @@ export function sliceDeletes(hash: string, size: number): WriteOp[] {
   return [{ table: 'meta', key: metaKey(hash), delete: true }, ...runs];
 }
 
-/** The bytes as they are stored, not checked yet; undefined if some are missing. */
+/** The stored bytes, unverified; undefined if some are missing. */
 export async function readSlice(storage: Storage, hash: string, size: number): Promise<Outcome<Uint8Array | undefined>> {
   const reads = await Promise.all(Array.from({ length: runsOf(size) }, (_, run) => storage.get('slices', runKey(hash, run))));
   const runs: Uint8Array[] = [];
@@ -61,11 +58,11 @@ export async function readSlice(storage: Storage, hash: string, size: number): P
   return success(bytes.length === size ? bytes : undefined);
 }
 
-/** The keys that belong to no slice in `known`, left by a write that was never finished. */
+/** The keys that belong to none of the `existing` slices, left by an interrupted write. */
 export const strayKeys = (keys: readonly string[], known: { has(hash: string): boolean }): string[] =>
   keys.filter((key) => !known.has(key.slice(0, key.indexOf('/'))));
 
-/** Cuts them into runs of as many small changes as one write may have. */
+/** Splits small changes into batches of one transaction each. */
 export function* inRuns<T>(all: readonly T[]): Iterable<readonly T[]> {
   for (let at = 0; at < all.length; at += changesPerWrite) yield all.slice(at, at + changesPerWrite);
 }

@@ -1,5 +1,4 @@
-// Sends the slices of one slot of a new object to one holder. If that holder fails, the next one takes its place and gets the earlier
-// slices too.
+// Sends the slices of one slot of a new object to one holder. If that holder fails, the next candidate replaces it and gets the earlier slices too.
 import type { Outcome } from '../../lib/outcome.ts';
 import type { Slice } from './placer.ts';
 import type { Keeper } from './placement.ts';
@@ -7,10 +6,10 @@ import type { Stragglers } from './stragglers.ts';
 
 export interface SlotSenderHost {
   send(to: Keeper, slice: Slice): Promise<Outcome<unknown>>;
-  /** The next store that might keep a slot; undefined if there is none. */
+  /** The next candidate holder; undefined if there is none. */
   next(): Keeper | undefined;
-  /** Makes this slot's slice of an earlier segment again; undefined if that is no longer here. */
-  again(segment: number, index: number): Promise<Slice | undefined>;
+  /** Recomputes this slot's slice of an earlier segment; undefined if the segment is no longer stored locally. */
+  recomputeSlice(segment: number, index: number): Promise<Slice | undefined>;
 }
 
 export class SlotSender {
@@ -26,12 +25,12 @@ export class SlotSender {
     this.#holder = host.next();
   }
 
-  /** The store that has everything sent so far; undefined if nobody could be found. */
+  /** The store that has everything sent so far; undefined if no candidate is left. */
   get holder(): Keeper | undefined {
     return this.#holder;
   }
 
-  /** Resolves when the slice is durable with this slot's holder, or nobody is left to hold it. */
+  /** Resolves when this slot's holder has stored the slice, or no candidate is left. */
   async deliver(segment: number, slice: Slice, stragglers: Stragglers): Promise<void> {
     for (let first = true; ; first = false) {
       await this.#replacing;
@@ -59,7 +58,7 @@ export class SlotSender {
 
   async #catchUp(to: Keeper): Promise<boolean> {
     for (const segment of this.#done) {
-      const slice = await this.host.again(segment, this.index);
+      const slice = await this.host.recomputeSlice(segment, this.index);
       if (slice === undefined || !(await this.host.send(to, slice)).ok) return false;
     }
     return true;

@@ -1,5 +1,4 @@
-// The slots of one store, in 256 buckets by the first byte of the object's id, each with a digest. Two peers that compare digests find out
-// where they differ, without listing what they agree on.
+// The slots of one store, in 256 buckets by the first byte of the object id, each with a digest. Two peers compare digests to find their differences without listing everything.
 import { bytesOfHex, hexOf } from '../../lib/bytes.ts';
 import { objectId, type ObjectId } from '../../lib/ids.ts';
 import { slicesPerSegmentMax } from '../../limits.ts';
@@ -16,28 +15,25 @@ export const slotOf = (object: ObjectId, code: number): Slot => ({ object, k: co
 
 const bucketOf = (object: ObjectId) => Number.parseInt(object.slice(0, 2), 16);
 
-/**
- * Ids are SHA-256, so two words of an id mixed with the code are enough to tell entries apart. This finds lost messages; it does not stop
- * somebody who lies about their own slots.
- */
+/** Ids are SHA-256 hashes, so two words of an id mixed with the code distinguish entries. This detects lost messages, not a peer that lies about its own slots. */
 function mixed(word: number, code: number): number {
   let mix = Math.imul(word ^ Math.imul(code + 1, 0x9e3779b1), 0x85ebca6b);
   mix = Math.imul(mix ^ (mix >>> 15), 0xc2b2ae35);
   return mix ^ (mix >>> 13);
 }
 
-/** A set with fewer objects has no buckets. A tab keeps many such sets, and it is quick to look through a small one. */
+/** A set with fewer objects has no buckets. A tab has many such sets, and a small one is quick to scan. */
 const fewMax = 256;
 
 interface Buckets {
   readonly maps: Map<number, Map<ObjectId, readonly number[]>>;
-  /** Two words for each bucket: its entries' mixes, combined by exclusive or. */
+  /** Two words for each bucket: the XOR of its entries' hashes. */
   readonly words: Int32Array;
 }
 
 export class SlotSet {
   readonly #few = new Map<ObjectId, readonly number[]>();
-  /** Once there are more than a few entries, all of them are in here. */
+  /** Holds all entries once the set has outgrown `#unbucketed`. */
   #buckets: Buckets | undefined;
   /** The digest of everything, as two words. */
   readonly #all: [number, number] = [0, 0];
@@ -167,7 +163,7 @@ export function encodeSlots(slots: readonly Slot[]): Uint8Array<ArrayBuffer> {
   return bytes;
 }
 
-/** Reads slots, and skips what cannot be one. */
+/** Skips invalid entries. */
 export function decodeSlots(bytes: Uint8Array): Slot[] {
   const slots: Slot[] = [];
   for (let at = 0; at + holdingBytes <= bytes.length; at += holdingBytes) {
@@ -181,18 +177,14 @@ export function decodeSlots(bytes: Uint8Array): Slot[] {
 
 export interface SlotsPage {
   readonly same: boolean;
-  /** Buckets that are given in full, one byte each. Whatever else the asker has in them is gone. */
+  /** The buckets that are listed in full, one byte each. The requester drops whatever else it has in them. */
   readonly buckets: Uint8Array<ArrayBuffer>;
   readonly slots: readonly Slot[];
-  /** The bucket to go on with; null at the end. */
+  /** The bucket to continue with; null at the end. */
   readonly next: number | null;
 }
 
-/**
- * What to tell a peer that knows `digests` of this set: none, one for everything, or one for each bucket. If the one for everything
- * differs, the peer is asked for those of the buckets (`next` is 0, and no bucket is given). The answer has whole buckets and about
- * `slotsMax` slots; up to four times as many if somebody has filled one bucket with made-up objects.
- */
+/** The response to a peer that has `digests` of this set: none, the overall one, or one for each bucket. If the overall digest differs, the response asks for the bucket digests (`next` is 0, and no bucket is listed). A page has complete buckets and about `slotsMax` slots; up to four times as many if an attacker has filled one bucket with fake objects. */
 export function pageFor(set: SlotSet, digests: Uint8Array, from: number, slotsMax: number): SlotsPage {
   const same: SlotsPage = { same: true, buckets: new Uint8Array(), slots: [], next: null };
   if (digests.length === digestBytes) return equalAt(digests, set.digest(), 0) ? same : { ...same, same: false, next: 0 };

@@ -1,20 +1,17 @@
-// Who keeps which slices: the types that all files of this service share.
+// Slots and holdings: the types that describe which store has which slices.
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../lib/ids.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { Recoding, signedRecodingSchema } from '../../protocol/object.ts';
 import type * as v from 'valibot';
 
-/**
- * What one store keeps of an object: slice `index` of every segment, in the coding with this k. A slice depends only on its segment, k and
- * the index, so whoever has the segments can make any slot. For k = 1 the index is always 0.
- */
+/** One store's share of an object: slice `index` of every segment, in the coding with this k. A slice depends only on its segment, k and the index, so any slot can be computed from the segments. For k = 1 the index is always 0. */
 export interface Slot {
   readonly object: ObjectId;
   readonly k: number;
   readonly index: number;
 }
 
-/** A member's store that says it keeps a slot of an object. */
+/** A slot of an object that a member's store has announced. */
 export interface Holding {
   readonly peer: PeerId;
   readonly identity: IdentityId;
@@ -24,18 +21,18 @@ export interface Holding {
   readonly index: number;
 }
 
-/** What the group is known to keep of an object now, this store included. */
+/** The group's current holdings of an object, this store included. */
 export interface WhoHolds {
   of(object: ObjectId): readonly Holding[];
 }
 
 export interface KeepOptions {
   readonly expires: number;
-  /** Kept only for convenience, and the first to be dropped when room is needed. */
+  /** Marks a cached copy, which is evicted first when space is needed. */
   readonly pinned?: boolean;
-  /** Its manifest is not here yet. */
+  /** The slice's manifest has not arrived yet. */
   readonly orphan?: boolean;
-  /** The object that it belongs to, if that object's manifest is here. */
+  /** The object that the slice belongs to, if its manifest is stored here. */
   readonly object?: ObjectId;
 }
 

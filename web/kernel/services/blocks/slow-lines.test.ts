@@ -1,4 +1,4 @@
-// Who is asked beside somebody slow, and who is no longer waited for.
+// Hedging and straggler timeouts on slow connections.
 import { expect, test } from 'vitest';
 import { makePeerId } from '../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
@@ -17,7 +17,7 @@ function neighbours(moved: { link: { heardMsAgo: number; dataMsAgo: number | nul
   return new Neighbours(bus as unknown as Bus, new VirtualClock());
 }
 
-test('somebody else is asked where nothing comes, over a link or over a hop', async () => {
+test('hedges when no data arrives, over a direct link or a relay', async () => {
   const mayHedge = (link: { heardMsAgo: number; dataMsAgo: number | null } | null, dataMsAgo: number | null) => {
     const known = neighbours({ link, dataMsAgo, best: 1e6 });
     return known.coming(MiB, () => known.mayHedge([peer], 1_500, 1_500));
@@ -29,24 +29,24 @@ test('somebody else is asked where nothing comes, over a link or over a hop', as
   expect(await mayHedge(null, 100)).toBe(false);
 });
 
-test('while data comes, all that is on its way has twice the time it takes at the best of the line, and no line is taken for slower than 100 kB/s', async () => {
+test('while data arrives, allows twice the time at the peak rate, assuming at least 100 kB/s', async () => {
   const after = async (best: number, waitedMs: number) => {
     const known = neighbours({ link: { heardMsAgo: 0, dataMsAgo: 10 }, dataMsAgo: 10, best });
     return known.coming(4 * MiB, () => known.mayHedge([peer], waitedMs, 1_500));
   };
   expect([await after(1e6, 9_000), await after(1e6, 10_000)]).toEqual([false, true]);
-  // A holder that gives a byte a second, to a tab that has had nothing else.
+  // A holder that sends a byte a second, to a tab without other traffic.
   expect([await after(13, 85_000), await after(13, 86_000)]).toEqual([false, true]);
 });
 
-test('what is no longer wanted does not keep others waiting', async () => {
+test('bytes that are no longer in flight do not delay hedging', async () => {
   const known = neighbours({ link: { heardMsAgo: 0, dataMsAgo: 10 }, dataMsAgo: 10, best: 1e6 });
   await known.coming(400 * MiB, async () => undefined);
   await expect(known.coming(400 * MiB, () => Promise.reject(new Error('failed')))).rejects.toThrow('failed');
   expect(await known.coming(MiB, () => known.mayHedge([peer], 4_000, 1_500))).toBe(true);
 });
 
-test('who takes twice as long as half of the others, and the grace, is late', async () => {
+test('a delivery times out after twice the time of the faster half, and the grace period', async () => {
   const clock = new VirtualClock();
   const after = (ms: number, outcome: Outcome<number> = success(ms)) =>
     new Promise<Outcome<number>>((resolve) => void clock.after(ms, () => resolve(outcome)));
@@ -61,7 +61,7 @@ test('who takes twice as long as half of the others, and the grace, is late', as
   expect(ended).toEqual([100, 2_000, 3_000, 5_900, 'too-late 6000']);
 });
 
-test('one alone is waited for, and one that fails is no measure', async () => {
+test('a lone delivery is awaited, and a failed one does not start the timeout', async () => {
   const clock = new VirtualClock();
   const after = (ms: number, outcome: Outcome<number>) =>
     new Promise<Outcome<number>>((resolve) => void clock.after(ms, () => resolve(outcome)));

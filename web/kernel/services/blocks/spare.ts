@@ -1,4 +1,4 @@
-// What a store may drop to make room, because others hold enough of it.
+// Decides which local slots may be evicted because other stores hold enough of the object.
 import type { ObjectId, StoreId } from '../../lib/ids.ts';
 import { rendezvousRank } from '../../lib/rendezvous.ts';
 import type { Spare } from './eviction.ts';
@@ -6,7 +6,7 @@ import { heldOf } from './health.ts';
 import { smallCopiesFor } from './redundancy.ts';
 import type { Holding, Slot } from './slots.ts';
 
-/** How many more slices than k others must have before this store's are not needed, so that even two losses at once do no harm. */
+/** Another coding supersedes a slot once it has this many slices more than its k, so that even two simultaneous losses do no harm. */
 const marginMin = 2;
 
 export function spareBy(holdingsOf: (object: ObjectId) => readonly Holding[], ownStore: StoreId | null): Spare {
@@ -16,15 +16,11 @@ export function spareBy(holdingsOf: (object: ObjectId) => readonly Holding[], ow
       const holdings = others(object);
       return [...new Set(holdings.map(({ k }) => k))].some((k) => heldOf(holdings, k) >= k);
     },
-    needless: (slot) => ownStore !== null && isNeedless(slot, others(slot.object), ownStore),
+    isSurplus: (slot) => ownStore !== null && isNeedless(slot, others(slot.object), ownStore),
   };
 }
 
-/**
- * Whether nobody needs this slot here: another coding has replaced it, or others hold it who come before this store. Their order is the
- * same for everybody, so of two stores with the same slot only one drops it, however little they know of each other. `others` are those
- * that answer now. Pure.
- */
+/** Whether a local slot is surplus: another coding has superseded it, or higher-ranked stores hold it. All stores rank alike, so of two with the same slot only one drops it, without coordination. `others` are the online holders. Pure. */
 export function isNeedless({ object, k, index }: Slot, others: readonly Holding[], ownStore: StoreId): boolean {
   const superseded = [...new Set(others.map((holding) => holding.k))].some(
     (other) => other !== k && heldOf(others, other) >= other + marginMin,

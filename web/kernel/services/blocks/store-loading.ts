@@ -1,4 +1,4 @@
-// Reads what the database holds for this service when the page starts. Entries in the wrong form are ignored.
+// Loads the slice metadata, manifests and re-codings from the database at startup. Malformed entries are ignored.
 import * as v from 'valibot';
 import { isHex64, objectId, type ObjectId } from '../../lib/ids.ts';
 import { success, type Outcome } from '../../lib/outcome.ts';
@@ -12,7 +12,7 @@ export interface Loaded {
   readonly slices: ReadonlyMap<string, SliceMeta>;
   readonly manifests: readonly { readonly id: ObjectId; readonly bytes: Uint8Array; readonly manifest: ObjectManifest }[];
   readonly recodings: readonly { readonly id: ObjectId; readonly k: number; readonly signed: SignedRecoding }[];
-  /** Keys of slices that were never complete. They are to be deleted. */
+  /** Keys of incomplete slices, to be deleted. */
   readonly stray: readonly string[];
 }
 
@@ -21,7 +21,7 @@ export const recodingKey = (id: ObjectId, k: number) => `${id}/${k}`;
 
 /** Faults: 'storage'. */
 export async function loadStore(storage: Storage): Promise<Outcome<Loaded>> {
-  // The keys are read first. Otherwise a write by the previous page that ends between these reads would look like one that never ended.
+  // The keys are read first. Otherwise a write by the previous page that commits between these reads would look incomplete.
   const [keys, metas, documents] = await Promise.all([
     storage.keys('slices', ''),
     storage.entries('meta', metaKey('')),
@@ -54,15 +54,12 @@ export async function loadStore(storage: Storage): Promise<Outcome<Loaded>> {
   return success({ slices, manifests, recodings, stray: strayKeys(keys.value, slices) });
 }
 
-/**
- * Why the stored data is gone: the person or the browser has cleared it, or the database is closed for good. Undefined if it is still
- * there. `any` is a slice that should be there; without one, nothing can be missing.
- */
+/** A message if the user or the browser has cleared the stored data, or the database is closed permanently; otherwise undefined. `sampleHash` is a slice that should exist; without one, nothing can be missing. */
 export async function goneBecause(storage: Storage, any: string | undefined): Promise<string | undefined> {
   if (!storage.durable || any === undefined) return undefined;
   const meta = await storage.get('meta', metaKey(any));
   if (!meta.ok) return meta.fault.closed === true ? meta.fault.message : undefined;
   const kept = meta.value === undefined ? await storage.keys('meta', '') : undefined;
   const cleared = kept?.ok === true && kept.value.length === 0;
-  return cleared ? 'The browser has cleared what Lull kept here. Reload the page to keep data again.' : undefined;
+  return cleared ? 'The browser has cleared the data that Lull stored here. Reload the page to keep data again.' : undefined;
 }

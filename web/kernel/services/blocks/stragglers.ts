@@ -1,5 +1,4 @@
-// The slices of a segment go to several holders at the same time, and the sender waits for all of them. This gives up on those that take
-// much longer than the others. Otherwise one slow line, or somebody who takes a byte at a time, would hold up every put of the group.
+// Times out the stragglers among the parallel deliveries of a segment's slices. Otherwise one slow connection, or a holder that accepts a byte at a time, would hold up every put in the group.
 import type { Clock } from '../../platform.ts';
 import { failure, type Outcome } from '../../lib/outcome.ts';
 
@@ -20,7 +19,7 @@ export class Stragglers {
     this.#beganAt = clock.now();
     this.#left = count;
     this.#over = new Promise((resolve) => {
-      this.#late = () => resolve(failure('too-late', 'That member takes much longer than others.'));
+      this.#late = () => resolve(failure('too-late', 'The member is much slower than the other holders.'));
     });
   }
 

@@ -49,10 +49,10 @@ interface Segment {
 const timeoutOf = ({ size }: Segment) => (size <= smallBytesMax ? smallTimeoutMs : largeTimeoutMs);
 
 export class Swarm {
-  // Reads wait for gateways, and imports only for other groups. Sharing one map would deadlock members who take each other for the gateway.
+  // Reads wait for gateways, and imports only for other groups. Sharing one map would deadlock members that take each other for the gateway.
   readonly #reading = new Map<string, Promise<Pieces>>();
   readonly #importing = new Map<string, Promise<Pieces>>();
-  /** Who got each segment from this tab, members and outsiders apart. */
+  /** The peers that got each segment from this tab, separately for members and other groups. */
   readonly #children = new Map<string, Set<PeerId>>();
   readonly #avoidedUntil = new Map<PeerId, number>();
 
@@ -130,7 +130,7 @@ export class Swarm {
     const awaited = role === 'relay' ? (forMember ? this.#reading : this.#importing).get(hash) : undefined;
     const pieces = await (awaited ?? this.store.pieces(hash));
     if (pieces !== undefined) return pieces;
-    if (role === 'relay') throw new FaultError('not-found', 'This tab no longer has that segment.');
+    if (role === 'relay') throw new FaultError('not-found', 'This tab no longer has the segment.');
     if (!forMember) return [await this.abroad.serve(() => this.gather.segmentHere(object, index))];
     if (!this.#keepsData()) throw new FaultError('refused', 'This tab does not fetch data for others.');
     if (this.#importing.size >= importsMax && !this.#importing.has(hash))
@@ -163,7 +163,7 @@ export class Swarm {
     });
   }
 
-  /** Follows referrals to a tab that sends the segment. If one fails, this tab asks the referrer for its place in the tree. */
+  /** Follows referrals to a tab that sends the segment. If one fails, this tab asks the referrer to take its position in the tree. */
   async #descend(segment: Segment, start: Referral): Promise<Pieces | undefined> {
     const { object, index, hash, size } = segment;
     const groups = this.locations.hintsOf(object);

@@ -3,7 +3,7 @@ import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { Throttle } from './throttle.ts';
 
 describe('a throttle', () => {
-  it('lets a burst pass at once, and the rest at its rate, in order', async () => {
+  it('passes a burst immediately, and the rest in order at its rate', async () => {
     const clock = new VirtualClock();
     const throttle = new Throttle(clock, 1_000, 500);
     const began = clock.now();
@@ -20,13 +20,13 @@ describe('a throttle', () => {
     expect(throttle.rate()).toBeCloseTo(230);
     await clock.advance(5_000);
     expect(throttle.rate()).toBe(0);
-    // Idle time fills the burst up again, and no further.
+    // Idle time refills the burst, but no further.
     const again = clock.now();
     await throttle.pass(500);
     expect(clock.now()).toBe(again);
   });
 
-  it('lets everybody go when it is stopped', async () => {
+  it('releases all waiters when it is stopped', async () => {
     const clock = new VirtualClock();
     const throttle = new Throttle(clock, 1, 0);
     let through = 0;

@@ -1,4 +1,4 @@
-// Lets a number of bytes pass each second, with bursts. Whoever has to wait is served in order.
+// Limits a byte rate, with bursts. Waiting callers are served in order.
 import type { Clock } from '../../platform.ts';
 
 /** The time over which the rate is measured. */
@@ -16,7 +16,7 @@ export class Throttle {
     private readonly burstBytes: number,
   ) {}
 
-  /** Waits until `bytes` may go. `stop` ends all waits at once. */
+  /** Waits until `bytes` may be sent. `stop` ends all waits immediately. */
   async pass(bytes: number): Promise<void> {
     const now = this.clock.now();
     const burstMs = (this.burstBytes / this.bytesPerSecond) * 1_000;

@@ -1,4 +1,4 @@
-// What a member knows of another, and small functions on that.
+// The state that SWIM holds for each member, and pure functions on it, including the choice of ping targets.
 import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
 import type { Member, Rumour } from '../../protocol/contracts/membership.ts';
 import type { Offer } from '../../protocol/offer.ts';
@@ -12,26 +12,26 @@ export interface Known {
   incarnation: number;
   status: 'alive' | 'suspect';
   offer: Offer | null;
-  /** Its incarnation when the offer was heard; 0 if there is none. */
-  offerAt: number;
-  /** Which incarnation of our own offer it says it has. */
-  oursSeen: number;
-  /** Its view of the group, when it was last heard. */
+  /** The member's incarnation when its offer was received; 0 if there is none. */
+  offerIncarnation: number;
+  /** The incarnation of our own offer that the member has acknowledged. */
+  ackedOffer: number;
+  /** The digest of the member's view of the group, from its last message. */
   view: number;
-  /** Whether it was heard itself and not only mentioned by others. Only then is it a member. */
+  /** Whether the peer has contacted us directly. A peer known only from gossip is not a member. */
   verified: boolean;
   linked: boolean;
   rttMs: number | null;
-  readonly metAt: number;
+  readonly addedAt: number;
   heardAt: number;
   suspectAt: number;
-  /** How many probes it has missed since it was last heard. */
+  /** Pings missed since its last message. */
   misses: number;
-  probing: boolean;
-  /** How often it has said that it is in another group, since it was last heard as a member. */
-  denials: number;
-  /** When helpers were last asked about it. */
-  helpAt: number;
+  pinging: boolean;
+  /** How often it has replied that it is in another group, since its last message as a member. */
+  foreignReplies: number;
+  /** When the last ping-req about it was sent. */
+  pingReqAt: number;
 }
 
 export interface Tombstone {
@@ -49,19 +49,19 @@ export const newlyMet = ({ peer, identity, store }: Contact, now: number): Known
   incarnation: 0,
   status: 'alive',
   offer: null,
-  offerAt: 0,
-  oursSeen: 0,
+  offerIncarnation: 0,
+  ackedOffer: 0,
   view: 0,
   verified: false,
   linked: false,
   rttMs: null,
-  metAt: now,
+  addedAt: now,
   heardAt: now,
   suspectAt: now,
   misses: 0,
-  probing: false,
-  denials: 0,
-  helpAt: -Infinity,
+  pinging: false,
+  foreignReplies: 0,
+  pingReqAt: -Infinity,
 });
 
 const memberOf = ({ peer, identity, store, status, linked, rttMs, offer }: Known): Member => ({
@@ -79,14 +79,14 @@ export function membersOf({ peer, identity, store }: Contact, offer: Offer | nul
   return [{ peer, identity, store, status: 'alive', rttMs: 0, offer }, ...others.map(memberOf)];
 }
 
-/** An offer is passed on only with the incarnation it was heard with. Otherwise an old offer would pass for a newer one. */
-export const rumourOf = ({ peer, identity, store, incarnation, status, offer, offerAt }: Known, withOffer: boolean): Rumour => ({
+/** An offer is gossiped only with the incarnation that it came with. Otherwise an old offer would pass for a newer one. */
+export const rumourOf = ({ peer, identity, store, incarnation, status, offer, offerIncarnation }: Known, withOffer: boolean): Rumour => ({
   peer,
   identity,
   store,
   incarnation,
   status,
-  offer: withOffer && offerAt === incarnation ? offer : null,
+  offer: withOffer && offerIncarnation === incarnation ? offer : null,
 });
 
 export const rumourOfGone = (peer: PeerId, { identity, store, incarnation }: Tombstone): Rumour => ({
@@ -98,10 +98,7 @@ export const rumourOfGone = (peer: PeerId, { identity, store, incarnation }: Tom
   offer: null,
 });
 
-/**
- * Whether a member gives anything at all is worth telling at once, because others act on it. How busy it is, they hear from the member
- * itself in time.
- */
+/** Whether an offer has changed in a way that others act on, and so must be disseminated immediately. Changes of load spread with the regular pings. */
 export function givesOtherwise(before: Offer | null, after: Offer | null): boolean {
   if (after === null) return false;
   if (before === null) return true;
@@ -113,44 +110,37 @@ export function givesOtherwise(before: Offer | null, after: Offer | null): boole
   );
 }
 
-/**
- * FNV-1a, 32 bits. The XOR of many of these tells two views apart, unless somebody forges a collision. Even then everybody is asked now and
- * then.
- */
+/** FNV-1a, 32 bits. The XOR of these digests distinguishes two views, unless a collision is forged. Periodic full syncs cover that case. */
 export function digestOf(peer: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < peer.length; i++) hash = Math.imul(hash ^ peer.charCodeAt(i), 0x01000193);
   return hash >>> 0;
 }
 
-/**
- * Whom to probe in a round. `pressing`: all new and suspected members, but those silent for long only now and then. `quiet`: the others,
- * longest unheard first, and before them those whose round trip is not known yet. Being probed counts as contact, so of each pair now one
- * side asks and now the other, and a member that falls silent is soon asked.
- */
+/** Selects the ping targets of a protocol period. `urgent`: all new and suspected members, but long-silent ones only occasionally. `routine`: the others, those without a measured round trip first, then the longest silent. Receiving a ping counts as contact, so the two members of a pair take turns, and one that falls silent is soon pinged. */
 export function whomToAsk(
   known: Iterable<Known>,
   now: number,
   round: number,
   fraction: () => number,
-): { pressing: readonly Known[]; quiet: readonly Known[] } {
-  const pressing: Known[] = [];
-  const quiet: Known[] = [];
+): { urgent: readonly Known[]; routine: readonly Known[] } {
+  const urgent: Known[] = [];
+  const routine: Known[] = [];
   for (const member of known) {
-    const { probing, verified, misses, status, metAt, linked } = member;
-    if (probing) continue;
-    // Without a direct link, the question goes through somebody who may not know yet that the other link is gone. Members that had a link
-    // find that out.
+    const { pinging, verified, misses, status, addedAt, linked } = member;
+    if (pinging) continue;
+    // Without a direct link, the ping goes through a relay that may not know yet that its own link is dead. Members that had a link will detect that.
     const away = verified && !linked;
-    const isTurn = misses <= (away ? 0 : patientMisses) || (round + Math.floor(metAt)) % (away ? awayEveryRounds : silentEveryRounds) === 0;
-    if (!verified || misses > 0 || status === 'suspect') pressing.push(...(isTurn ? [member] : []));
-    else if (isUnmeasured(member) || now - member.heardAt >= heardJustNowMs) quiet.push(member);
+    const isTurn =
+      misses <= (away ? 0 : patientMisses) || (round + Math.floor(addedAt)) % (away ? awayEveryRounds : silentEveryRounds) === 0;
+    if (!verified || misses > 0 || status === 'suspect') urgent.push(...(isTurn ? [member] : []));
+    else if (isUnmeasured(member) || now - member.heardAt >= heardJustNowMs) routine.push(member);
   }
   const since = (member: Known) => (isUnmeasured(member) ? -Infinity : member.heardAt);
-  return { pressing, quiet: shuffled(quiet, fraction).toSorted((a, b) => (since(a) < since(b) ? -1 : since(a) > since(b) ? 1 : 0)) };
+  return { urgent, routine: shuffled(routine, fraction).toSorted((a, b) => (since(a) < since(b) ? -1 : since(a) > since(b) ? 1 : 0)) };
 }
 
-/** Adds a round trip to the smoothed one. True if it is the first over this link. */
+/** Adds a sample to the smoothed round-trip time. Returns true if it is the first on this link. */
 export function measure(member: Known, rttMs: number): boolean {
   if (!member.linked) return false;
   const first = member.rttMs === null;

@@ -8,8 +8,8 @@ const peers = Array.from({ length: 150 }, (_, i) => makePeerId(testSigner(`peer 
 const [lowest, highest] = [peers[0]!, peers.at(-1)!];
 const middle = peers.slice(1, 11);
 
-describe('the plan of links', () => {
-  it('has a newcomer dial as many as it needs at once, and the next at once for each that fails', () => {
+describe('the dial planner', () => {
+  it('has a new member dial the minimum number of links immediately, and replace each failure', () => {
     const plan = new LinkPlan(highest);
     plan.welcomed(middle, 0);
     const first = plan.next(0);
@@ -21,7 +21,7 @@ describe('the plan of links', () => {
     expect(first).not.toContain(next);
   });
 
-  it('fills the rest one a time, from the lower id, and from the higher where that has not worked for long', () => {
+  it('fills the mesh one link at a time, from the lower id, and from the higher after a delay', () => {
     const low = new LinkPlan(lowest);
     const high = new LinkPlan(highest);
     for (const plan of [low, high]) {
@@ -35,7 +35,7 @@ describe('the plan of links', () => {
     expect(high.next(otherSideAfterMs)).toHaveLength(1);
   });
 
-  it('who lacks links dials a newcomer only when that has not come by itself', () => {
+  it('dials a new member only if that has not dialled first', () => {
     const plan = new LinkPlan(highest);
     plan.joined(middle[0]!, 0);
     plan.heardOf(middle[1]!, 0);
@@ -44,7 +44,7 @@ describe('the plan of links', () => {
     expect(plan.next(comerFirstMs)).toEqual([middle[0]]);
   });
 
-  it('leaves one that fails alone for longer each time, never for longer than its bound', () => {
+  it('backs off exponentially after failures, up to a maximum', () => {
     const plan = new LinkPlan(lowest);
     const [peer] = middle as [PeerId];
     plan.welcomed([peer], 0);
@@ -64,7 +64,7 @@ describe('the plan of links', () => {
     expect(waits).toEqual(waits.toSorted((a, b) => a - b));
   });
 
-  it('gives up whom only hearsay named, and whom a new welcome does not list', () => {
+  it('drops failing peers known only from gossip, and peers missing from a new welcome', () => {
     const plan = new LinkPlan(lowest);
     const [ghost, listed] = middle as [PeerId, PeerId];
     plan.heardOf(ghost, 0);
@@ -80,7 +80,7 @@ describe('the plan of links', () => {
     expect(plan.next(now + 10 * redialMaxMs)).toEqual([]);
   });
 
-  it('never has more links than it may', () => {
+  it('never exceeds the link limit', () => {
     const plan = new LinkPlan(lowest);
     plan.links(new Set(peers.slice(20, 20 + linksMax)));
     plan.welcomed(middle, 0);

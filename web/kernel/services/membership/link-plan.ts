@@ -1,35 +1,31 @@
-// Whom to dial next. A newcomer dials eagerly until it has `linksMin` links. The rest of the mesh is filled one link at a time, and in each
-// pair the lower peer id dials, so that the two do not dial each other.
+// Decides whom to dial next. A new member dials eagerly until it has `linksMin` links. The rest of the mesh is filled one link at a time, and in each pair the lower peer id dials, so that the two do not dial each other.
 import { backOffMs } from '../../lib/back-off.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { rankByRendezvous } from '../../lib/rendezvous.ts';
 import { groupPeersMax, linkFillEveryMs, linksMin } from '../../limits.ts';
 
 export const linksMax = groupPeersMax + 8;
-/**
- * A tab that came after this one dials the members it lacks itself. It gets this much time for that; opening a link takes a third of a
- * second each way.
- */
+/** A tab that joined after this one gets this long to dial by itself; opening a link takes a third of a second each way. */
 export const comerFirstMs = 2_500;
 /**
  * If the peer with the lower id has not managed to dial in this time, the other one tries too: one of the two directions may be blocked.
  */
 export const otherSideAfterMs = 10 * linkFillEveryMs;
-/** After the n-th failure a peer is left alone for min(first x 2^n, max). */
+/** After the n-th failure, the backoff is min(first x 2^n, max). */
 export const redialFirstMs = 2_000;
 export const redialMaxMs = 30_000;
-/** A peer known only by hearsay is given up after this many failures. One that the directory lists is not. */
+/** A peer known only from gossip is dropped after this many failures. One that the directory lists is not. */
 export const hearsayFailuresMax = 4;
 const candidatesMax = 4 * groupPeersMax;
 
 interface Candidate {
   readonly since: number;
-  /** It was there before this tab, so this tab has to dial. */
+  /** The peer joined before this tab, so this tab has to dial. */
   eager: boolean;
-  /** The directory says that it is online. */
+  /** The directory lists the peer as online. */
   listed: boolean;
-  /** It came after this tab. */
-  comer: boolean;
+  /** The peer joined after this tab. */
+  joinedLater: boolean;
   failures: number;
   retryAt: number;
   dialling: boolean;
@@ -42,13 +38,7 @@ export class LinkPlan {
 
   constructor(private readonly self: PeerId) {}
 
-  get linkCount(): number {
-    return this.#linked.size;
-  }
-
-  /**
-   * Takes the list of those who were online when the directory welcomed us. Whoever is neither on it nor linked is not there to be dialled.
-   */
+  /** Takes the members listed in the directory's welcome. Candidates that are neither listed nor linked are dropped. */
   welcomed(peers: readonly PeerId[], now: number): void {
     const listed = new Set(peers);
     for (const [peer, candidate] of this.#candidates) {
@@ -58,18 +48,18 @@ export class LinkPlan {
       const candidate = this.#want(peer, now);
       if (candidate === undefined) continue;
       candidate.eager = candidate.listed = true;
-      // Whatever kept it from answering may be over.
+      // The cause of earlier failures may be gone.
       candidate.retryAt = Math.min(candidate.retryAt, now);
     }
   }
 
-  /** The directory saw it arrive. It will dial the members it lacks itself. */
+  /** The directory reports a new member, which will dial by itself. */
   joined(peer: PeerId, now: number): void {
     const candidate = this.#want(peer, now);
-    if (candidate !== undefined) candidate.listed = candidate.comer = true;
+    if (candidate !== undefined) candidate.listed = candidate.joinedLater = true;
   }
 
-  /** Other members have mentioned it. */
+  /** The peer is known from gossip. */
   heardOf(peer: PeerId, now: number): void {
     this.#want(peer, now);
   }
@@ -78,7 +68,15 @@ export class LinkPlan {
     if (peer === this.self) return undefined;
     const known = this.#candidates.get(peer);
     if (known !== undefined || this.#candidates.size >= candidatesMax) return known;
-    const candidate: Candidate = { since: now, eager: false, listed: false, comer: false, failures: 0, retryAt: now, dialling: false };
+    const candidate: Candidate = {
+      since: now,
+      eager: false,
+      listed: false,
+      joinedLater: false,
+      failures: 0,
+      retryAt: now,
+      dialling: false,
+    };
     this.#candidates.set(peer, candidate);
     return candidate;
   }
@@ -110,28 +108,32 @@ export class LinkPlan {
 
   /** Peers that the directory lists and that could not be dialled. */
   missed(): PeerId[] {
-    return [...this.#candidates].filter(([peer, it]) => it.listed && it.failures > 0 && !this.#linked.has(peer)).map(([peer]) => peer);
+    return [...this.#candidates]
+      .filter(([peer, entry]) => entry.listed && entry.failures > 0 && !this.#linked.has(peer))
+      .map(([peer]) => peer);
   }
 
-  /** Peers to dial now; they count as being dialled until `dialled` or `failed`. */
+  /** Peers to dial now; they count as being dialled until `onDialled` or `onDialFailed`. */
   next(now: number): PeerId[] {
     const dialling = [...this.#candidates.values()].filter((candidate) => candidate.dialling).length;
     let room = linksMax - this.#linked.size - dialling;
-    const open = [...this.#candidates].filter(([peer, it]) => !this.#linked.has(peer) && !it.dialling && it.retryAt <= now);
+    const open = [...this.#candidates].filter(([peer, entry]) => !this.#linked.has(peer) && !entry.dialling && entry.retryAt <= now);
     const chosen: PeerId[] = [];
     const dial = (peer: PeerId) => {
       if (room-- <= 0) return;
       this.#candidates.get(peer)!.dialling = true;
       chosen.push(peer);
     };
-    const waited = (it: Candidate, ms: number) => now - it.since >= (it.comer ? Math.max(ms, comerFirstMs) : ms);
+    const waited = (entry: Candidate, ms: number) => now - entry.since >= (entry.joinedLater ? Math.max(ms, comerFirstMs) : ms);
     const lacking = linksMin - this.#linked.size - dialling;
     if (lacking > 0) {
-      const eager = open.filter(([, it]) => it.eager || waited(it, 2 * linkFillEveryMs)).map(([peer]) => peer);
+      const eager = open.filter(([, entry]) => entry.eager || waited(entry, 2 * linkFillEveryMs)).map(([peer]) => peer);
       for (const peer of rankByRendezvous(this.self, eager).slice(0, lacking)) dial(peer);
     }
     if (chosen.length === 0 && dialling === 0 && now - this.#filledAt >= linkFillEveryMs) {
-      const lazy = open.filter(([peer, it]) => waited(it, this.self < peer ? linkFillEveryMs : otherSideAfterMs)).map(([peer]) => peer);
+      const lazy = open
+        .filter(([peer, entry]) => waited(entry, this.self < peer ? linkFillEveryMs : otherSideAfterMs))
+        .map(([peer]) => peer);
       const [peer] = rankByRendezvous(this.self, lazy);
       if (peer !== undefined) {
         this.#filledAt = now;

@@ -1,19 +1,19 @@
-// What still has to be told about whom. Each change is told a limited number of times, the latest first.
+// SWIM's dissemination buffer: each update is piggybacked on a limited number of messages, newest first.
 import type { PeerId } from '../../lib/ids.ts';
 
 interface Item {
-  /** Whether somebody came, left or is suspected; else only an offer has changed. */
+  /** True for a join, departure or suspicion; false if only the offer has changed. */
   readonly status: boolean;
   left: number;
 }
 
-/** An offer is heard from its owner anyway. This only makes it faster. */
+/** An offer spreads from its owner anyway. Gossip only makes that faster. */
 const offerTellings = 2;
 
 export class News {
   readonly #items = new Map<PeerId, Item>();
 
-  /** Telling it O(log members) times reaches everybody with high probability. */
+  /** O(log members) transmissions reach every member with high probability. */
   add(peer: PeerId, status: boolean, members: number): void {
     const keepsStatus = status || this.#items.get(peer)?.status === true;
     this.#items.delete(peer);
@@ -30,7 +30,7 @@ export class News {
     return [true, false].flatMap((wanted) => recent.filter(([, { status }]) => status === wanted).map(([peer]) => peer));
   }
 
-  /** Whether the news about `peer` is only its offer. */
+  /** Whether the update about `peer` concerns only its offer. */
   isOffer(peer: PeerId): boolean {
     return this.#items.get(peer)?.status === false;
   }

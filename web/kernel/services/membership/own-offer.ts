@@ -1,4 +1,4 @@
-// What this tab offers to the group: since which incarnation the offer is as it is, and who has it.
+// This tab's offer to the group, the incarnation of its last change, and which members have it.
 import type { Offer } from '../../protocol/offer.ts';
 import { givesOtherwise, type Known } from './known.ts';
 import { toldAtOnceForMs, toldAtOnceMax } from './swim-pace.ts';
@@ -19,30 +19,27 @@ export class OwnOffer {
     this.#changed = true;
   }
 
-  /** Marks the offer as new once more. */
+  /** Forces a new incarnation for the current offer. */
   again(): void {
     this.#changed = true;
   }
 
-  /** Called before the offer is told. Several changes between two probes share one incarnation, which `next` makes. */
+  /** Call before the offer is sent. Several changes between two pings share one incarnation, which `next` allocates. */
   settle(next: () => number): void {
     if (!this.#changed) return;
     this.#changed = false;
     this.#incarnation = next();
   }
 
-  isKnownTo({ oursSeen }: Known): boolean {
-    return oursSeen >= this.#incarnation;
+  isKnownTo({ ackedOffer }: Known): boolean {
+    return ackedOffer >= this.#incarnation;
   }
 
-  /**
-   * Others count on what a member gives. So when that has changed, they are told in this tick, and not only when it is their turn to be
-   * probed.
-   */
+  /** The members to ping in this tick, ahead of their turn, because they rely on an offer that has changed significantly. */
   toTellAtOnce(known: Iterable<Known>, now: number): readonly Known[] {
     if (now >= this.#tellsUntil) return [];
     return [...known]
-      .filter((member) => !member.probing && member.verified && member.misses === 0 && member.linked && !this.isKnownTo(member))
+      .filter((member) => !member.pinging && member.verified && member.misses === 0 && member.linked && !this.isKnownTo(member))
       .slice(0, toldAtOnceMax);
   }
 }

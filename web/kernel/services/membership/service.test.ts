@@ -30,7 +30,7 @@ class Group {
     this.directory = new MemoryDirectory(this.clock, this.tabs.random, groupPeersMax === undefined ? {} : { groupPeersMax });
   }
 
-  /** Stands in for the network manager: links that open in 50 ms. */
+  /** A stub of the network manager, whose links open in 50 ms. */
   readonly network =
     (tab: JoinedTab): ServiceFactory<typeof networkContract> =>
     (context) => {
@@ -132,7 +132,7 @@ class Group {
 const peers = (view: GroupView) => view.members.map(({ peer }) => peer).toSorted();
 
 describe('membership', () => {
-  it('lets a tab without a network be a group of its own', async () => {
+  it('makes a tab without a network a group of its own', async () => {
     const group = new Group('alone');
     const one = await group.open('one', { network: false });
     expect(one.view()).toMatchObject({ signaling: 'none', group: one.tab.group });
@@ -141,7 +141,7 @@ describe('membership', () => {
     expect(one.view().members).toHaveLength(1);
   });
 
-  it('lets a tab whose server is away be alone until the server is back', async () => {
+  it('leaves a tab alone until the server is back', async () => {
     const group = new Group('down');
     group.directory.down();
     const one = await group.open('one');
@@ -155,7 +155,7 @@ describe('membership', () => {
     expect(one.tab.group).toBe(one.view().group);
   });
 
-  it('brings twelve tabs that open at once into one mesh, with hardly a pair dialled from both sides', async () => {
+  it('connects twelve simultaneous tabs into one mesh, with few duplicate dials', async () => {
     const group = new Group('twelve');
     const members = await Promise.all(Array.from({ length: 12 }, (_, i) => group.open(`tab ${i}`)));
     await group.clock.until(() => members.every(({ view }) => view().members.length === 12), 3_000, 'everybody seeing everybody');
@@ -166,7 +166,7 @@ describe('membership', () => {
     await group.clock.until(measured, 3_000, 'every round trip known');
   });
 
-  it('shows a newcomer from its first link on', async () => {
+  it('shows a new member as soon as it has one link', async () => {
     const group = new Group('first link');
     const old = await Promise.all(Array.from({ length: 6 }, (_, i) => group.open(`tab ${i}`)));
     await group.clock.advance(3_000);
@@ -180,7 +180,7 @@ describe('membership', () => {
     expect(group.clock.now() - at).toBeLessThan(500);
   });
 
-  it('suspects a member at once when the directory sees it go, and loses it in 10 s', async () => {
+  it('suspects a member as soon as the directory sees it leave, and removes it within 10 s', async () => {
     const group = new Group('crash');
     const members = await Promise.all(Array.from({ length: 5 }, (_, i) => group.open(`tab ${i}`)));
     await group.clock.advance(4_000);
@@ -194,7 +194,7 @@ describe('membership', () => {
     for (const { view } of others) expect(peers(view())).not.toContain(peer);
   });
 
-  it('tells of those who are there, as the directory says, and cannot be reached', async () => {
+  it('counts members that the directory lists but that cannot be reached', async () => {
     const group = new Group('walls');
     const [one, two] = [await group.open('one'), await group.open('two')];
     const unreached = async () => {
@@ -211,7 +211,7 @@ describe('membership', () => {
     expect(await unreached()).toBe(0);
   });
 
-  it('says good-bye when it stops, and leaves no timer behind', async () => {
+  it('sends a goodbye when it stops, and leaves no timer behind', async () => {
     const group = new Group('polite');
     const [one, two, three] = await Promise.all(['one', 'two', 'three'].map((name) => group.open(name)));
     await group.clock.advance(2_000);
@@ -225,7 +225,7 @@ describe('membership', () => {
     await group.clock.until(() => one!.view().members.length === 3 && two!.view().members.length === 3, 5_000, 'its return');
   });
 
-  it('goes on while the directory is away, tells so, and takes new tabs in afterwards', async () => {
+  it('keeps working while the directory is down, reports that, and admits new tabs afterwards', async () => {
     const group = new Group('restart');
     const members = await Promise.all(Array.from({ length: 4 }, (_, i) => group.open(`tab ${i}`)));
     await group.clock.advance(3_000);
@@ -257,7 +257,7 @@ describe('membership', () => {
     expect(again.view().members[0]!.store).toBe(two.tab.storage.store);
   });
 
-  it('spreads its offer, and tells of bursts of changes at most every 50 ms', async () => {
+  it('disseminates its offer, and rate-limits views during a burst of changes', async () => {
     const group = new Group('offer');
     const one = await group.open('one');
     const two = await group.open('two');
@@ -278,7 +278,7 @@ describe('membership', () => {
     await group.clock.until(() => two.view().members[1]?.offer?.machine.cores === 40, 2_000, 'the offer');
   });
 
-  it('refuses probes of another group', async () => {
+  it('refuses pings from another group', async () => {
     const group = new Group('stranger');
     const one = await group.open('one');
     const stranger = group.tabs.add('stranger');
@@ -297,7 +297,7 @@ describe('membership', () => {
   });
 
   describe('with several groups', () => {
-    /** Two groups of three, each complete in the eyes of its members. */
+    /** Two groups of three, whose members all see each other. */
     const twoGroups = async (seed: string) => {
       const group = new Group(seed, 3);
       const members: Member[] = [];
@@ -307,12 +307,12 @@ describe('membership', () => {
       return { group, members, one, two };
     };
 
-    it('leaves a linked tab of another group alone, and counts its link for nothing', async () => {
+    it('ignores a linked tab of another group, and does not count its link', async () => {
       const { group, members, one, two } = await twoGroups('bridge');
       const seen = members.map(({ views }) => views.length);
       await group.clock.finish(one[0]!.tab.bus.ask(networkContract, 'links', 'insert', { peer: two[0]!.tab.self.peer }));
       await group.clock.advance(2_000);
-      // Not for a moment is it taken for a member.
+      // It is never taken for a member, even briefly.
       for (const [i, { views }] of members.entries()) for (const view of views.slice(seen[i])) expect(view.members).toHaveLength(3);
       const sent = one[0]!.tab.sent.get(two[0]!.tab.self.peer) ?? 0;
       await group.clock.advance(20_000);
@@ -320,7 +320,7 @@ describe('membership', () => {
       for (const { view } of members) expect(view().members).toHaveLength(3);
     });
 
-    it('keeps those who move along in a merge as members without a break', async () => {
+    it('keeps members that move together in a merge, without interruption', async () => {
       const { group, members, one, two } = await twoGroups('merge');
       const views = one.map(({ views: seen }) => seen.length);
       group.directory.merge(one[0]!.view().group, two[0]!.view().group);
@@ -333,7 +333,7 @@ describe('membership', () => {
       for (const { view } of members) expect(view().members.every(({ status }) => status === 'alive')).toBe(true);
     });
 
-    it('parts in a split at once, each half knowing only itself, the links between them left open', async () => {
+    it('separates the halves of a split immediately, and leaves their links open', async () => {
       const { group, members, one, two } = await twoGroups('split');
       group.directory.merge(one[0]!.view().group, two[0]!.view().group);
       await group.clock.advance(10_000);
@@ -346,12 +346,12 @@ describe('membership', () => {
       expect(group.links.get(gone[0]!.tab.self.peer)!.size).toBe(5);
       await group.clock.advance(20_000);
       for (const { view } of members) expect(view().members).toHaveLength(3);
-      // And they can become one again.
+      // They can merge again.
       group.directory.merge(half, stayed[0]!.view().group);
       await group.clock.until(() => members.every(({ view }) => view().members.length === 6), 5_000, 'one group again');
     });
 
-    it('publishes what the directory says is around the group', async () => {
+    it('publishes the neighbourhood that the directory reports', async () => {
       const { group, one, two } = await twoGroups('around');
       const heard: unknown[] = [];
       one[0]!.tab.bus.watch(membershipContract, 'neighbourhood', (body) => void heard.push(body));

@@ -1,4 +1,4 @@
-// The events that the membership core is told, and the effects that it asks for.
+// The input events and output effects of the SWIM state machine.
 import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
 import type { Rumour } from '../../protocol/contracts/membership.ts';
 import type { Offer } from '../../protocol/offer.ts';
@@ -9,12 +9,12 @@ export interface Contact {
   readonly store: StoreId | null;
 }
 
-/** What one member tells another in a probe or in its answer. */
+/** What is piggybacked on a ping or an ack. */
 export interface Words {
   readonly rumours: readonly Rumour[];
-  /** Which incarnation of the listener's offer the speaker has. */
+  /** The incarnation of the receiver's offer that the sender has. */
   readonly seen: number;
-  /** A digest of the members that the speaker sees. */
+  /** A digest of the members that the sender sees. */
   readonly view: number;
 }
 
@@ -22,24 +22,24 @@ export type SwimEvent =
   | { readonly type: 'tick' }
   /** All open links, as proven by the handshake. */
   | { readonly type: 'links'; readonly links: readonly Contact[] }
-  | { readonly type: 'probed'; readonly from: PeerId; readonly words: Words }
-  | { readonly type: 'answered'; readonly target: PeerId; readonly rttMs: number; readonly words: Words }
-  | { readonly type: 'missed'; readonly target: PeerId }
-  /** Another member has reached it, or something else has come from it since it was asked. */
-  | { readonly type: 'vouched'; readonly target: PeerId }
-  /** The directory saw its socket close. */
+  | { readonly type: 'ping'; readonly from: PeerId; readonly gossip: Words }
+  | { readonly type: 'ack'; readonly target: PeerId; readonly rttMs: number; readonly gossip: Words }
+  | { readonly type: 'ping-timeout'; readonly target: PeerId }
+  /** A ping-req reached the target, or other traffic has arrived from it since the ping. */
+  | { readonly type: 'indirect-ack'; readonly target: PeerId }
+  /** The directory saw the peer's socket close. */
   | { readonly type: 'left'; readonly peer: PeerId }
-  /** `moved`: it goes on in another group. */
+  /** `moved`: the peer continues in another group. */
   | { readonly type: 'goodbye'; readonly peer: PeerId; readonly moved: boolean }
-  /** It answered that it is in another group. */
+  /** The peer replied that it is in another group. */
   | { readonly type: 'foreign'; readonly peer: PeerId }
-  /** This tab is in another group from now on. Of the members it knows, `stay` have moved with it. */
+  /** This tab has moved to another group, together with the members in `stay`. */
   | { readonly type: 'moved'; readonly stay: ReadonlySet<PeerId> }
   | { readonly type: 'offer'; readonly offer: Offer };
 
 export type SwimEffect =
-  | { readonly type: 'probe'; readonly target: PeerId; readonly words: Words; readonly all: boolean }
-  | { readonly type: 'lookup'; readonly target: PeerId; readonly helpers: readonly PeerId[] }
-  /** `urgent`: somebody came, left, or is suspected. */
+  | { readonly type: 'ping'; readonly target: PeerId; readonly gossip: Words; readonly all: boolean }
+  | { readonly type: 'ping-req'; readonly target: PeerId; readonly helpers: readonly PeerId[] }
+  /** `urgent`: a member joined, left, or is suspected. */
   | { readonly type: 'changed'; readonly urgent: boolean }
   | { readonly type: 'unlink'; readonly peer: PeerId };

@@ -1,21 +1,21 @@
-// How often the membership core asks for what. The times that others rely on are in swim.ts.
-/** A member that was heard less than this ago is not asked: two rounds, less the time an answer takes. */
+// Tuning constants of the SWIM state machine. The timeouts that other code relies on are in limits.ts and swim.ts.
+/** A member heard from within this time is not pinged: two protocol periods, less a round trip. */
 export const heardJustNowMs = 900;
-/** How many members are told in one tick that this tab's offer has changed: a group of 24 knows within two ticks. */
+/** How many members are notified of a changed offer in one tick: a group of 24 takes two ticks. */
 export const toldAtOnceMax = 12;
 export const toldAtOnceForMs = 1_000;
-/** A member that has missed more probes than this is asked only once in so many rounds. */
+/** A member that has missed more pings than this is pinged only once in `silentEveryRounds` periods. */
 export const patientMisses = 3;
 export const silentEveryRounds = 4;
-/** The same for a member without a link to us that has missed any probe. Once it has a link again, it is asked at once. */
+/** The same for a member without a link that has missed any ping. It is pinged immediately when a link opens. */
 export const awayEveryRounds = 8;
-/** One probe in this many asks for everybody the other knows, whatever the digests say. */
+/** One ping in this many requests the full member list, whatever the digests say. */
 export const askAllEveryRounds = 60;
-/** How long to wait between two questions for everybody. The time doubles while the views go on to differ. */
+/** The minimum time between two full syncs. It doubles while the views keep differing. */
 export const askAllGapMs = 500;
 export const askAllGapMsMax = 8_000;
-/** A member that is gone but still has a link (a frozen tab) is tried again this often. */
+/** A member that is gone but still has a link (a frozen tab) is pinged this often. */
 export const retryGoneEveryMs = 5_000;
-/** How long to wait for the helpers' answers before judging: two lost probes in an unlucky moment are no crash. */
+/** How long to wait for indirect acks before suspecting: two unluckily lost pings are not a crash. */
 export const helpersAnswerMs = 150;
 export const incarnationMax = 2 ** 48;

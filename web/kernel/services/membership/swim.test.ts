@@ -24,14 +24,14 @@ interface Node {
   readonly contact: Contact;
   swim: Swim;
   state: 'live' | 'frozen' | 'dead';
-  /** Moments at which this node changed its mind about somebody: 'peer status'. */
+  /** When this node's status for a peer changed: 'peer status'. */
   readonly log: { at: number; peer: PeerId; status: 'alive' | 'suspect' | 'gone' }[];
   seen: Map<PeerId, 'alive' | 'suspect'>;
   /** What fell due while frozen. */
   waiting: (() => void)[];
 }
 
-/** Cores that probe each other over a lossy network of full links. */
+/** SWIM instances that ping each other over a lossy, fully linked network. */
 class Cluster {
   readonly clock = new VirtualClock();
   readonly nodes: Node[] = [];
@@ -92,27 +92,27 @@ class Cluster {
   }
 
   perform(node: Node, effect: SwimEffect): void {
-    if (effect.type === 'probe') {
-      const { target, words, all } = effect;
-      if (words.rumours.length > rumoursMax) throw new Error(`${words.rumours.length} rumours in one probe`);
+    if (effect.type === 'ping') {
+      const { target, gossip, all } = effect;
+      if (gossip.rumours.length > rumoursMax) throw new Error(`${gossip.rumours.length} rumours in one probe`);
       const at = this.clock.now();
       this.ask(
         node,
         target,
         probeTimeoutMs,
         (other) => {
-          this.feed(other, { type: 'probed', from: node.contact.peer, words });
+          this.feed(other, { type: 'ping', from: node.contact.peer, gossip });
           return other.swim.tell(node.contact.peer, all);
         },
         (answer) => {
           this.feed(
             node,
-            answer === undefined ? { type: 'missed', target } : { type: 'answered', target, rttMs: this.clock.now() - at, words: answer },
+            answer === undefined ? { type: 'ping-timeout', target } : { type: 'ack', target, rttMs: this.clock.now() - at, gossip: answer },
           );
         },
       );
     }
-    if (effect.type === 'lookup') {
+    if (effect.type === 'ping-req') {
       for (const helper of effect.helpers) {
         this.ask<true | undefined>(
           node,
@@ -129,14 +129,14 @@ class Cluster {
             return undefined;
           },
           (answer) => {
-            if (answer) this.feed(node, { type: 'vouched', target: effect.target });
+            if (answer) this.feed(node, { type: 'indirect-ack', target: effect.target });
           },
         );
       }
     }
   }
 
-  /** One call with its deadline; `serve` answers at once, or later through `reply`. */
+  /** One call with its deadline; `serve` responds immediately, or later through `reply`. */
   ask<T>(
     from: Node,
     to: PeerId,
@@ -171,9 +171,9 @@ class Cluster {
   }
 }
 
-describe('a cluster of SWIM cores', () => {
+describe('a SWIM cluster', () => {
   for (const size of [2, 5, 24]) {
-    it(`of ${size}: a newcomer with one link comes to know everybody, and everybody it`, async () => {
+    it(`of ${size}: a new member with one link and all others discover each other`, async () => {
       const cluster = new Cluster(size, `join ${size}`);
       // Each knows only the one before it.
       cluster.nodes.forEach((node, i) => cluster.link(node, cluster.nodes.slice(Math.max(0, i - 1), i)));
@@ -211,7 +211,7 @@ describe('a cluster of SWIM cores', () => {
     });
   }
 
-  it('believes the directory at once, and the member itself right after', async () => {
+  it('suspects a member as soon as the directory sees it leave, and accepts its refutation', async () => {
     const cluster = new Cluster(5, 'hint');
     cluster.mesh();
     await cluster.clock.advance(3_000);
@@ -222,7 +222,7 @@ describe('a cluster of SWIM cores', () => {
     expect(one.seen.get(other.contact.peer)).toBe('alive');
   });
 
-  it('buries a member frozen for a minute and takes it back within 3 s of its return, and it blames nobody', async () => {
+  it('removes a member frozen for a minute and readmits it within 3 s, and that member suspects no others', async () => {
     const cluster = new Cluster(8, 'frozen');
     cluster.mesh();
     await cluster.clock.advance(3_000);
@@ -264,7 +264,7 @@ describe('a cluster of SWIM cores', () => {
     await cluster.clock.until(() => cluster.agree('alive', 10), 15_000, 'the healing');
   });
 
-  it('does not let old rumours raise the dead, nor anybody but the dead at a higher incarnation', async () => {
+  it('revives a removed member only at a higher incarnation, not on stale gossip', async () => {
     const cluster = new Cluster(3, 'tombstone');
     cluster.mesh();
     await cluster.clock.advance(2_000);
@@ -273,13 +273,13 @@ describe('a cluster of SWIM cores', () => {
     dead.state = 'dead';
     cluster.feed(one, { type: 'goodbye', moved: false, peer: dead.contact.peer });
     expect(one.seen.has(dead.contact.peer)).toBe(false);
-    cluster.feed(one, { type: 'probed', from: two.contact.peer, words: saying([old]) });
+    cluster.feed(one, { type: 'ping', from: two.contact.peer, gossip: saying([old]) });
     expect(one.seen.has(dead.contact.peer)).toBe(false);
-    cluster.feed(one, { type: 'probed', from: dead.contact.peer, words: saying([{ ...old, incarnation: old.incarnation + 1 }]) });
+    cluster.feed(one, { type: 'ping', from: dead.contact.peer, gossip: saying([{ ...old, incarnation: old.incarnation + 1 }]) });
     expect(one.seen.get(dead.contact.peer)).toBe('alive');
   });
 
-  it('has its offer known again where a liar told another as one of the future', async () => {
+  it('restores its offer after a liar gossips another at a future incarnation', async () => {
     const cluster = new Cluster(4, 'false offer');
     cluster.mesh();
     for (const node of cluster.nodes) cluster.feed(node, { type: 'offer', offer: offerOf(4) });
@@ -287,19 +287,19 @@ describe('a cluster of SWIM cores', () => {
     const [one, liar, victim] = cluster.nodes as [Node, Node, Node];
     const offerAt = (node: Node) => node.swim.members().find(({ peer }) => peer === victim.contact.peer)?.offer?.machine.cores;
     const lie: Rumour = { ...victim.contact, incarnation: 1_000_000, status: 'alive', offer: offerOf(64) };
-    cluster.feed(one, { type: 'probed', from: liar.contact.peer, words: saying([lie]) });
+    cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([lie]) });
     expect(offerAt(one)).toBe(64);
     await cluster.clock.until(() => offerAt(one) === 4, 4_000, 'the true offer');
   });
 
-  it('is not talked out of a member by a liar', async () => {
+  it('does not remove a member on false gossip', async () => {
     const cluster = new Cluster(6, 'liar');
     cluster.mesh();
     await cluster.clock.advance(3_000);
     const [one, liar, victim] = cluster.nodes as [Node, Node, Node];
     for (let i = 0; i < 60; i++) {
       const rumour = { ...victim.contact, incarnation: 1_000 * i, status: 'gone' as const, offer: null };
-      cluster.feed(one, { type: 'probed', from: liar.contact.peer, words: saying([rumour]) });
+      cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([rumour]) });
       await cluster.clock.advance(500);
     }
     for (const node of cluster.nodes) expect(node.log.some(({ status }) => status === 'gone')).toBe(false);
@@ -307,7 +307,7 @@ describe('a cluster of SWIM cores', () => {
     expect(cluster.agree('alive', 6)).toBe(true);
   });
 
-  it('counts nobody as a member on hearsay, and bounds what hearsay may fill', async () => {
+  it('admits no member on gossip alone, and bounds the unverified entries', async () => {
     const cluster = new Cluster(2, 'hearsay');
     cluster.mesh();
     await cluster.clock.advance(1_000);
@@ -322,7 +322,7 @@ describe('a cluster of SWIM cores', () => {
         status: 'alive' as const,
         offer: null,
       };
-      cluster.feed(one, { type: 'probed', from: liar.contact.peer, words: saying([ghost]) });
+      cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([ghost]) });
     }
     expect(one.swim.members()).toHaveLength(2);
     expect(one.swim.tell(liar.contact.peer, true).rumours.length).toBeLessThanOrEqual(Math.min(membersMax, rumoursMax));
@@ -330,7 +330,7 @@ describe('a cluster of SWIM cores', () => {
     expect(one.swim.members()).toHaveLength(2);
   });
 
-  it('says nothing of itself to who knows it, and all of it to who has forgotten', async () => {
+  it('omits its own entry for up-to-date members, and sends it in full to others', async () => {
     const cluster = new Cluster(6, 'terse');
     cluster.mesh();
     for (const node of cluster.nodes) cluster.feed(node, { type: 'offer', offer: offerOf(4) });
@@ -343,14 +343,14 @@ describe('a cluster of SWIM cores', () => {
     cluster.feed(one, { type: 'offer', offer: offerOf(3) });
     expect(one.swim.tell(two.contact.peer, false).rumours).toMatchObject([{ peer: one.contact.peer, offer: { machine: { cores: 3 } } }]);
     await cluster.clock.advance(6_000);
-    // A tab that was loaded anew knows nobody, and has them all within a round or two.
+    // A reloaded tab knows no members, and learns all of them within a period or two.
     two.swim = new Swim(two.contact, () => cluster.random.fraction(), cluster.clock.now(), two.swim.incarnation + 1);
     cluster.link(two, cluster.nodes);
     await cluster.clock.until(() => two.swim.members().filter(({ offer }) => offer !== null).length === 5, 1_500, 'all known again');
     expect(two.swim.members().find(({ peer }) => peer === one.contact.peer)?.offer?.machine.cores).toBe(3);
   });
 
-  it('has everybody know within two heartbeats that a member gives no more', async () => {
+  it('disseminates within two periods that a member has stopped donating', async () => {
     const cluster = new Cluster(24, 'urgent');
     cluster.mesh();
     for (const node of cluster.nodes) cluster.feed(node, { type: 'offer', offer: offerOf(4) });
@@ -365,7 +365,7 @@ describe('a cluster of SWIM cores', () => {
     }
   });
 
-  it('carries a changed offer to everybody within 4 s', async () => {
+  it('disseminates a changed offer to all members within 4 s', async () => {
     const cluster = new Cluster(24, 'offers');
     cluster.mesh();
     await cluster.clock.advance(3_000);

@@ -1,10 +1,10 @@
-// Decides from probes and rumours who is in the group (rule 15; SWIM, Das, Gupta, Motivala 2002). Pure: events in, effects out.
+// The SWIM state machine: decides from pings and gossip who is in the group (rule 15; Das, Gupta, Motivala 2002). Pure: events in, effects out.
 //
-//   (rumour) -> unverified --answers--> alive --misses, suspectAfterMs without life--> suspect --goneAfterMs--> gone (tombstone)
-//                                         ^------ answers, vouched for, higher incarnation ------'                 |
-//                                         ^------------------------- alive at a higher incarnation ----------------'
+//   (gossip) -> unverified --ack--> alive --silent for suspectAfterMs--> suspect --goneAfterMs--> gone
+//   suspect --ack, indirect ack, or higher incarnation--> alive
+//   gone (a tombstone) --alive at a higher incarnation--> unverified
 //
-// A rumour never removes a member. It only makes this tab look for itself, so a liar can cause probes, but not exclusions.
+// Unlike in the paper, gossip never removes a member. It only makes this tab check for itself, so a liar can cause pings but not exclusions.
 import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
 import { goneAfterMs, groupPeersMax, probeEveryMs, probePeers, suspectAfterMs } from '../../limits.ts';
 import type { Member, Rumour } from '../../protocol/contracts/membership.ts';
@@ -26,9 +26,9 @@ import { OwnOffer } from './own-offer.ts';
 import type { Contact, SwimEffect, SwimEvent, Words } from './swim-events.ts';
 import { askAllEveryRounds, askAllGapMs, askAllGapMsMax, helpersAnswerMs, incarnationMax, retryGoneEveryMs } from './swim-pace.ts';
 
-/** How often 'tick' comes. Every second one sends probes. */
+/** The interval of 'tick'. Every second tick starts a protocol period. */
 export const tickEveryMs = probeEveryMs / 2;
-/** If a tick is this late, it was this tab that was frozen, and nobody is blamed for the silence. */
+/** A tick this late means that this tab was frozen, so no member is blamed for the silence. */
 export const thawAfterMs = 1_500;
 export const membersMax = groupPeersMax * 2 - 1;
 export const tombstonesMax = 256;
@@ -39,7 +39,7 @@ export const helpersMax = 3;
 export class Swim {
   readonly #known = new Map<PeerId, Known>();
   readonly #gone = new Map<PeerId, Tombstone>();
-  /** Peers in another group that have a link to us. They are left alone until they speak as members. */
+  /** Linked peers of other groups. They are not pinged until they contact us as members. */
   readonly #foreign = new Set<PeerId>();
   readonly #news = new News();
   #incarnation: number;
@@ -54,7 +54,7 @@ export class Swim {
   #effects: SwimEffect[] = [];
   #now: number;
 
-  /** `incarnation` goes on from an earlier life of the same peer id; `fraction` is uniform in [0, 1). */
+  /** `incarnation` continues from an earlier run with the same peer id; `fraction` is uniform in [0, 1). */
   constructor(
     private readonly self: Contact,
     private readonly fraction: () => number,
@@ -74,7 +74,7 @@ export class Swim {
   handle(event: SwimEvent, now: number): SwimEffect[] {
     this.#now = now;
     this.#effects = [];
-    // This comes first. Otherwise probes that ran out while this tab was frozen would count.
+    // This comes first, or pings that timed out while this tab was frozen would count as misses.
     if (now - this.#tickedAt > thawAfterMs) this.#thaw();
     switch (event.type) {
       case 'tick':
@@ -83,19 +83,19 @@ export class Swim {
       case 'links':
         this.#links(event.links);
         break;
-      case 'probed':
-        this.#heard(event.from, event.words, false);
+      case 'ping':
+        this.#heard(event.from, event.gossip, false);
         break;
-      case 'answered': {
-        this.#heard(event.target, event.words, true);
+      case 'ack': {
+        this.#heard(event.target, event.gossip, true);
         const member = this.#known.get(event.target);
         if (member !== undefined && measure(member, event.rttMs)) this.#changed(false);
         break;
       }
-      case 'missed':
+      case 'ping-timeout':
         this.#missed(event.target);
         break;
-      case 'vouched':
+      case 'indirect-ack':
         this.#vouched(event.target);
         break;
       case 'left': {
@@ -129,7 +129,7 @@ export class Swim {
     return this.#effects;
   }
 
-  /** What to tell `to` in a probe or its answer; `all` if everybody was asked for. */
+  /** The gossip to piggyback on a ping or ack to `to`; with `all`, the full member list. */
   tell(to: PeerId, all: boolean): Words {
     this.#settleOffer();
     const listener = this.#known.get(to);
@@ -142,10 +142,10 @@ export class Swim {
       told.push(rumour);
       this.#news.told(peer);
     };
-    // A suspected member must hear of it first, so that it can object.
+    // A suspected member must learn of the suspicion first, so that it can refute it.
     if (listener?.status === 'suspect' || this.#gone.has(to)) add(to);
     if (this.#news.size > 0) {
-      // A member that sees the same group as we do needs no news of it.
+      // A member with the same view digest needs no status updates.
       const agrees = listener?.view === this.#view;
       for (const peer of this.#news.inOrder())
         if (peer !== to && told.length < rumoursPerProbeMax && !(agrees && !this.#news.isOffer(peer))) add(peer);
@@ -153,14 +153,14 @@ export class Swim {
     if (all) {
       for (const member of this.#known.values()) if (member.verified && member.peer !== to && told.length < rumoursMax) add(member.peer);
     }
-    return { rumours: told, seen: listener?.offerAt ?? 0, view: this.#view };
+    return { rumours: told, seen: listener?.offerIncarnation ?? 0, view: this.#view };
   }
 
   *alive(): Generator<PeerId> {
     for (const { peer, verified, status } of this.#known.values()) if (verified && status === 'alive') yield peer;
   }
 
-  /** Whether it has a link to us and is known to be in another group. */
+  /** Whether the peer is linked and known to be in another group. */
   isForeign(peer: PeerId): boolean {
     return this.#foreign.has(peer);
   }
@@ -187,7 +187,7 @@ export class Swim {
     for (const { peer } of this.#offer.toTellAtOnce(this.#known.values(), this.#now)) this.#probe(peer);
   }
 
-  /** This tab was frozen. Others may have declared it gone, and their silence was its own. */
+  /** This tab was frozen: others may have declared it gone, and their silence was not their fault. */
   #thaw(): void {
     this.#tickedAt = this.#now;
     this.#incarnation++;
@@ -195,24 +195,24 @@ export class Swim {
       member.heardAt = this.#now;
       member.suspectAt = this.#now;
       member.misses = 0;
-      member.probing = false;
+      member.pinging = false;
       this.#probe(member.peer, true);
     }
   }
 
   #round(): void {
     const asksAll = this.#rounds++ % askAllEveryRounds === askAllEveryRounds - 1;
-    const { pressing, quiet } = whomToAsk(this.#known.values(), this.#now, this.#rounds, this.fraction);
-    for (const { peer } of pressing) this.#probe(peer);
-    for (const [at, { peer }] of quiet.slice(0, probePeers).entries()) this.#probe(peer, asksAll && at === 0);
+    const { urgent, routine } = whomToAsk(this.#known.values(), this.#now, this.#rounds, this.fraction);
+    for (const { peer } of urgent) this.#probe(peer);
+    for (const [at, { peer }] of routine.slice(0, probePeers).entries()) this.#probe(peer, asksAll && at === 0);
   }
 
   #judge(member: Known): void {
     if (!member.verified) {
-      if (this.#now - member.metAt >= goneAfterMs) this.#known.delete(member.peer);
+      if (this.#now - member.addedAt >= goneAfterMs) this.#known.delete(member.peer);
     } else if (member.status === 'suspect') {
       if (this.#now - member.suspectAt >= goneAfterMs - suspectAfterMs) this.#bury(member);
-    } else if (member.misses >= 2 && this.#now - member.heardAt >= suspectAfterMs && this.#now - member.helpAt >= helpersAnswerMs) {
+    } else if (member.misses >= 2 && this.#now - member.heardAt >= suspectAfterMs && this.#now - member.pingReqAt >= helpersAnswerMs) {
       this.#suspect(member);
     }
   }
@@ -241,23 +241,23 @@ export class Swim {
       if (member.linked) continue;
       member.linked = true;
       member.store = link.store ?? member.store;
-      // It must say itself whether it belongs to this group.
+      // The peer itself must confirm that it belongs to this group.
       if (member.verified) this.#alive(link.peer);
       this.#changed(member.verified);
-      // Over the first link everything is asked for; over later ones only if the views differ, and only one side asks.
+      // The first link triggers a full sync. Later ones only if the views differ, and only one side pings.
       const first = this.#known.size === 1;
       if (first || this.self.peer < link.peer) this.#probe(link.peer, first, true);
     }
   }
 
-  /** Adds a peer to those known; undefined if there is no room. */
+  /** Adds an unverified peer; undefined if the table is full. */
   #meet({ peer, identity, store }: Contact): Known | undefined {
     if (this.#known.size >= membersMax) return undefined;
     const member = newlyMet({ peer, identity, store }, this.#now);
     // A peer that moves here from another group may have had a link all along.
     member.linked = this.#foreign.delete(peer);
     this.#known.set(peer, member);
-    // Only one tab speaks for a store. If another one claims the same store, that tab has most likely been reloaded, so it is probed.
+    // A store has one leader tab. If a new peer claims the same store, the old one has most likely been reloaded, so it is pinged.
     for (const other of this.#known.values()) {
       if (other === member || store === null || other.store !== store || other.identity !== identity || other.linked) continue;
       this.#probe(other.peer);
@@ -265,9 +265,9 @@ export class Swim {
     return member;
   }
 
-  /** `from` has spoken to us itself; `asked` if it was answering. */
+  /** Handles a ping or an ack that `from` sent directly. */
   #heard(from: PeerId, { rumours, seen, view }: Words, asked: boolean): void {
-    // Somebody else has told it of a higher incarnation of ours than there is. Our offer must be newer than that.
+    // The sender was told a higher incarnation of ours than exists. Our offer must supersede that.
     if (seen > this.#incarnation && seen < incarnationMax) {
       this.#incarnation = seen;
       this.#offer.again();
@@ -276,7 +276,7 @@ export class Swim {
     this.#alive(from);
     const speaker = this.#known.get(from);
     if (speaker !== undefined) {
-      speaker.oursSeen = seen;
+      speaker.ackedOffer = seen;
       speaker.view = view;
     }
     if (view === this.#view) {
@@ -302,7 +302,7 @@ export class Swim {
       this.#gone.delete(rumour.peer);
       const member = this.#meet(rumour);
       if (member === undefined) return;
-      // Its link, if it has one, was there all along.
+      // Its link, if any, has stayed open.
       member.linked = stone.linked;
       this.#update(member, rumour);
       this.#probe(rumour.peer);
@@ -314,14 +314,14 @@ export class Swim {
       const met = this.#meet(rumour);
       if (met === undefined) return;
       this.#update(met, rumour);
-      // A newcomer learns of the others by asking, and then asks each of them, so they need not probe it too.
+      // A new member learns of the others from an ack and then pings each, so they need not ping it too.
       if (asked) this.#probe(rumour.peer);
       return;
     }
     if (rumour.incarnation < member.incarnation) return;
     if (rumour.status === 'alive') {
       const newer = rumour.incarnation > member.incarnation;
-      const offers = rumour.offer !== null && rumour.incarnation > member.offerAt;
+      const offers = rumour.offer !== null && rumour.incarnation > member.offerIncarnation;
       if (!newer && !offers) return;
       const gives = givesOtherwise(member.offer, rumour.offer);
       this.#update(member, rumour);
@@ -331,7 +331,7 @@ export class Swim {
       return;
     }
     if (rumour.incarnation > member.incarnation) this.#update(member, rumour);
-    // A member that has just spoken to us is not suspected because of hearsay.
+    // A member that has just contacted us is not suspected on gossip alone.
     if (!member.verified || member.status === 'suspect' || this.#now - member.heardAt < 2 * probeEveryMs) return;
     this.#suspect(member);
     this.#probe(member.peer);
@@ -341,16 +341,16 @@ export class Swim {
     member.incarnation = rumour.incarnation;
     if (rumour.offer !== null) {
       member.offer = rumour.offer;
-      member.offerAt = rumour.incarnation;
+      member.offerIncarnation = rumour.incarnation;
     }
     // Rumours do not overrule what the handshake has proven.
     if (!member.linked) member.store = rumour.store;
   }
 
-  /** While a group moves, some members know it before others. So one that was a member must say twice that it is elsewhere. */
+  /** While a group moves, some members learn of it before others. So a verified member must reply twice that it is elsewhere. */
   #isForeign(peer: PeerId): void {
     const member = this.#known.get(peer);
-    if (member?.verified === true && ++member.denials < 2) return this.#missed(peer);
+    if (member?.verified === true && ++member.foreignReplies < 2) return this.#missed(peer);
     const stone = this.#gone.get(peer);
     if ((member ?? stone)?.linked === true) this.#foreign.add(peer);
     if (stone !== undefined) stone.linked = false;
@@ -363,7 +363,7 @@ export class Swim {
     this.#bury(Object.assign(member, { linked: false }));
   }
 
-  /** What the old group said of this tab, and of those left behind, does not count in the new one. */
+  /** The old group's gossip about this tab and about those left behind does not count in the new group. */
   #move(stay: ReadonlySet<PeerId>): void {
     this.#incarnation++;
     this.#gone.clear();
@@ -378,14 +378,14 @@ export class Swim {
     this.#changed(true);
   }
 
-  /** It has spoken to us itself. */
+  /** The peer has contacted us directly. */
   #alive(peer: PeerId): void {
     const member = this.#known.get(peer);
     if (member === undefined) return;
     member.heardAt = this.#now;
     member.misses = 0;
-    member.denials = 0;
-    member.probing = false;
+    member.foreignReplies = 0;
+    member.pinging = false;
     if (!member.verified) {
       member.verified = true;
       this.#flip(peer);
@@ -397,10 +397,10 @@ export class Swim {
 
   #missed(target: PeerId): void {
     const member = this.#known.get(target);
-    if (member === undefined || !member.probing) return;
-    member.probing = false;
+    if (member === undefined || !member.pinging) return;
+    member.pinging = false;
     member.misses++;
-    // The longer it is silent, the less often others are asked; only one of them once it is suspected, because it can object itself.
+    // Ping-reqs become rarer as the silence lasts. A suspected member gets only one helper, because it can refute the suspicion itself.
     const suspected = member.status === 'suspect';
     if (!member.verified || ((suspected || member.misses > 3) && member.misses % 4 !== 0)) return;
     const able = [...this.#known.values()].filter(
@@ -414,13 +414,13 @@ export class Swim {
       this.#judge(member);
       return;
     }
-    member.helpAt = this.#now;
-    this.#effects.push({ type: 'lookup', target, helpers });
+    member.pingReqAt = this.#now;
+    this.#effects.push({ type: 'ping-req', target, helpers });
   }
 
   #vouched(target: PeerId): void {
     const member = this.#known.get(target);
-    if (member !== undefined) member.probing = false;
+    if (member !== undefined) member.pinging = false;
     if (member?.verified !== true) return;
     member.heardAt = this.#now;
     member.misses = 0;
@@ -458,12 +458,12 @@ export class Swim {
     this.#changed(true);
   }
 
-  /** Adds it to the view, or removes it. */
+  /** Adds an entry to the view digest, or removes it. */
   #flip(what: string): void {
     this.#view = (this.#view ^ digestOf(what)) >>> 0;
   }
 
-  /** It has our offer and sees the same group, this tab included. So nothing we could say about ourselves is new. */
+  /** Whether the receiver has our offer and the same view, so that an update about ourselves would be redundant. */
   #knowsUs(listener: Known | undefined): boolean {
     return listener?.verified === true && listener.view === this.#view && this.#offer.isKnownTo(listener);
   }
@@ -484,14 +484,14 @@ export class Swim {
     this.#offer.settle(() => ++this.#incarnation);
   }
 
-  /** `again`: even if a probe is under way, because a link has just opened or closed. */
+  /** `force` pings even if a ping is in flight, because a link has just opened or closed. */
   #probe(target: PeerId, all = false, again = false): void {
     const member = this.#known.get(target);
     if (member !== undefined) {
-      if (member.probing && !again) return;
-      member.probing = true;
+      if (member.pinging && !again) return;
+      member.pinging = true;
     }
-    this.#effects.push({ type: 'probe', target, words: this.tell(target, all), all });
+    this.#effects.push({ type: 'ping', target, gossip: this.tell(target, all), all });
   }
 
   #changed(urgent: boolean): void {

@@ -1,0 +1,45 @@
+// Handlers that create and open bundles, and drop the loose results that a bundle replaces.
+import type { ObjectId } from '../../../lib/ids.ts';
+import { ignoreFault } from '../../../lib/tasks.ts';
+import { bundleHeaderBytesMax } from '../../../limits.ts';
+import { bundleType } from '../../../protocol/bundle.ts';
+import { WithBuffers } from '../../../service.ts';
+import { bufferOf } from '../admission.ts';
+import { packBundle } from '../bundle-writer.ts';
+import { healthOf } from '../health.ts';
+import type { BlocksComponents, BlocksHandlers } from '../components.ts';
+
+export function createBundleHandlers(components: BlocksComponents): Pick<BlocksHandlers, 'bundles'> {
+  const { state, uploads, holdings, admission, locations, reader, bundles } = components;
+
+  /** Announcements may be late, so an object that seems lost is probed. */
+  const isAvailable = async (id: ObjectId) => {
+    const { online, k } = healthOf(holdings.of(id), 1);
+    return online >= k || (await reader.pieces(id, 0, false).catch(ignoreFault)) !== undefined;
+  };
+
+  return {
+    bundles: {
+      create: async ({ objects, header, expires, owner }, call) => {
+        await state.loaded;
+        admission.checkExpiry(expires);
+        const missing: ObjectId[] = [];
+        const segments = packBundle(bundles, isAvailable, objects, bufferOf(call, header, bundleHeaderBytesMax), missing);
+        const put = uploads.create({ name: '', type: bundleType, expires, owner });
+        const { id } = uploads.onPlaced(await put.storeAll(segments));
+        return { id, missing };
+      },
+      get: async ({ id, groups }) => {
+        await state.loaded;
+        locations.hint([id], groups);
+        const { header, objects } = await bundles.open(id);
+        return new WithBuffers({ header: 0, objects }, [header]);
+      },
+      delete: async ({ results }) => {
+        await state.loaded;
+        await admission.dropBundled(results);
+        return {};
+      },
+    },
+  };
+}

@@ -1,0 +1,106 @@
+// Handlers that fill and query this tab's store: slices, manifests, re-codings and holdings for other members, full copies, and reserved space.
+import { FaultError } from '../../../lib/outcome.ts';
+import { cutPieces } from '../../../lib/pieces.ts';
+import { ignoreFault } from '../../../lib/tasks.ts';
+import { buffersPerMessageMax, dataChunkBytes, segmentBytesMax } from '../../../limits.ts';
+import { WithBuffers } from '../../../service.ts';
+import { bufferOf } from '../admission.ts';
+import { parseManifest, verifyRecoding } from '../manifest.ts';
+import type { BlocksComponents, BlocksHandlers } from '../components.ts';
+
+export function createStoreHandlers(
+  components: BlocksComponents,
+): Pick<BlocksHandlers, 'manifests' | 'slices' | 'recodings' | 'holdings' | 'reservation' | 'copies' | 'backups'> {
+  const { platform, self, state, own, store, holdings, admission, locations, bundles, copier, repair } = components;
+  return {
+    manifests: {
+      insert: async ({ manifest }, call) => {
+        await state.loaded;
+        const bytes = bufferOf(call, manifest, segmentBytesMax);
+        const parsed = parseManifest(bytes);
+        if (parsed === undefined) throw new FaultError('malformed', 'The object manifest is invalid.');
+        await admission.admitManifest(call, bytes, parsed);
+        return {};
+      },
+      get: async ({ id }) => {
+        await state.loaded;
+        const bytes = store.manifestBytes(id);
+        if (bytes === undefined) throw new FaultError('not-found', 'This tab does not have the object.');
+        return new WithBuffers({ manifest: 0 }, [bytes]);
+      },
+    },
+    slices: {
+      insert: async (slice, call) => {
+        await state.loaded;
+        await admission.admitSlice(slice, call);
+        return {};
+      },
+      create: async ({ slices }, call) => {
+        await state.loaded;
+        const kept = await Promise.all(slices.map((slice) => admission.admitSlice(slice, call, true).then(() => true, ignoreFault)));
+        return { kept: slices.flatMap((_, i) => (kept[i] === true ? [i] : [])) };
+      },
+      get: async ({ hash }) => {
+        await state.loaded;
+        const pieces = await store.pieces(hash);
+        if (pieces === undefined) throw new FaultError('not-found', 'This tab does not have the slice.');
+        return new WithBuffers({}, cutPieces(pieces, dataChunkBytes, buffersPerMessageMax));
+      },
+      query: async ({ hashes, kept }) => {
+        await state.loaded;
+        const held = hashes.flatMap((hash, i) => ((kept === true ? store.keeps(hash) : store.has(hash)) ? [i] : []));
+        return { held, store: own.store() };
+      },
+    },
+    recodings: {
+      insert: async ({ recoding, signature }, call) => {
+        await state.loaded;
+        const bytes = bufferOf(call, recoding, segmentBytesMax);
+        const parsed = await verifyRecoding(platform, { bytes, signature });
+        if (parsed === undefined) throw new FaultError('malformed', 'The re-coding is invalid, or not signed by its author.');
+        await admission.admitRecoding(call, { bytes, signature }, parsed);
+        return {};
+      },
+      get: async ({ object, k }) => {
+        await state.loaded;
+        const signed = store.signedRecoding(object, k);
+        if (signed === undefined) throw new FaultError('not-found', 'This tab does not have the re-coding.');
+        return new WithBuffers({ recoding: 0, signature: signed.signature }, [signed.bytes]);
+      },
+    },
+    holdings: {
+      query: async (request) => {
+        await state.loaded;
+        return holdings.answer(request);
+      },
+      update: (request, call) => {
+        holdings.told(call.from, request);
+        return {};
+      },
+    },
+    reservation: {
+      replace: async ({ usedBytes, wantedBytes }) => {
+        await state.loaded;
+        return { grantedBytes: await store.reserve(usedBytes, wantedBytes) };
+      },
+    },
+    copies: {
+      create: async ({ id, owner, groups = [], retain }) => {
+        await state.loaded;
+        if (!own.keeps() && (owner !== self.identity || own.store() === null))
+          throw new FaultError('refused', 'This tab does not store data for others.');
+        locations.hint([id], groups);
+        if (retain === true) repair.releases.retain(id);
+        await copier.copy(await bundles.containerOf(id));
+        return {};
+      },
+    },
+    backups: {
+      create: async (request, call) => {
+        await state.loaded;
+        await copier.backUp(request, call);
+        return {};
+      },
+    },
+  };
+}

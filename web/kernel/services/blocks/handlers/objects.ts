@@ -1,0 +1,117 @@
+// Handlers that store, read, list and drop objects for this tab.
+import { concatBytes } from '../../../lib/bytes.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { segmentBytesMax, smallBytesMax } from '../../../limits.ts';
+import { bundleType } from '../../../protocol/bundle.ts';
+import { WithBuffers } from '../../../service.ts';
+import { bufferOf } from '../admission.ts';
+import { acrossGroups } from '../health.ts';
+import type { BlocksComponents, BlocksHandlers } from '../components.ts';
+
+export function createObjectHandlers(components: BlocksComponents): Pick<BlocksHandlers, 'objects' | 'puts' | 'segments' | 'locations'> {
+  const {
+    platform,
+    self,
+    state,
+    store,
+    placer,
+    uploads,
+    admission,
+    locations,
+    remoteReader,
+    reader,
+    swarm,
+    bundles,
+    repair,
+    currentHealth,
+  } = components;
+  // The page may reuse or transfer its bytes later.
+  const copyOf = (bytes: Uint8Array) => bytes.slice();
+
+  return {
+    objects: {
+      insert: async ({ segments, coded = false, ...settings }, call) => {
+        await state.loaded;
+        admission.checkExpiry(settings.expires);
+        const buffers = segments.map((index) => copyOf(bufferOf(call, index, segmentBytesMax)));
+        if (buffers.length === 1 && buffers[0]!.length <= smallBytesMax)
+          return uploads.onPlaced(unwrap(await placer.placeSmall(buffers[0]!, settings, coded ? platform.coder : undefined)));
+        const put = uploads.create(settings);
+        const added = await Promise.all(buffers.map((buffer) => put.add(buffer)));
+        const refused = added.find(({ ok }) => !ok);
+        if (refused !== undefined) await put.giveUp();
+        return uploads.onPlaced(unwrap(refused?.ok === false ? refused : await put.finish()));
+      },
+      get: async ({ id, shared }) => {
+        await state.loaded;
+        return { manifest: shared ? await swarm.manifest(id) : (await bundles.encodedManifest(id)).manifest };
+      },
+      lookup: async ({ id: member, abroad: includeRemote = false }) => {
+        await state.loaded;
+        const id = await bundles.containerOf(member);
+        const { k, n, type } = await reader.manifest(id);
+        const here = currentHealth(id, k, n);
+        // Bundles are stored by other groups, even if the submitter's browser has a copy too.
+        const there = includeRemote && (here.online < here.k || type === bundleType) ? await remoteReader.health(id) : undefined;
+        return { ...here, ...(there && acrossGroups(here, there)), heldHereBytes: store.bytesHere(id), repairing: repair.repairing(id) };
+      },
+      drop: async ({ ids: requested, type }) => {
+        await state.loaded;
+        const ids = requested.filter((id) => type === undefined || store.facts(id)?.type.split(';')[0] === type);
+        await admission.ban(ids);
+        return {};
+      },
+      query: async ({ of, after, max, named }) => {
+        await state.loaded;
+        const objects = [];
+        for (const id of store.objects(after)) {
+          const facts = store.facts(id);
+          if (facts === undefined || (named === true && facts.name === '')) continue;
+          const { name, type, size, expires, by } = facts;
+          const mine = by === self.identity;
+          if (of !== 'all' && mine !== (of === 'mine')) continue;
+          const heldHereBytes = store.bytesHere(id);
+          if (of === 'kept' && heldHereBytes === 0 && size > 0) continue;
+          if (objects.length === max) return { objects, next: objects.at(-1)!.id };
+          const { copies: _, ...health } = currentHealth(id, facts.k, facts.n);
+          objects.push({ id, name, type, size, expires, by, mine, heldHereBytes, ...health, repairing: repair.repairing(id) });
+        }
+        return { objects, next: null };
+      },
+    },
+    puts: {
+      create: async (settings) => {
+        await state.loaded;
+        admission.checkExpiry(settings.expires);
+        return { put: uploads.open(settings) };
+      },
+      insert: async ({ put, data }, call) => {
+        unwrap(await uploads.get(put).add(copyOf(bufferOf(call, data, segmentBytesMax))));
+        return {};
+      },
+      submit: async ({ put }) => {
+        const placed = unwrap(await uploads.get(put).finish());
+        uploads.close(put);
+        return uploads.onPlaced(placed);
+      },
+      delete: ({ put }) => {
+        uploads.abort(put);
+        return {};
+      },
+    },
+    segments: {
+      get: async ({ object, segment, pin, lent, shared }) => {
+        await state.loaded;
+        const pieces = await (shared ? swarm : bundles).pieces(object, segment, pin ?? false);
+        // A reader that does not merely borrow the bytes gets a copy, because it may transfer them to a Worker.
+        return new WithBuffers({ data: 0 }, lent === true ? pieces : [concatBytes(pieces)]);
+      },
+    },
+    locations: {
+      update: ({ ids, groups }) => {
+        locations.hint(ids, groups);
+        return {};
+      },
+    },
+  };
+}

@@ -1,0 +1,40 @@
+// Handlers that read objects on behalf of other peers: for other groups, and as a node of a swarm tree.
+import { cutPieces } from '../../../lib/pieces.ts';
+import { buffersPerMessageMax, dataChunkBytes } from '../../../limits.ts';
+import { WithBuffers } from '../../../service.ts';
+import type { BlocksComponents, BlocksHandlers } from '../components.ts';
+
+export function createRemoteReadHandlers(components: BlocksComponents): Pick<BlocksHandlers, 'abroad' | 'swarm'> {
+  const { state, remoteReader, reader, swarm, currentHealth } = components;
+  return {
+    abroad: {
+      lookup: async ({ id }) => {
+        await state.loaded;
+        return remoteReader.serve(async () => new WithBuffers({ manifest: 0 }, [(await reader.manifestHere(id)).bytes]));
+      },
+      get: async ({ object, segment }) => {
+        await state.loaded;
+        return remoteReader.serve(async () => new WithBuffers({ data: 0 }, [(await reader.segmentHere(object, segment)).slice()]));
+      },
+      query: async ({ id }) => {
+        await state.loaded;
+        const { k, n } = (await remoteReader.serve(() => reader.manifestHere(id))).manifest;
+        const { copies: _, ...health } = currentHealth(id, k, n);
+        return health;
+      },
+    },
+    swarm: {
+      lookup: async ({ id, groups }, { from }) => {
+        await state.loaded;
+        return new WithBuffers({ manifest: 0 }, [await swarm.serveManifest(id, groups, from)]);
+      },
+      get: async (request, { from }) => {
+        await state.loaded;
+        const served = await swarm.serve(request, from);
+        return 'peer' in served
+          ? { referral: served }
+          : new WithBuffers({ referral: null }, cutPieces(served, dataChunkBytes, buffersPerMessageMax));
+      },
+    },
+  };
+}

@@ -1,0 +1,98 @@
+// The I/O of SWIM's failure detector: sends pings and ping-reqs, and responds to those of other members. On the wire a ping is `probes query`, and a ping-req is `probes lookup`.
+import type { GroupId, PeerId } from '../../lib/ids.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import { probeEveryMs } from '../../limits.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
+import type { Handlers, ServiceContext } from '../../service.ts';
+import type { Swim } from './swim.ts';
+import type { SwimEvent, Words } from './swim-events.ts';
+
+const ackTimeoutMs = probeEveryMs;
+/** How late an ack may arrive and still count, so that members on slow connections keep seeing each other. */
+const lateAckMsMax = 5_000;
+/** An indirect ping must end before the member that requested it stops waiting. */
+const indirectPingTimeoutMs = probeEveryMs - 100;
+/** Ping-reqs served concurrently; more are refused. */
+const pingReqsMax = 32;
+
+export interface ProberHost {
+  isRunning(): boolean;
+  /** Returns a check that turns false when the service stops or restarts. */
+  guard(): () => boolean;
+  group(): GroupId;
+  swim(): Swim;
+  feed(event: SwimEvent): void;
+  /** The peer has replied that it is in another group. */
+  onForeign(peer: PeerId): void;
+}
+
+const bodyOf = ({ rumours, seen, view }: Words) => ({ rumours: [...rumours], seen, view });
+
+export function createProber(context: ServiceContext<typeof membershipContract>, host: ProberHost) {
+  const { clock } = context.platform;
+  const { self } = context;
+  let servedPingReqs = 0;
+
+  /** `all` requests the target's full member list. */
+  const ping = async (target: PeerId, gossip: Words, all: boolean): Promise<void> => {
+    const isCurrent = host.guard();
+    const sentAt = clock.now();
+    const reportTimeout = async () => {
+      const transfers = await context.ask(networkContract, 'transfers', 'query', { peers: [target] });
+      if (!isCurrent()) return;
+      const heardMsAgo = transfers.ok ? (transfers.value.body.links[0]?.heardMsAgo ?? Infinity) : Infinity;
+      // The ack may be queued behind data that the target is sending, so any traffic from it counts.
+      host.feed({ type: heardMsAgo < clock.now() - sentAt ? 'indirect-ack' : 'ping-timeout', target });
+    };
+    let timedOut = false;
+    const cancelTimeout = clock.after(ackTimeoutMs, () => {
+      timedOut = true;
+      void reportTimeout();
+    });
+    const request = { group: host.group(), ...bodyOf(gossip), ...(all ? { all } : {}) };
+    const ack = await context.ask(membershipContract, 'probes', 'query', request, { peer: target, timeoutMs: lateAckMsMax });
+    cancelTimeout();
+    if (!isCurrent()) return;
+    if (!ack.ok && ack.fault.code === 'conflict') return host.onForeign(target);
+    if (!ack.ok) return timedOut ? undefined : reportTimeout();
+    return host.feed({ type: 'ack', target, rttMs: clock.now() - sentAt, gossip: ack.value.body });
+  };
+
+  /** Asks each of the `helpers` to ping the target. */
+  const pingReq = async (target: PeerId, helpers: readonly PeerId[]): Promise<void> => {
+    const isCurrent = host.guard();
+    const pingThrough = async (peer: PeerId) => {
+      const reply = await context.ask(membershipContract, 'probes', 'lookup', { target }, { peer, timeoutMs: 2 * ackTimeoutMs });
+      if (isCurrent() && reply.ok && reply.value.body.alive) host.feed({ type: 'indirect-ack', target });
+    };
+    await Promise.all(helpers.map(pingThrough));
+  };
+
+  const handlers: Handlers<typeof membershipContract>['probes'] = {
+    query: ({ group, rumours, seen, view, all }, call) => {
+      if (!host.isRunning()) throw new FaultError('refused', 'This tab is leaving.');
+      if (group !== host.group()) throw new FaultError('conflict', 'This tab is in another group.');
+      const isNew = !host.swim().isMember(call.from);
+      // The sender cannot claim another identity than its link has proved.
+      const valid = rumours.filter(({ peer, identity }) => peer !== call.from || identity === call.identity);
+      host.feed({ type: 'ping', from: call.from, gossip: { rumours: valid, seen, view } });
+      return { group, ...bodyOf(host.swim().tell(call.from, all === true || isNew)) };
+    },
+    lookup: async ({ target }, call) => {
+      if (!host.isRunning() || servedPingReqs >= pingReqsMax)
+        throw new FaultError('overloaded', 'This tab is already serving too many indirect pings.');
+      if (target === self.peer || target === call.from) return { alive: target === self.peer };
+      servedPingReqs++;
+      try {
+        const request = { group: host.group(), ...bodyOf(host.swim().tell(target, false)) };
+        const ack = await context.ask(membershipContract, 'probes', 'query', request, { peer: target, timeoutMs: indirectPingTimeoutMs });
+        return { alive: ack.ok };
+      } finally {
+        servedPingReqs--;
+      }
+    },
+  };
+
+  return { ping, pingReq, handlers };
+}
