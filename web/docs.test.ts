@@ -1,4 +1,4 @@
-// What is written for people leads somewhere: links, headings, pictures.
+// Checks the documentation's links, rule references and images.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -12,7 +12,7 @@ const texts = [
 ];
 const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
 
-/** As GitHub names them. */
+/** Anchors as GitHub generates them. */
 const anchorsOf = (file: string) =>
   [...read(file).matchAll(/^#+ (.*)$/gm)].map(([, heading]) =>
     heading!
@@ -26,7 +26,7 @@ const linksOf = (file: string) =>
     .map(([, link, picture]) => (link ?? picture)!)
     .filter((link) => !/^[a-z]+:/.test(link));
 
-test.each(texts)('every link of %s leads to something that is there', (file) => {
+test.each(texts)('every link in %s resolves', (file) => {
   const wrong = linksOf(file).filter((link) => {
     const [to, anchor] = link.split('#');
     const target = to === '' ? file : path.posix.join(path.posix.dirname(file), to!);
@@ -35,7 +35,7 @@ test.each(texts)('every link of %s leads to something that is there', (file) => 
   expect(wrong).toEqual([]);
 });
 
-test('every rule and invariant that the code names stands in the architecture', () => {
+test('every rule and invariant cited in the code is defined in architecture.md', () => {
   const architecture = read('docs/architecture.md');
   const stands = (name: string) => (name.startsWith('S') ? architecture.includes(`| ${name} `) : architecture.includes(`\n${name}. **`));
   const code = ['web', 'worker', 'signaling', 'e2e'].flatMap((folder) =>
@@ -53,7 +53,7 @@ test('every rule and invariant that the code names stands in the architecture', 
   expect(named.filter(({ name }) => !stands(name))).toEqual([]);
 });
 
-test('every picture is shown somewhere', () => {
+test('every image is used', () => {
   const shown = new Set(texts.flatMap((file) => linksOf(file).map((link) => path.posix.join(path.posix.dirname(file), link))));
   expect(readdirSync(path.join(root, 'docs/images')).filter((name) => !shown.has(`docs/images/${name}`))).toEqual([]);
 });

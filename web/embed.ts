@@ -1,4 +1,4 @@
-// /embed: the site's kernel for one page of another origin. Wires adapters, kernel, public API and that page together; decides nothing.
+// Entry point of /embed: runs a kernel for one page of another origin. It only wires the adapters, the kernel and the public API to that page.
 import { browserClock } from './adapters/browser-clock.ts';
 import { browserRandom } from './adapters/browser-random.ts';
 import { codecClient } from './adapters/codec-client.ts';
@@ -6,7 +6,7 @@ import { openStorage } from './adapters/idb-storage.ts';
 import { electSpeaker } from './adapters/profile.ts';
 import { relayOnly } from './adapters/relay-only.ts';
 import { missingFeature } from './adapters/requirements.ts';
-import { rewritten } from './adapters/rewriter-client.ts';
+import { rewritten } from './adapters/workers/rewriter-client.ts';
 import { clockAheadMs } from './adapters/right-time.ts';
 import { loadSite } from './adapters/site-config.ts';
 import { trustOwnScripts } from './adapters/trusted-types.ts';
@@ -26,7 +26,7 @@ import { createLull } from './sdk/lull.ts';
 import { PageKernel } from './sdk/page-kernel.ts';
 
 trustOwnScripts();
-// Nothing is begun, and nothing is read, before somebody has said who embeds.
+// Nothing is started or read until the embedding origin is known.
 void visitor(window).then(serve);
 
 async function serve({ origin, port, identity: imported, network: networkKeyHex }: Visitor): Promise<void> {
@@ -83,7 +83,7 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
     return kernel.run(() => starter(storage, profileRole, before));
   };
   relay.onChange(() => again());
-  /** What this page kept while another spoke. */
+  /** The in-memory storage used while another tab was the leader. */
   let waited: Storage | undefined;
   const alone = () => void start((waited = memoryStorage(random)), 'second');
   const { store } = world;
@@ -103,6 +103,6 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
     });
   }
   addEventListener('pagehide', () => void kernel.stop());
-  // Brought back by the back button, and the page around it with it: the port still leads here, and what was asked of it goes on.
+  // Restored from the back/forward cache together with its parent: the port still works, and pending requests continue.
   addEventListener('pageshow', (event) => event.persisted && again());
 }

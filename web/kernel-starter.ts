@@ -1,4 +1,4 @@
-// Wires a kernel to the adapters that the site's pages, /embed and Node have in common. The site draws its first page while this is fetched.
+// Wires a kernel to the adapters that the site's pages, /embed and Node have in common. The site renders its first page while this module loads.
 import { IceServers, type IceServersOptions } from './adapters/ice-servers.ts';
 import { operatorDesk } from './adapters/operator-desk.ts';
 import { directoryUrlOf, peerDirectory } from './adapters/peer-directory.ts';
@@ -29,7 +29,7 @@ export interface StarterOptions extends Pick<Platform, 'clock' | 'random' | 'cod
   readonly onSite?: (version: string) => void;
 }
 
-/** `before` is what the page has kept in memory until it got `storage`. */
+/** `before` is the in-memory storage that the page used until `storage` became available. */
 export type KernelStarter = (
   storage: Storage,
   profileRole: NonNullable<Platform['profileRole']>,
@@ -56,11 +56,11 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
   const tokenOf = async (self: PeerId) => introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
   const carried = new WeakSet<Storage>();
   return async (storage, profileRole, before) => {
-    // Once, however often the start is tried: what is counted is added to what is there.
+    // Only once, however often the start is retried, because counters are added to the stored ones.
     if (before !== undefined && !carried.has(before)) {
       carried.add(before);
       const outcome = await carryOver(before, storage);
-      if (!outcome.ok) report('warning', 'Not all that this page kept in memory could be kept', outcome.fault);
+      if (!outcome.ok) report('warning', 'Could not save all of this page’s in-memory data to storage', outcome.fault);
     }
     const directory = peerDirectory({ clock, random, url: directoryUrlOf(access.url), ...(onSite && { onSite }) });
     const server = peerServerAt(access.url);

@@ -1,4 +1,4 @@
-// Wires adapters, kernel, public API and pages together; decides nothing.
+// Entry point of the site. It only wires the adapters, the kernel, the public API and the dashboard together.
 import './dashboard/styles/main.css';
 import { browserClock } from './adapters/browser-clock.ts';
 import { browserRandom } from './adapters/browser-random.ts';
@@ -10,7 +10,7 @@ import { electSpeaker } from './adapters/profile.ts';
 import { relayOnly } from './adapters/relay-only.ts';
 import { missingFeature } from './adapters/requirements.ts';
 import { tabTexts } from './adapters/site-data.ts';
-import { rewritten } from './adapters/rewriter-client.ts';
+import { rewritten } from './adapters/workers/rewriter-client.ts';
 import { clockAheadMs } from './adapters/right-time.ts';
 import { loadSite } from './adapters/site-config.ts';
 import { trustOwnScripts } from './adapters/trusted-types.ts';
@@ -33,7 +33,7 @@ import { PageKernel } from './sdk/page-kernel.ts';
 import { nameSettings } from './name-settings.ts';
 import { teamSettings } from './team-settings.ts';
 
-// Begun at once and waited for later: the page is drawn while the kernel comes.
+// Started now and awaited later, so that the page renders while the kernel loads.
 const kernelParts = Promise.all([
   import('./kernel-starter.ts'),
   import('./adapters/browser-machine.ts'),
@@ -59,7 +59,7 @@ async function run(): Promise<void> {
   const codec = codecClient(clock);
   const host = Object.assign(new PageKernel(clock, random, codec, fail), { rewrite: rewritten, signerOf: signerOfSeed });
   const lull = createLull(host);
-  // There from the first line of the page on; `lull.ready` says when it may be used.
+  // Defined immediately; `lull.ready` resolves when it can be used.
   Object.defineProperty(globalThis, 'lull', { value: lull, configurable: true });
   let connected: { disconnect(): void } | undefined;
   host.onKernel((bus) => {
@@ -110,7 +110,7 @@ async function run(): Promise<void> {
       onSite: (siteOffered) => snapshots.setState({ siteOffered }),
     }),
   );
-  /** The kernel once more, with what it had. */
+  /** Restarts the kernel with the same storage and role. */
   let again: () => void = () => undefined;
   const start = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage): Promise<boolean> => {
     again = () => void start(storage, profileRole);
@@ -120,10 +120,10 @@ async function run(): Promise<void> {
     showRelay();
     again();
   });
-  /** What this page kept while another tab of the profile spoke. */
+  /** The in-memory storage used while another tab was the leader. */
   let waited: Storage | undefined;
   const wait = () => void start((waited = memoryStorage(random)), 'second');
-  /** The database went while the kernel had it: that one would take work for ever and lose what it finds. The next keeps nothing, and gives as before. */
+  /** The database was closed under the kernel, which would keep claiming work and losing the results. Restart in memory, and resume donating. */
   const goOnWithout = async (storageClosed: string) => {
     snapshots.setState({ storageClosed });
     const { resources } = snapshots.getState();
@@ -138,13 +138,13 @@ async function run(): Promise<void> {
       random,
       name: profile.storeName,
       onClosed: (because) => void goOnWithout(because),
-      // Until the kernel has it this tab keeps nothing, and says so.
+      // Until the database opens, this tab runs in memory and shows a warning.
       onLate: (storage) =>
         void start(storage, 'speaker', memory).then((started) => {
           if (started) snapshots.setState({ storageProblem: '' });
         }),
     });
-    // Without a database the tab still works; it keeps nothing for others, and the page says so.
+    // Without a database the tab still works, but stores nothing for others and shows a warning.
     if (!opened.ok) snapshots.setState({ storageProblem: opened.fault.message });
     await (opened.ok ? start(opened.value, 'speaker', before) : start(memory, 'speaker'));
     if (profile.takeAgreed()) await lull.donate(true, inUseLimits(snapshots.getState().resources?.value.limits));
@@ -162,6 +162,6 @@ async function run(): Promise<void> {
     reload: () => void host.stop().finally(() => location.reload()),
   });
   addEventListener('pagehide', () => void host.stop());
-  // A page brought back by the back button has said good-bye already.
+  // A page restored from the back/forward cache has already stopped its kernel.
   addEventListener('pageshow', (event) => event.persisted && again());
 }

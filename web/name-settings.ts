@@ -1,4 +1,4 @@
-// Wires what the person calls themselves to the Settings page and to the kernel, which tells others.
+// Wires the user's display name to the Settings page, and to the kernel, which announces it.
 import { nameShelf, onNameChange } from './adapters/name-shelf.ts';
 import type { NameSource } from './dashboard/settings/name-card.tsx';
 import { unwrap } from './kernel/lib/outcome.ts';
@@ -6,7 +6,7 @@ import { namesContract } from './kernel/protocol/contracts/names.ts';
 import type { Bus } from './kernel/service.ts';
 
 export interface NameSettings extends NameSource {
-  /** A kernel that tells the name from now on. */
+  /** Announces the name through this kernel from now on. */
   serve(bus: Bus): void;
 }
 

@@ -15,10 +15,10 @@ export const operatorSession =
   (bus: () => Bus, profile: ProfileSource): OpenOperator =>
   async (text, operator) => {
     const secret = text.trim();
-    if (secret === operator) throw new Error('That is the public key. The console needs operator.key, from the same directory.');
-    if (!isHex64(secret)) throw new Error('That is not a key: operator.key holds 64 hex digits.');
+    if (secret === operator) throw new Error('This is the public key. The console needs operator.key, from the same directory.');
+    if (!isHex64(secret)) throw new Error('Invalid key: operator.key contains 64 hex digits.');
     const { signer } = unwrap(await identityOfSeed(bytesOfHex(secret)));
-    if (signer.identity !== operator) throw new Error('That is not the key of this site’s operator.');
+    if (signer.identity !== operator) throw new Error('This key does not belong to this site’s operator.');
     const client = new OperatorClient(signer);
     let joining: Promise<Net> | undefined;
     const join = async () => {

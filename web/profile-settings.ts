@@ -1,4 +1,4 @@
-// Wires the profile's identity and networks to the Settings page, and to the link that invites into a network.
+// Wires the profile's identity and networks to the Settings page, and handles invite links.
 import { removeStorage } from './adapters/idb-storage.ts';
 import { networkShelf } from './adapters/network-shelf.ts';
 import { profileMoves } from './adapters/profile-moves.ts';
@@ -12,19 +12,19 @@ import { unwrap, type Outcome } from './kernel/lib/outcome.ts';
 import type { Random } from './kernel/platform.ts';
 
 export interface ProfileSettings extends ProfileSource {
-  /** What the kernel of this page is started with. */
+  /** The network options for this page's kernel. */
   readonly joined: { readonly network: string; readonly networkKey?: Uint8Array };
-  /** Database of what is kept for the network this page is in: a store belongs to the groups of one network. */
+  /** The database name for the current network. Each network has its own store. */
   readonly storeName: string;
-  /** Resolves when no invite waits for an answer: until then nobody is met, neither here nor there. */
+  /** Resolves when no invite is pending. Until then the tab joins no network. */
   answered(): Promise<void>;
-  /** True once after the person has joined this network and said yes to computing while the machine is used. */
+  /** True once after the user has joined this network and agreed to compute while the machine is in use. */
   takeAgreed(): boolean;
 }
 
 const storeNameOf = (network: KnownNetwork | null) => (network === null ? 'lull' : `lull~${network.network}`);
 
-/** Takes the key of an invite out of the address at once, so that neither the bar nor a copied address shows it. */
+/** Removes an invite's key from the URL immediately, so that neither the address bar nor a copied link shows it. */
 function takeFragment(): string {
   const { hash, pathname, search } = location;
   if (parseInvite(hash) !== undefined) history.replaceState(history.state, '', pathname + search);
@@ -54,7 +54,7 @@ export function profileSettings(random: Random, identity: Promise<Outcome<Identi
     become({ kind: 'invite', network: invited, known, inUse });
   };
   const first = read(takeFragment());
-  // A link pasted into the address bar of an open tab loads nothing.
+  // Pasting a link into an open tab changes only the hash, without a reload.
   addEventListener('hashchange', () => void read(takeFragment()));
 
   return {

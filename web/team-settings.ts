@@ -1,6 +1,5 @@
-// Wires the profile's team to the Thanks page, to the links that invite into it, and to the kernel, which marks what is given.
+// Wires the profile's team to the Thanks page, to team invite links, and to the kernel, which marks contributions.
 import { onTeamChange, teamShelf } from './adapters/team-shelf.ts';
-import { webDigest } from './adapters/web-crypto.ts';
 import type { TeamInvite, TeamSource, TeamState } from './dashboard/usage/team-source.ts';
 import { bytesOfHex, hexOf } from './kernel/lib/bytes.ts';
 import { networkTitleOf } from './kernel/lib/invite.ts';
@@ -12,11 +11,11 @@ import type { Random } from './kernel/platform.ts';
 import type { Bus } from './kernel/service.ts';
 
 export interface TeamSettings extends TeamSource {
-  /** A kernel that gives in the team's name from now on. */
+  /** Makes this kernel contribute in the team's name from now on. */
   serve(bus: Bus): void;
 }
 
-/** Takes the key out of the address at once, so that neither the bar nor a copied address shows it. */
+/** Removes the key from the URL immediately, so that neither the address bar nor a copied link shows it. */
 function takeFragment(): string {
   const { hash, pathname, search } = location;
   if (parseTeam(hash) !== undefined) history.replaceState(history.state, '', pathname + search);
@@ -25,7 +24,6 @@ function takeFragment(): string {
 
 export function teamSettings(random: Random, network: string): TeamSettings {
   const shelf = teamShelf();
-  const { sha256 } = webDigest;
   let bus: Bus | undefined;
   let state: TeamState = { team: shelf.of(network), left: null, invite: null };
   const listeners = new Set<() => void>();
@@ -33,18 +31,16 @@ export function teamSettings(random: Random, network: string): TeamSettings {
     state = { ...state, ...change };
     for (const listener of listeners) listener();
   };
-  const markOf = ({ key }: Team, identity: string) => teamMarkOf(sha256, bytesOfHex(key), identity);
-  /** The kernel is told again whenever it, or the team, is another one. */
-  const tell = async () => {
-    const [to, { team }] = [bus, state];
-    if (to === undefined) return;
-    const mark = team === null ? null : await markOf(team, to.self.identity);
-    // Meanwhile there may be another of either, and that was told by itself.
-    if (to === bus && team === state.team) await to.ask(schedulerContract, 'team', 'replace', { mark });
+  const markOf = ({ key }: Team, identity: string) => teamMarkOf(bytesOfHex(key), identity);
+  /** Must be called whenever the kernel or the team changes. */
+  const tell = () => {
+    if (bus === undefined) return;
+    const mark = state.team === null ? null : markOf(state.team, bus.self.identity);
+    void bus.ask(schedulerContract, 'team', 'replace', { mark });
   };
   const giveFor = (team: Team | null, left: Team | null = null) => {
     become({ team, left, invite: null });
-    void tell();
+    tell();
   };
   const read = (fragment: string) => {
     const team = parseTeam(fragment);
@@ -60,7 +56,7 @@ export function teamSettings(random: Random, network: string): TeamSettings {
     else become({ invite: null });
   };
   read(takeFragment());
-  // A link pasted into the address bar of an open tab loads nothing.
+  // Pasting a link into an open tab changes only the hash, without a reload.
   addEventListener('hashchange', () => read(takeFragment()));
   onTeamChange(() => giveFor(shelf.of(network)));
 
@@ -82,12 +78,12 @@ export function teamSettings(random: Random, network: string): TeamSettings {
       if (bus === undefined) return [];
       const { gifts } = unwrap(await bus.ask(usageContract, 'teams', 'query', {}, { timeoutMs: 60_000 })).body;
       const identities = [...new Set(gifts.map(({ identity }) => identity))];
-      const marks = new Map(await Promise.all(identities.map(async (each) => [each, await markOf(team, each)] as const)));
+      const marks = new Map(identities.map((each) => [each, markOf(team, each)]));
       return gifts.filter((gift) => gift.team === marks.get(gift.identity));
     },
     serve(next) {
       bus = next;
-      void tell();
+      tell();
     },
   };
 }

@@ -4,7 +4,7 @@ import { pollUntil } from '../kernel/testing/contract-suite.ts';
 import { vitestSuite } from '../kernel/testing/vitest-suite.ts';
 import { browserClock, type BrowserClock } from './browser-clock.ts';
 
-/** A stand-in for worker/ticker.ts; `fail` makes it a script that does not load. */
+/** A fake worker/ticker.ts; `fail` simulates a script that does not load. */
 class FakeTicker {
   onmessage: ((event: MessageEvent) => void) | null = null;
   onerror: ((event: ErrorEvent) => void) | null = null;
@@ -49,7 +49,7 @@ for (const [ticks, ticker] of [
   });
 }
 
-test('a Worker that does not load is replaced by the page, and no timer is lost', async () => {
+test('falls back to page timers if the Worker fails to load, without losing a timer', async () => {
   const ticker = new FakeTicker(true);
   const clock = made(ticker);
   let ran = 0;
@@ -59,7 +59,7 @@ test('a Worker that does not load is replaced by the page, and no timer is lost'
   expect(clock.ticksFrom).toBe('page');
 });
 
-test('the Worker is asked once for many timers, and again only for an earlier one', async () => {
+test('arms the Worker once for many timers, and again only for an earlier one', async () => {
   const ticker = new FakeTicker();
   const clock = made(ticker);
   for (let i = 0; i < 100; i++) clock.after(50_000 + i, () => undefined);
@@ -67,7 +67,7 @@ test('the Worker is asked once for many timers, and again only for an earlier on
   expect(ticker.orders.length).toBe(2);
 });
 
-test('a wait longer than setTimeout can hold does not fire at once', async () => {
+test('a delay beyond the range of setTimeout does not fire immediately', async () => {
   const ticker = new FakeTicker();
   const clock = made(ticker);
   clock.after(40 * 24 * 3_600_000, () => expect.unreachable('it ran'));

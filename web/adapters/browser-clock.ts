@@ -1,6 +1,4 @@
-// Time in a browser. In a hidden tab, page timers run only once a second, and later once a minute. A Worker's timers are not slowed down,
-// so a single Worker wakes the page, and a heap here keeps all timers. What is due at once goes through a MessageChannel, which is not
-// slowed down either.
+// The Clock port in a browser. A hidden tab's timers are throttled to once a second, and later once a minute, but a Worker's are not. So all timers live in a heap here, and a single Worker wakes the page. Timers that are already due use a MessageChannel, which is not throttled either.
 import { popTimer, pushTimer, type Timer } from '../kernel/lib/timer-heap.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import { rightWall } from './right-time.ts';
@@ -12,11 +10,11 @@ interface Waker {
 }
 
 export interface BrowserClock extends Clock {
-  /** Ends the Worker. No callback runs after that. */
+  /** Terminates the Worker. No callback runs afterwards. */
   stop(): void;
-  /** This machine's clock is ahead by this much. From now on `wall` gives the right time. */
+  /** Compensates for a system clock that is `aheadMs` ahead, so that `wall` returns the correct time. */
   correct(aheadMs: number): void;
-  /** What wakes the page. With 'page' no Worker could be made, and timers are slow in a hidden tab. */
+  /** What wakes the page. 'page': no Worker could be created, so timers are throttled in a hidden tab. */
   readonly ticksFrom: 'worker' | 'page';
 }
 
@@ -33,7 +31,7 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
 
   const runDue = () => {
     armedFor = Infinity;
-    // Timers that these callbacks set wait for the next turn, so that a chain of zero waits cannot block the page.
+    // Timers set by these callbacks wait for the next task, so that a chain of zero delays cannot block the page.
     const last = order;
     const until = performance.now();
     const later: Timer[] = [];
@@ -49,7 +47,7 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
   soon.port1.onmessage = runDue;
   let waker = pageWaker(runDue);
   try {
-    if (makeWorker === null) throw new Error('no Worker');
+    if (makeWorker === null) throw new Error('no Worker factory');
     const { port, failed } = workerWaker(makeWorker(), runDue);
     waker = port;
     failed(() => {
@@ -70,7 +68,7 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
     armedFor = next.at;
     const ms = next.at - performance.now();
     if (ms <= 0) soon.port2.postMessage(0);
-    // setTimeout would not wait at all if the time were longer than this.
+    // setTimeout fires immediately if the delay is longer than this.
     else waker.wake(Math.min(ms, wakeMsMax));
   }
 

@@ -1,5 +1,4 @@
-// What the machine reports, and whether its person is here. A page only hears input in its own window, so the tabs of a profile tell each
-// other: typing in one stops the workers of all. Each other thing that a browser may report has a file of its own (machine-*.ts).
+// The Machine port in a browser: user input, visibility and the sensors in this folder. A page receives input only in its own window, so the tabs of a profile broadcast it: typing in one stops the workers of all.
 import type { Machine } from '../kernel/platform.ts';
 import { batterySensor } from './machine-battery.ts';
 import { connectionSensor } from './machine-connection.ts';
@@ -11,7 +10,7 @@ import { tabChannel } from './site-data.ts';
 
 const inputEvents = ['pointermove', 'pointerdown', 'keydown', 'wheel', 'touchstart'] as const;
 const channelName = 'lull-input';
-/** How often other tabs are told at most: a moving pointer fires up to a thousand times a second. */
+/** Throttles the broadcast: a moving pointer fires up to a thousand events a second. */
 const tellEveryMs = 200;
 
 export function browserMachine(): Machine {
@@ -50,9 +49,7 @@ export function browserMachine(): Machine {
         toldAt = now;
         tabs?.postMessage(0);
       };
-      // Text that is dictated, pasted or chosen from a list comes without a key press. At this point the field has its new value and the
-      // page has not read it yet. If anything redrew the field now, the old value would be back. So this waits until everybody has had the
-      // event.
+      // Dictated, pasted or autocompleted text arrives without a key press. During capture the field has its new value but the page has not read it, so a re-render would restore the old one. Wait until all listeners have run.
       let edited: ReturnType<typeof setTimeout> | undefined;
       const onEdit = () => {
         edited ??= setTimeout(() => {

@@ -1,7 +1,7 @@
-// Randomness from the browser's cryptographic source. Pauses use it too, so that there is no weak source to be mistaken for a strong one.
+// The Random port on `crypto.getRandomValues`. Jitter uses it too, so that no weak source can be mistaken for a strong one.
 import type { Random } from '../kernel/platform.ts';
 
-/** How many bytes getRandomValues gives at once. */
+/** The limit of one getRandomValues call. */
 const bytesPerCallMax = 65_536;
 
 export function browserRandom(): Random {

@@ -1,5 +1,4 @@
-// A connection whose offer and answer are carried by other members: an RTCPeerConnection without PeerJS and its server. Each description is
-// sent whole, with all its candidates, so that one message each way is enough.
+// An RTCPeerConnection whose offer and answer are forwarded by other members, without PeerJS and its server. Each description includes all its candidates (no trickle ICE), so one message each way is enough.
 import { hexOf } from '../kernel/lib/bytes.ts';
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import { offerCharsMax } from '../kernel/limits.ts';
@@ -7,14 +6,14 @@ import type { Clock, Random } from '../kernel/platform.ts';
 import type { Connecting } from './rtc-link.ts';
 
 const controlLabel = 'lull-control';
-/** The data plane has the id below this one. */
+/** The data plane uses the id below this one. */
 const controlChannelId = 101;
-/** A STUN server that does not answer must not hold up the other candidates. */
+/** An unresponsive STUN server must not delay the other candidates. */
 const gatherMsMax = 1_500;
 /** An honest tab only ever negotiates data channels. */
 const otherMedia = /^m=(?!application )/m;
 
-const nonsense = failure('malformed', 'That is no description of a connection.');
+const nonsense = failure('malformed', 'The WebRTC session description is invalid.');
 
 export class CarriedConnection implements Connecting {
   readonly connectionId: string;
@@ -23,7 +22,7 @@ export class CarriedConnection implements Connecting {
   readonly #closed: (() => void)[] = [];
   #open = true;
 
-  /** @throws DOMException if the browser makes no more connections */
+  /** @throws DOMException if the browser's connection limit is reached */
   constructor(
     private readonly clock: Clock,
     random: Random,
@@ -82,6 +81,8 @@ export class CarriedConnection implements Connecting {
       check();
     });
     const sdp = peerConnection.localDescription?.sdp ?? '';
-    return sdp === '' || sdp.length > offerCharsMax ? failure('unreachable', 'The browser offers no connection.') : success(sdp);
+    return sdp === '' || sdp.length > offerCharsMax
+      ? failure('unreachable', 'The browser could not create a usable WebRTC session description.')
+      : success(sdp);
   }
 }

@@ -1,4 +1,4 @@
-// Calls to the Workers that prepare large inputs and compute the erasure code.
+// Client for the Workers that prepare large inputs and compute the erasure code.
 import type { Codec } from '../../worker/codec.ts';
 import type { CodingMethod } from '../../worker/erasure.ts';
 import type { PackedPage } from '../../worker/item-pages.ts';
@@ -14,13 +14,13 @@ export interface CodecClient {
   readonly packTable: Tables['packTable'];
   readonly summarizeTable: Tables['summarizeTable'];
   readonly coder: Coder;
-  /** Whether slices have been coded with SIMD so far, or in plain arithmetic, which is about twenty times slower. */
+  /** Whether slices have been coded with SIMD or with scalar arithmetic, which is about twenty times slower. */
   codingMethod(): Promise<CodingMethod>;
 }
 
 const callMsMax = 30_000;
 const tableMsMax = 600_000;
-const tooLate = 'The input could not be prepared in time: try again with less of it.';
+const tooLate = 'Preparing the input timed out. Try again with a smaller input.';
 
 export function codecClient(clock: Clock): CodecClient {
   const { call } = workerCalls<Codec>(clock, () => new Worker(new URL('../../worker/codec.ts', import.meta.url), { type: 'module' }));

@@ -6,7 +6,7 @@ const browser = (persisted: boolean, answer: () => Promise<boolean>) => ({
   persist: vi.fn<() => Promise<boolean>>(answer),
 });
 
-it('asks nothing of the browser by itself', async () => {
+it('does not request persistence by itself', async () => {
   const storage = browser(false, () => Promise.resolve(true));
   const durable = durableStorage(storage);
   await storage.persisted.mock.results[0]!.value;
@@ -14,7 +14,7 @@ it('asks nothing of the browser by itself', async () => {
   expect(durable.state()).toBe('not-asked');
 });
 
-it('knows what was promised before, and does not ask again', async () => {
+it('detects an earlier grant, and does not request again', async () => {
   const storage = browser(true, () => Promise.resolve(true));
   const durable = durableStorage(storage);
   await storage.persisted.mock.results[0]!.value;
@@ -23,7 +23,7 @@ it('knows what was promised before, and does not ask again', async () => {
   expect(storage.persist).not.toHaveBeenCalled();
 });
 
-it('asks once a page, and again only where a button says so', async () => {
+it('requests once per page load, and again only when forced', async () => {
   const storage = browser(false, () => Promise.resolve(false));
   const durable = durableStorage(storage);
   const seen = vi.fn<() => void>();
@@ -38,7 +38,7 @@ it('asks once a page, and again only where a button says so', async () => {
   expect(durable.state()).toBe('kept');
 });
 
-it('lives with browsers that have no such promise, or throw', async () => {
+it('tolerates browsers that lack the API or throw', async () => {
   const none = durableStorage(undefined);
   await none.ask();
   expect(none.state()).toBe('unknown');

@@ -1,8 +1,6 @@
-// Whether the browser may clear this site's data when the disk is nearly full. The browser is asked not to, but never when the page loads:
-// only when the person has just done something that makes the question understandable. Firefox shows it to them; Chromium and Safari decide
-// by themselves.
+// Requests persistent storage, so that the browser does not evict this site's data when the disk is nearly full. The request is made only after a user action that explains it, never on page load. Firefox prompts the user; Chromium and Safari decide by themselves.
 
-/** unknown: the browser cannot promise this. */
+/** 'unknown': the browser does not support persistent storage. */
 export type Durability = 'unknown' | 'not-asked' | 'refused' | 'kept';
 
 /** Subset of StorageManager. */
@@ -14,10 +12,7 @@ export interface PersistentStorage {
 export interface DurableStorage {
   state(): Durability;
   subscribe(listener: () => void): () => void;
-  /**
-   * Must be called while a gesture of the person is being handled. The browser is asked once for each page load, unless `again` is set, for
-   * a button that says so. Never rejects.
-   */
+  /** Must be called during a user gesture. Requests at most once per page load, unless `again` is set by an explicit button. Never rejects. */
   ask(again?: boolean): Promise<void>;
 }
 
@@ -30,7 +25,7 @@ export function durableStorage(storage: PersistentStorage | undefined = storageO
     state = next;
     for (const listener of listeners) listener();
   };
-  // Reading an earlier promise shows nothing to the person.
+  // Querying an earlier grant does not prompt the user.
   const known = storage?.persisted().then(
     (kept) => kept && become('kept'),
     () => become('unknown'),
@@ -45,7 +40,7 @@ export function durableStorage(storage: PersistentStorage | undefined = storageO
       if (storage === undefined || state === 'kept' || (asked && !again)) return;
       asked = true;
       try {
-        // Asked right away, because a gesture only counts for a moment. If it was promised before, it is promised again.
+        // Requested first, because user activation expires quickly. An earlier grant is simply granted again.
         const kept = await storage.persist();
         await known;
         become(kept ? 'kept' : 'refused');

@@ -3,19 +3,19 @@ import { obstacleOf, routeBetween, routeOf } from './ice-route.ts';
 
 const of = (candidateType: string, address?: string) => ({ candidateType, ...(address !== undefined && { address }) });
 
-describe('the way of a link', () => {
+describe('the route of a link', () => {
   test.each([
-    ['the far side is a name of this network', of('host'), of('host', '4e6c1c2e-0001.local'), 'local'],
-    ['the far side called first, and no router changed this one', of('host'), of('prflx', ''), 'local'],
-    ['a server on the local network told the addresses', of('srflx', '192.168.1.7'), of('srflx', '192.168.1.8'), 'local'],
-    ['the same on a network of IPv6 alone', of('host'), of('srflx', 'fd12:3456::8'), 'local'],
+    ['the remote address is an mDNS name', of('host'), of('host', '4e6c1c2e-0001.local'), 'local'],
+    ['the remote side dialled, and there is no local NAT', of('host'), of('prflx', ''), 'local'],
+    ['a STUN server on the local network reported the addresses', of('srflx', '192.168.1.7'), of('srflx', '192.168.1.8'), 'local'],
+    ['the local network is IPv6-only', of('host'), of('srflx', 'fd12:3456::8'), 'local'],
     ['both have the address of one router', of('srflx', '192.0.2.1'), of('srflx', '192.0.2.1'), 'local'],
     ['each is behind a router of its own', of('srflx', '192.0.2.1'), of('srflx', '198.51.100.1'), 'internet'],
-    ['the far side called first through its router', of('prflx', '192.0.2.1'), of('prflx', ''), 'internet'],
-    ['the far side shows a public address', of('host'), of('host', '172.32.0.1'), 'internet'],
-    ['this side’s relay', of('relay', '192.0.2.9'), of('prflx', ''), 'relay'],
-    ['the far side’s relay', of('srflx', '192.0.2.1'), of('relay', '192.0.2.9'), 'relay'],
-  ] as const)('where it is: %s', (_, near, far, route) => {
+    ['the remote side dialled through its router', of('prflx', '192.0.2.1'), of('prflx', ''), 'internet'],
+    ['the remote address is public', of('host'), of('host', '172.32.0.1'), 'internet'],
+    ['the local side uses a relay', of('relay', '192.0.2.9'), of('prflx', ''), 'relay'],
+    ['the remote side uses a relay', of('srflx', '192.0.2.1'), of('relay', '192.0.2.9'), 'relay'],
+  ] as const)('classifies the route when %s', (_, near, far, route) => {
     expect(routeBetween(near, far)).toBe(route);
   });
 
@@ -28,7 +28,7 @@ describe('the way of a link', () => {
     { id: 'far', type: 'remote-candidate', ...of('srflx', '192.0.2.1') },
   ];
 
-  test('is that of the pair in use, as Chromium and as Firefox name it', async () => {
+  test('comes from the selected candidate pair, in the stats of Chromium and of Firefox', async () => {
     const other = { ...pair, id: 'other', localCandidateId: 'far' };
     expect(await routeOf(connection({ id: 'T', type: 'transport', selectedCandidatePairId: 'pair' }, other, pair, ...ends))).toBe('relay');
     expect(await routeOf(connection(other, { ...pair, selected: true }, ...ends))).toBe('relay');
@@ -36,7 +36,7 @@ describe('the way of a link', () => {
   });
 });
 
-describe('a link that found no way', () => {
+describe('the obstacle of a failed link', () => {
   const described = (...kinds: string[]) => ({
     localDescription: { sdp: kinds.map((kind) => `a=candidate:1 1 udp 1 192.0.2.1 1 typ ${kind}\r\n`).join('') },
     remoteDescription: { sdp: 'v=0' },
@@ -49,11 +49,11 @@ describe('a link that found no way', () => {
     [[stun], ['host', 'srflx'], 'no-turn'],
     [[stun, turn], ['host', 'srflx'], 'turn-silent'],
     [[stun, turn], ['host', 'srflx', 'relay'], 'far-side'],
-  ] as const)('with %j, which gave %j, lacked: %s', (servers, kinds, obstacle) => {
+  ] as const)('with servers %j and candidates %j is %s', (servers, kinds, obstacle) => {
     expect(obstacleOf(described(...kinds), servers as unknown as RTCIceServer[])).toBe(obstacle);
   });
 
-  test('says nothing where the other tab never answered', () => {
+  test('is null if the other tab never answered', () => {
     expect(obstacleOf({ ...described('host'), remoteDescription: null }, [stun])).toBeNull();
   });
 });

@@ -1,4 +1,4 @@
-// Which way the packets of a connection take, by the pair of candidates in use; and what was missing if no pair worked.
+// Classifies a connection's route from its selected ICE candidate pair, and diagnoses why no pair worked.
 import type { LinkRoute, Obstacle } from '../kernel/protocol/contracts/network.ts';
 
 interface Candidate {
@@ -7,7 +7,7 @@ interface Candidate {
   readonly address?: string | null;
 }
 
-/** null while no pair is in use. */
+/** Null while no pair is selected. */
 export async function routeOf(connection: Pick<RTCPeerConnection, 'getStats'>): Promise<LinkRoute | null> {
   const stats = new Map<string, Record<string, unknown>>();
   (await connection.getStats()).forEach((one: Record<string, unknown>, id) => stats.set(id, one));
@@ -22,10 +22,10 @@ export async function routeOf(connection: Pick<RTCPeerConnection, 'getStats'>): 
 
 export function routeBetween(near: Candidate, far: Candidate): LinkRoute {
   if (near.candidateType === 'relay' || far.candidateType === 'relay') return 'relay';
-  // Both are behind the same router, and have its address.
+  // Both are behind the same NAT, and have its address.
   if (isShown(far) && far.address === near.address) return 'local';
   if (isShown(far)) return isPrivate(far.address) ? 'local' : 'internet';
-  // Both hide their own addresses. If no router has changed one of them, both are in the same network.
+  // Both addresses are hidden. A host candidate means that no NAT is in between, so both are in the same network.
   return far.candidateType === 'host' || near.candidateType === 'host' ? 'local' : 'internet';
 }
 
@@ -41,7 +41,7 @@ interface Described {
   readonly remoteDescription: { readonly sdp: string } | null;
 }
 
-/** For a connection that could not be opened. null if the other side never answered, because then nothing was tried. */
+/** Why a connection failed. Null if the remote side never answered, because then no candidate was tried. */
 export function obstacleOf({ localDescription, remoteDescription }: Described, servers: readonly RTCIceServer[]): Obstacle | null {
   if (localDescription === null || remoteDescription === null) return null;
   const has = (kind: string) => localDescription.sdp.includes(` typ ${kind}`);

@@ -27,12 +27,12 @@ function tab(options: Partial<IceServersOptions> = {}) {
 }
 
 describe('ICE servers', () => {
-  test('have credentials for the TURN server before the first dial, and new ones after half of their life', async () => {
+  test('fetch TURN credentials before the first dial, and renew them at half their lifetime', async () => {
     const { clock, asked, ice, user } = tab();
     expect(ice.list(true)).toEqual([stun]);
     await Promise.all([ice.ready(), ice.ready()]);
     expect(ice.list(true)).toEqual([stun, { urls: [turn], username: 'user 1', credential: 'c' }]);
-    // Only who finds no direct way is to take up its ports.
+    // Only a peer without a direct route should take up the relay's ports.
     expect(ice.list(false)).toEqual([stun]);
     await clock.advance(499_000);
     await ice.ready();
@@ -43,7 +43,7 @@ describe('ICE servers', () => {
     expect(asked).toEqual(['/turn.json', '/turn.json']);
   });
 
-  test('hold up no dial where the site is away, and keep what they have', async () => {
+  test('do not delay a dial while the site is down, and keep the old credentials', async () => {
     const { clock, asked, server, ice, user } = tab();
     await ice.ready();
     await clock.advance(600_000);
@@ -62,7 +62,7 @@ describe('ICE servers', () => {
   });
 
   test.each([null, 'nonsense', { urls: turn }, { urls: [turn], username: 'u', credential: 'c', seconds: 0 }])(
-    'stay as they are where the site answers %o',
+    'are unchanged if the site responds with %o',
     async (body) => {
       const { ice } = tab({ ask: () => Promise.resolve(Response.json(body)) });
       await ice.ready();
@@ -70,13 +70,13 @@ describe('ICE servers', () => {
     },
   );
 
-  test('ask for nothing where the site has no TURN server', async () => {
+  test('fetch nothing if the site has no TURN server', async () => {
     const { asked, ice } = tab({ turn: false });
     await ice.ready();
     expect(asked).toEqual([]);
   });
 
-  test('leave out each address that the browser refuses, and say so', () => {
+  test('omit each URL that the browser rejects, with a warning', () => {
     const { ice, reports } = tab({
       fixed: [{ urls: ['stun:a.example', 'stuns:a.example'] }, { urls: 'turn:b.example' }],
       tryOut: ({ urls }) => {
@@ -85,9 +85,7 @@ describe('ICE servers', () => {
     });
     expect(ice.list(true)).toEqual([{ urls: ['stun:a.example'] }]);
     expect(reports).toEqual(
-      ['stuns:a.example', 'turn:b.example'].map(
-        (url) => `warning: This browser does not take the site’s ICE server ${url}: it is left out.`,
-      ),
+      ['stuns:a.example', 'turn:b.example'].map((url) => `warning: Ignoring the site’s ICE server ${url}: this browser rejects it.`),
     );
   });
 });

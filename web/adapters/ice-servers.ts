@@ -1,12 +1,12 @@
-// The STUN and TURN servers that each new connection is given. TURN credentials expire, so new ones are fetched before a later dial.
+// The STUN and TURN servers for new connections. TURN credentials expire, so they are renewed before a dial.
 import * as v from 'valibot';
 import { atMost } from '../kernel/lib/at-most.ts';
 import type { Clock, Platform } from '../kernel/platform.ts';
 import type { SiteAccess } from './site-access.ts';
 
-/** How long a dial waits for new credentials. Without them, every way but the relay is still open. */
+/** How long a dial waits for new credentials. Without them, every route but the relay still works. */
 const waitMsMax = 2_000;
-/** How long to wait before asking again after the server could not be reached. */
+/** The retry delay after the server could not be reached. */
 const askAgainMs = 10_000;
 
 const turnSchema = v.nullable(
@@ -34,19 +34,16 @@ export class IceServers {
 
   constructor(private readonly options: IceServersOptions) {
     this.#fixed = this.#usable(options.fixed);
-    // Fetched in advance, while the tab looks for others.
+    // Prefetched while the tab discovers peers.
     void this.ready();
   }
 
-  /**
-   * The servers as they are known now. The site's TURN server is only included if a relay is wanted, because it keeps ports open for as
-   * long as the link exists, whether they are used or not.
-   */
+  /** The current servers. The site's TURN server is included only with `relay`, because it holds ports open for the lifetime of the link, even if unused. */
   list(relay: boolean): RTCIceServer[] {
     return relay ? [...this.#fixed, ...this.#turn] : [...this.#fixed];
   }
 
-  /** To be awaited before a dial. Resolves once `list` has credentials that last, or the server has given none in time. Never rejects. */
+  /** Await this before a dial. Resolves once `list` has valid credentials, or fetching them has timed out. Never rejects. */
   async ready(): Promise<void> {
     const { clock, turn } = this.options;
     if (!turn || (this.#asking === undefined && clock.now() < this.#askAt)) return;
@@ -66,11 +63,11 @@ export class IceServers {
       this.#turn = this.#usable([{ urls, username, credential }]);
       this.#askAt = askedAt + seconds * 500;
     } catch (error) {
-      report('info', 'The site gave no new credentials for its TURN server', error);
+      report('info', 'Could not renew the TURN credentials', error);
     }
   }
 
-  /** If the browser does not accept a single address, it makes no connection at all. So such addresses are left out. */
+  /** Drops the URLs that the browser rejects: a single one would make every connection fail. */
   #usable(servers: readonly RTCIceServer[]): RTCIceServer[] {
     const { tryOut = tryInBrowser, report } = this.options;
     return servers.flatMap((server) => {
@@ -79,7 +76,7 @@ export class IceServers {
           tryOut({ ...server, urls: url });
           return true;
         } catch (error) {
-          report('warning', `This browser does not take the site’s ICE server ${url}: it is left out.`, error);
+          report('warning', `Ignoring the site’s ICE server ${url}: this browser rejects it.`, error);
           return false;
         }
       });

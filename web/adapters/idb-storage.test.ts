@@ -29,7 +29,7 @@ storageContract(vitestSuite(), async () => {
   };
 });
 
-test('a value that cannot be kept makes the whole write a fault, and nothing of it stays', async () => {
+test('an unclonable value fails and rolls back the whole write', async () => {
   const storage = await opened(freshName());
   const outcome = await storage.write([
     { table: 'locks', key: 'before', value: 1 },
@@ -41,7 +41,7 @@ test('a value that cannot be kept makes the whole write a fault, and nothing of 
   storage.close();
 });
 
-test('a view is kept without the buffer behind it', async () => {
+test('a view is stored without the buffer behind it', async () => {
   const storage = await opened(freshName());
   const segment = new Uint8Array(1024 * 1024);
   await storage.write([
@@ -54,7 +54,7 @@ test('a view is kept without the buffer behind it', async () => {
   storage.close();
 });
 
-test('two tabs that open at once agree on the store id', async () => {
+test('two tabs that open concurrently agree on the store id', async () => {
   const name = freshName();
   const [one, two] = await Promise.all([opened(name), opened(name)]);
   expect(one.store).toBe(two.store);
@@ -62,7 +62,7 @@ test('two tabs that open at once agree on the store id', async () => {
   two.close();
 });
 
-test('a deleted database comes back as another store', async () => {
+test('a deleted database is recreated with a new store id', async () => {
   const name = freshName();
   const before = await opened(name);
   before.close();
@@ -72,7 +72,7 @@ test('a deleted database comes back as another store', async () => {
   expect(after.ok && after.value.store).not.toBe(before.store);
 });
 
-test('a newer version in another tab closes this one, which says so', async () => {
+test('an upgrade in another tab closes the database and reports it', async () => {
   const name = freshName();
   const told: string[] = [];
   const storage = await opened(name, { onClosed: (sentence) => told.push(sentence) });
@@ -84,7 +84,7 @@ test('a newer version in another tab closes this one, which says so', async () =
   newer.close();
 });
 
-test('a database that does not open in the time allowed is a fault then, and is there when it opens after all', async () => {
+test('a slow open returns a fault, and delivers the database later', async () => {
   const name = freshName();
   const before = await opened(name);
   const { store } = before;
@@ -95,7 +95,7 @@ test('a database that does not open in the time allowed is a fault then, and is 
   const spy = vi.spyOn(indexedDB, 'open').mockImplementation((...args) => {
     const request = real(...args);
     const listen = request.addEventListener.bind(request);
-    // A machine so busy that what the database says is not heard for a while.
+    // Simulates a machine so busy that the database's events are delayed.
     request.addEventListener = ((type: string, listener: (event: Event) => void) =>
       listen(type, (event) => void slow.then(() => listener(event)))) as typeof request.addEventListener;
     return request;
@@ -111,7 +111,7 @@ test('a database that does not open in the time allowed is a fault then, and is 
         resolve();
       },
     }).then((outcome) => {
-      expect(outcome).toMatchObject({ ok: false, fault: { code: 'storage', message: expect.stringContaining('takes long to open') } });
+      expect(outcome).toMatchObject({ ok: false, fault: { code: 'storage', message: expect.stringContaining('is slow to open') } });
       expect(late).toBeUndefined();
       begin();
     });
@@ -122,7 +122,7 @@ test('a database that does not open in the time allowed is a fault then, and is 
   spy.mockRestore();
 });
 
-test('a database that could not be opened for a moment is tried again, and one that is refused is not', async () => {
+test('retries a temporary open failure, but not a refusal', async () => {
   const name = freshName();
   const real = indexedDB.open.bind(indexedDB);
   const failing = (error: string, times: number) => {
@@ -141,7 +141,7 @@ test('a database that could not be opened for a moment is tried again, and one t
   expect(await openStorage({ name, random: seededRandom('refused') })).toMatchObject({ ok: false, fault: { code: 'storage' } });
   expect(refusing.mock.calls).toHaveLength(1);
   refusing.mockRestore();
-  // Chromium's word for a site whose data its person has forbidden.
+  // Chromium's error when the user has blocked site data.
   const unknown = failing('UnknownError', 9);
   const allow = forbid(['localStorage']);
   expect(await openStorage({ name, random: seededRandom('forbidden') })).toMatchObject({ ok: false, fault: { code: 'storage' } });
@@ -150,7 +150,7 @@ test('a database that could not be opened for a moment is tried again, and one t
   unknown.mockRestore();
 });
 
-test('a browser that throws at the mere name of databases keeps no data, and that is all', async () => {
+test('a browser that throws on reading indexedDB yields a storage fault', async () => {
   const name = vi.spyOn(globalThis, 'indexedDB', 'get').mockImplementation(() => {
     throw new DOMException('The operation is insecure.', 'SecurityError');
   });
@@ -161,9 +161,9 @@ test('a browser that throws at the mere name of databases keeps no data, and tha
   name.mockRestore();
 });
 
-test('a database that another tab keeps from opening is a fault after the time allowed', async () => {
+test('an open that another tab blocks times out with a fault', async () => {
   const name = freshName();
-  // That tab does not step aside for a deletion, and whoever opens waits behind both.
+  // That tab does not close for a deletion, and any open waits behind both.
   const holding = await openDB(name, 1);
   const deletion = deleteDB(name);
   const outcome = await openStorage({ name, random: seededRandom('held up'), waitMsMax: 30 });

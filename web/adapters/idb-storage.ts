@@ -1,4 +1,4 @@
-// The store in IndexedDB: the database is called 'lull', each table is an object store, and each `write` is one transaction.
+// The Storage port on IndexedDB: the database is called 'lull', each table is an object store, and each `write` is one transaction.
 //
 // Writes are 'relaxed' (handed to the operating system) unless others rely on them. Locks, records, events and manifests are acknowledged to
 // the network, so they are flushed to the disk first ('strict'). Slices are named by their hash and kept by several stores, so if a power cut
@@ -19,11 +19,11 @@ type Reader = IDBPObjectStore<Schema, [Table], Table>;
 export interface StorageOptions {
   readonly name?: string;
   readonly random: Random;
-  /** Called once if the database is closed by somebody else: another tab upgrades it, or the browser has removed it. */
+  /** Called once if the database is closed externally: another tab upgrades it, or the browser has removed it. */
   readonly onClosed?: (sentence: string) => void;
   /** How long the tab waits for the database before it starts without it. */
   readonly waitMsMax?: number;
-  /** The database has opened after the fault was returned. On a busy machine that can take many seconds. Called at most once. */
+  /** Called at most once, if the database opens after the fault was returned. On a busy machine that can take many seconds. */
   readonly onLate?: (storage: Storage) => void;
 }
 
@@ -31,24 +31,21 @@ const version = 1;
 const storeKey = 'store';
 const promised: ReadonlySet<Table> = new Set(['meta', 'jobs', 'events', 'records', 'locks']);
 
-/** A browser that could not open a database may be able to a moment later: the disk is busy, or the old one is still being closed. */
+/** Opening can fail temporarily: the disk is busy, or the previous connection is still closing. */
 const openAgainMsMin = 250;
 const openAgainMsMax = 15_000;
 const openTriesMax = 40;
 const refusals: ReadonlySet<string> = new Set(['SecurityError', 'InvalidAccessError', 'InvalidStateError', 'VersionError']);
 const nameOf = (error: unknown) => (error instanceof Error || error instanceof DOMException ? error.name : '');
-/** Whether it is useless to try again: the browser or its person does not allow databases, or a newer site was here. */
+/** Whether retrying is pointless: the browser or the user blocks databases, or a newer version has upgraded this one. */
 export const isRefusal = (error: unknown): boolean => refusals.has(nameOf(error)) || isForbidden();
 
-/**
- * Opens the database, or makes it. Fault 'storage' with a sentence if the browser refuses, or it takes too long. Unless it was refused for
- * good, opening goes on in the background, and `onLate` gets the database then, because others rely on what is in it.
- */
+/** Opens or creates the database. Fault 'storage' if the browser refuses or opening times out. Unless the error is permanent, opening continues in the background and `onLate` receives the database, because other peers rely on its contents. */
 export async function openStorage(options: StorageOptions): Promise<Outcome<Storage>> {
   const { waitMsMax = 3_000, onLate } = options;
-  if (databases() === undefined) return failure('storage', 'This browser keeps no data for websites (IndexedDB is off).');
+  if (databases() === undefined) return failure('storage', 'This browser does not store site data (IndexedDB is disabled).');
   const state = {
-    last: failure('storage', 'The data here takes long to open: this machine is busy, or another tab holds it up.'),
+    last: failure('storage', 'Browser storage is slow to open: this machine is busy, or another tab is blocking it.'),
     late: false,
   };
   const opening = openAgain(options, state);
@@ -66,7 +63,7 @@ export async function openStorage(options: StorageOptions): Promise<Outcome<Stor
   return state.last;
 }
 
-/** Tries until it is open, is refused for good, or nobody waits for it any more. Never rejects. */
+/** Retries until the database opens, the error is permanent, or no caller is waiting. Never rejects. */
 async function openAgain(options: StorageOptions, state: { last: Outcome<never>; readonly late: boolean }): Promise<Outcome<Storage>> {
   for (let tries = 1; ; tries++) {
     try {
@@ -99,7 +96,7 @@ async function openOnce({ name = 'lull', random, onClosed }: StorageOptions): Pr
   }
 }
 
-/** Deletes everything that was kept under `name`. It is gone once no tab has it open. Fault 'storage' if the browser refuses. */
+/** Deletes the database `name`, which takes effect once no tab has it open. Fault 'storage' if the browser refuses. */
 export async function removeStorage(name: string): Promise<Outcome<void>> {
   try {
     await deleteDB(name);
@@ -114,9 +111,9 @@ async function open(name: string, close: (sentence: string) => void): Promise<Da
     upgrade: (database) => {
       for (const table of tables) if (!database.objectStoreNames.contains(table)) database.createObjectStore(table);
     },
-    // A newer site wants to change the database. Without stepping aside, its tab would wait for ever.
+    // A newer version wants to upgrade the database, and would wait for ever unless this connection closes.
     blocking: () => close('A newer version of Lull runs in another tab.'),
-    terminated: () => close('The browser has closed the data of this site.'),
+    terminated: () => close('The browser closed this site’s database.'),
   });
   return opening;
 }
@@ -132,7 +129,7 @@ async function within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** The id that was made with the database. Two tabs that open it at the same time get the same one. */
+/** Reads or creates the store's id. Two tabs that open the database concurrently get the same one. */
 async function storeOf(database: Database, random: Random): Promise<StoreId> {
   const made = storeId(hexOf(random.bytes(16)));
   const transaction = database.transaction('meta', 'readwrite', { durability: 'strict' });
@@ -152,7 +149,7 @@ class IdbStorage implements Storage {
     private readonly closedBecause: () => string | undefined,
   ) {}
   #closed = false;
-  /** Single reads at the same moment share a transaction, because one for each would cost more than the reads themselves. */
+  /** Concurrent single reads share a transaction, because one each would cost more than the reads themselves. */
   readonly #readers = new Map<Table, Reader>();
 
   get(table: Table, key: string): Promise<Outcome<unknown>> {
@@ -161,7 +158,7 @@ class IdbStorage implements Storage {
 
   entries(table: Table, prefix: string): Promise<Outcome<readonly (readonly [string, unknown])[]>> {
     return this.#try(async () => {
-      // In one transaction, so that keys and values are from the same moment.
+      // One transaction, so that keys and values are consistent.
       const { store } = this.database.transaction(table);
       const [keys, values] = await Promise.all([store.getAllKeys(rangeOf(prefix)), store.getAll(rangeOf(prefix))]);
       return keys.map((key, i) => [key, values[i]] as const);
@@ -178,7 +175,7 @@ class IdbStorage implements Storage {
       if (touched.length === 0) return;
       const durability = touched.some((table) => promised.has(table)) ? 'strict' : 'relaxed';
       const transaction = this.database.transaction(touched, 'readwrite', { durability });
-      // `done` is always awaited, because otherwise its rejection would reach the page.
+      // Handled in every case, or an unhandled rejection would reach the page.
       const done = transaction.done;
       done.catch(() => undefined);
       const asked: Promise<unknown>[] = [];
@@ -189,7 +186,7 @@ class IdbStorage implements Storage {
         }
         for (const each of asked) each.catch(() => undefined);
       } catch (error) {
-        // A value that cannot be cloned throws at once. Nothing of the write may remain.
+        // A value that cannot be cloned throws synchronously. Roll back the whole write.
         for (const each of asked) each.catch(() => undefined);
         transaction.abort();
         throw error;
@@ -197,7 +194,7 @@ class IdbStorage implements Storage {
       try {
         await done;
       } catch (error) {
-        // The transaction's own error is the cause (quota). If it has none, that of a request is.
+        // Prefer the transaction's own error (quota) to that of a request.
         throw transaction.error ?? error;
       }
     });
@@ -209,7 +206,7 @@ class IdbStorage implements Storage {
     const { store, done } = this.database.transaction(table);
     done.catch(() => undefined);
     this.#readers.set(table, store);
-    // It accepts requests until the browser gets its thread back.
+    // The transaction accepts requests only until control returns to the event loop.
     queueMicrotask(() => this.#readers.delete(table));
     return store;
   }
@@ -263,19 +260,19 @@ function faultOf(error: unknown): Fault {
   const say = (message: string): Fault => ({ code: 'storage', message });
   switch (nameOf(error)) {
     case 'QuotaExceededError':
-      return { ...say('The browser gives this site no more room for data.'), full: true };
+      return { ...say('The browser’s storage quota for this site is full.'), full: true };
     case 'SecurityError':
     case 'InvalidAccessError':
-      return say('This browser does not let the site keep data (a private window, or cookies are blocked).');
+      return say('This browser does not let the site store data (a private window, or cookies are blocked).');
     case 'VersionError':
-      return say('The data here was written by a newer version of Lull: reload the page.');
+      return say('The stored data was written by a newer version of Lull. Reload the page.');
     case 'AbortError':
-      return say('The browser broke a write off; nothing of it was kept.');
+      return say('The browser aborted a write, so the data was not stored.');
     case 'InvalidStateError':
-      return say('The data of this site is closed.');
+      return say('This site’s database is closed.');
     case 'DataCloneError':
-      return say('A value of a kind that cannot be kept was given.');
+      return say('The value has a type that IndexedDB cannot store.');
     default:
-      return say(`The data could not be read or written: ${error instanceof Error ? error.message : String(error)}`.slice(0, 300));
+      return say(`Browser storage could not be read or written: ${error instanceof Error ? error.message : String(error)}`.slice(0, 300));
   }
 }

@@ -11,7 +11,7 @@ const offer = {
   label: 'dc_abc123',
 };
 
-test('what an honest tab and the server send is named', () => {
+test('classifies the messages of an honest tab and of the server', () => {
   expect(introductionKind({ type: 'OFFER', src, dst: 'x', payload: offer })).toEqual({ kind: 'offer', from: src, connection: 'dc_abc123' });
   expect(
     introductionKind({ type: 'CANDIDATE', src, payload: { connectionId: 'dc_1', candidate: { candidate: 'candidate:1' } } }).kind,
@@ -23,7 +23,7 @@ test('what an honest tab and the server send is named', () => {
   expect(introductionKind({ type: 'OPEN' }).kind).toBe('server');
 });
 
-test('what would throw in PeerJS, stay in memory or close a good link is ignored', () => {
+test('ignores messages that would make PeerJS throw, leak memory or close a healthy link', () => {
   const bad: unknown[] = [
     null,
     'text',

@@ -1,14 +1,14 @@
-// What the PeerServer passes on comes from strangers. This classifies each message, and only accepts what an honest tab would send.
+// Validates and classifies the messages that the PeerServer forwards. They are untrusted, so only what an honest tab would send is accepted.
 import * as v from 'valibot';
 import { isPeerId, peerId, type PeerId } from '../kernel/lib/ids.ts';
 
 export type Introduction =
   /** From the server itself. */
   | { readonly kind: 'server' }
-  /** An answer or a candidate. It only counts for a connection that is known here. */
+  /** An answer or a candidate. Valid only for an existing connection. */
   | { readonly kind: 'negotiation'; readonly from: PeerId; readonly connection: string }
   | { readonly kind: 'offer'; readonly from: PeerId; readonly connection: string }
-  /** The server found nobody with that id. */
+  /** The server has no peer with that id. */
   | { readonly kind: 'expired'; readonly from: PeerId }
   | { readonly kind: 'ignored' };
 

@@ -1,4 +1,4 @@
-// Reads a job's layer modules before its sandbox opens. Only the relay can make URLs to import from: the Worker has lost that power.
+// Reads a job's layer modules before its sandbox opens. Only the relay can create URLs to import from: the Worker cannot.
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { SandboxHost } from '../kernel/platform.ts';
 import type { SandboxJob } from '../kernel/protocol/sandbox.ts';

@@ -1,4 +1,4 @@
-// Battery and charger (Battery Status API: Chromium).
+// Senses the battery level and charging state (Battery Status API: Chromium).
 import { nothingToRead, type Sensor } from './sensor.ts';
 
 export interface BatteryReading {

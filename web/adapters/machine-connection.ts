@@ -1,10 +1,10 @@
-// Whether data costs the person something (Network Information API: Chromium).
+// Senses whether the connection is metered (Network Information API: Chromium).
 import { nothingToRead, type Sensor } from './sensor.ts';
 
 /** Subset of NetworkInformation. */
 interface Connection extends Pick<EventTarget, 'addEventListener' | 'removeEventListener'> {
   readonly saveData?: boolean;
-  /** Desktop browsers do not tell. */
+  /** Absent in desktop browsers. */
   readonly type?: string;
 }
 
@@ -12,7 +12,6 @@ export interface ConnectionHost {
   readonly connection?: Connection;
 }
 
-/** Whether the connection is metered. */
 export function connectionSensor(changed: () => void, host: ConnectionHost = navigator as unknown as ConnectionHost): Sensor<boolean> {
   const { connection } = host;
   if (connection === undefined) return nothingToRead;

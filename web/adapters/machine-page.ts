@@ -1,8 +1,7 @@
-// How the page itself is doing: whether the browser has put it to sleep (Page Lifecycle), is short of memory, or draws slowly (long
-// animation frames).
+// Senses the page's own health: whether it is frozen (Page Lifecycle), low on memory, or slow to render (long animation frames).
 import type { Sensor } from './sensor.ts';
 
-/** `freeze` is the last event a page hears before it sleeps, so it stops its workers then. */
+/** `freeze` is the last event before the page is suspended, so its workers must stop then. */
 export function frozenSensor(
   changed: () => void,
   page: Pick<Document, 'addEventListener' | 'removeEventListener'> = document,
@@ -40,11 +39,11 @@ export function heapShare(host: Heap = performance as unknown as Heap): number |
 }
 
 interface LongFrame extends PerformanceEntry {
-  /** The part of it during which nothing else could happen. */
+  /** How long the frame blocked other tasks. */
   readonly blockingDuration?: number;
 }
 
-/** Reports each frame that blocked the page for long. The returned function stops this. */
+/** Reports each long animation frame. Returns a function that stops observing. */
 export function watchLongFrames(slow: (ms: number) => void): () => void {
   if (typeof PerformanceObserver === 'undefined' || !PerformanceObserver.supportedEntryTypes.includes('long-animation-frame'))
     return () => undefined;

@@ -1,4 +1,4 @@
-// Whether the person uses the machine, in any program (Idle Detection API: Chromium, and only if they have allowed it).
+// Senses whether the user is active in any program (Idle Detection API: Chromium, with permission).
 import { nothingToRead, type Sensor } from './sensor.ts';
 
 export type PersonReading = 'active' | 'away';
@@ -22,7 +22,7 @@ export interface PersonHost {
   readonly navigator?: { readonly permissions?: { query(descriptor: { readonly name: string }): Promise<Permission> } };
 }
 
-/** Never asks the person. It watches if that is allowed already, or once it becomes so. */
+/** Never prompts the user. Starts watching if permission is already granted, or once it is. */
 export function personSensor(changed: () => void, host: PersonHost = globalThis as unknown as PersonHost): Sensor<PersonReading> {
   const { IdleDetector } = host;
   const permissions = host.navigator?.permissions;

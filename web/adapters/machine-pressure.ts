@@ -1,4 +1,4 @@
-// How busy the processor is (Compute Pressure API: Chromium). This is for the whole machine, so our own workers count too.
+// Senses CPU pressure (Compute Pressure API: Chromium). It covers the whole machine, including our own workers.
 import { nothingToRead, type Sensor } from './sensor.ts';
 
 export type Pressure = 'nominal' | 'fair' | 'serious' | 'critical';
@@ -17,10 +17,7 @@ export interface PressureHost {
   readonly removeEventListener?: Window['removeEventListener'];
 }
 
-/**
- * Only a visible page that has the focus is told anything, and only when the value changes. So what it heard before it lost the focus says
- * nothing about now, and it starts again once it has the focus back.
- */
+/** The browser reports only changes, and only to a visible, focused page. So the last value is stale once focus is lost, and observation restarts when focus returns. */
 export function pressureSensor(changed: () => void, host: PressureHost = globalThis as unknown as PressureHost): Sensor<Pressure> {
   const { PressureObserver, document } = host;
   if (PressureObserver === undefined) return nothingToRead;
@@ -34,11 +31,11 @@ export function pressureSensor(changed: () => void, host: PressureHost = globalT
   const begin = () => {
     const begun = new PressureObserver((records) => {
       const last = records.at(-1)?.state ?? '';
-      // A value that was on its way when the focus was lost is out of date too.
+      // Ignore a value that was in flight when focus was lost.
       if (observer === begun && known.has(last)) become(last as Pressure);
     });
     observer = begun;
-    // If a policy or the platform refuses, the pressure is not known.
+    // If a policy or the platform refuses, the pressure is unknown.
     begun.observe('cpu', { sampleInterval: 1_000 }).catch(() => observer === begun && become(null));
   };
   const end = () => {

@@ -1,10 +1,10 @@
-// Starts a thread to see how much of the processor one more worker would get. It is made when first needed, and looks once at a time.
+// Measures how much CPU time one more worker would get. The scout's Worker is created on first use, and runs one probe at a time.
 import type { ProbeReading } from '../kernel/protocol/sandbox.ts';
 import type { ScoutOrder, ScoutReport } from '../../worker/scout.ts';
 
 const scoutWorker = () => new Worker(new URL('../../worker/scout.ts', import.meta.url), { type: 'module', name: 'lull-scout' });
 
-/** Undefined if no Worker can be made, or it does not answer. */
+/** A probe resolves to undefined if the Worker cannot be created, is busy, or does not respond. */
 export function scoutOf(makeWorker: () => Worker = scoutWorker): (ms: number) => Promise<ProbeReading | undefined> {
   let worker: Worker | undefined;
   let busy = false;

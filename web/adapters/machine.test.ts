@@ -1,4 +1,4 @@
-// What browsers tell about the machine, against stand-ins for their parts; the real ones are met in e2e/politeness.spec.ts.
+// Tests the machine sensors against fake browser APIs. e2e/politeness.spec.ts covers the real ones.
 import { describe, expect, test, vi } from 'vitest';
 import { calibrated, probe, Prober } from '../../worker/probe.ts';
 import { batterySensor } from './machine-battery.ts';
@@ -10,7 +10,7 @@ import { scoutOf } from './machine-scout.ts';
 
 const made = <T extends object>(fields: T) => Object.assign(new EventTarget(), fields);
 
-test('a browser that tells nothing is nothing unusual', () => {
+test('sensors read null in a browser without their APIs', () => {
   for (const sensor of [
     batterySensor(vi.fn<() => void>(), {}),
     connectionSensor(vi.fn<() => void>(), {}),
@@ -23,8 +23,8 @@ test('a browser that tells nothing is nothing unusual', () => {
   expect(heapShare({})).toBeNull();
 });
 
-describe('the battery', () => {
-  test('is told once it is known, and on every change until it is stopped', async () => {
+describe('the battery sensor', () => {
+  test('reports the first value and every change until it is stopped', async () => {
     const battery = made({ charging: true, level: 1 });
     const changed = vi.fn<() => void>();
     const sensor = batterySensor(changed, { getBattery: () => Promise.resolve(battery) });
@@ -39,14 +39,14 @@ describe('the battery', () => {
     expect(changed).toHaveBeenCalledTimes(2);
   });
 
-  test('a refusal is as if there were none', async () => {
+  test('treats a refusal as no battery', async () => {
     const sensor = batterySensor(vi.fn<() => void>(), { getBattery: () => Promise.reject(new Error('not allowed')) });
     await Promise.resolve();
     expect(sensor.read()).toBeNull();
   });
 });
 
-test('a connection is metered when it saves data, or is a mobile one', () => {
+test('a connection is metered if it saves data or is cellular', () => {
   const connection: EventTarget & { saveData?: boolean; type?: string } = made({ saveData: false });
   const changed = vi.fn<() => void>();
   const sensor = connectionSensor(changed, { connection });
@@ -58,7 +58,7 @@ test('a connection is metered when it saves data, or is a mobile one', () => {
   expect(sensor.read()).toBe(true);
 });
 
-describe('pressure', () => {
+describe('the pressure sensor', () => {
   const setUp = (refused = false) => {
     const observers: { listen: (records: readonly { readonly state: string }[]) => void; on: boolean }[] = [];
     let focused = true;
@@ -91,7 +91,7 @@ describe('pressure', () => {
     };
   };
 
-  test('is what was reported last, and no word that is not known', () => {
+  test('reads the last reported state, and ignores unknown ones', () => {
     const { sensor, say, changed } = setUp();
     say('critical');
     say('critical');
@@ -99,7 +99,7 @@ describe('pressure', () => {
     expect([sensor.read(), changed.mock.calls.length]).toEqual(['critical', 1]);
   });
 
-  test('is not known in a hidden page, which hears no more', () => {
+  test('reads null in a hidden page', () => {
     const { sensor, say, document } = setUp();
     say('critical');
     document.visibilityState = 'hidden';
@@ -107,14 +107,14 @@ describe('pressure', () => {
     expect(sensor.read()).toBeNull();
   });
 
-  test('is not known while another window has the focus, and asked for anew afterwards', () => {
+  test('reads null without focus, and observes again when focus returns', () => {
     const { sensor, say, focus, observing, changed } = setUp();
     say('critical');
     focus(false);
     say('critical');
     expect([sensor.read(), observing(), changed.mock.calls.length]).toEqual([null, 0, 2]);
     focus(true);
-    // The same word as before is news to an observer that has just begun.
+    // A new observer reports the state even if it is unchanged.
     say('critical');
     expect([sensor.read(), observing()]).toEqual(['critical', 1]);
     sensor.stop();
@@ -123,14 +123,14 @@ describe('pressure', () => {
     expect(observing()).toBe(0);
   });
 
-  test('a refusal is no error', async () => {
+  test('tolerates a refusal', async () => {
     const { sensor } = setUp(true);
     await Promise.resolve();
     expect(sensor.read()).toBeNull();
   });
 });
 
-describe('the person', () => {
+describe('the idle sensor', () => {
   const setUp = (state: string) => {
     const permission = made({ state });
     const detectors: (EventTarget & { userState: string; screenState: string })[] = [];
@@ -150,7 +150,7 @@ describe('the person', () => {
     return { permission, detectors, sensor };
   };
 
-  test('is watched where that was allowed, and a locked screen is nobody', async () => {
+  test('watches if permission is granted, and counts a locked screen as away', async () => {
     const { detectors, sensor } = setUp('granted');
     await vi.waitFor(() => expect(sensor.read()).toBe('active'));
     Object.assign(detectors[0]!, { screenState: 'locked' });
@@ -158,7 +158,7 @@ describe('the person', () => {
     expect(sensor.read()).toBe('away');
   });
 
-  test('is not asked for; allowed later it is watched, refused later it no longer is', async () => {
+  test('never prompts, and follows later grants and revocations', async () => {
     const { permission, detectors, sensor } = setUp('prompt');
     await Promise.resolve();
     expect([sensor.read(), detectors.length]).toEqual([null, 0]);
@@ -171,7 +171,7 @@ describe('the person', () => {
   });
 });
 
-test('a page hears that it is put to sleep, and that it wakes', () => {
+test('the frozen sensor follows freeze and resume events', () => {
   const page = new EventTarget();
   const changed = vi.fn<() => void>();
   const sensor = frozenSensor(changed, page);
@@ -181,13 +181,13 @@ test('a page hears that it is put to sleep, and that it wakes', () => {
   expect([sensor.read(), changed.mock.calls.length]).toEqual([false, 2]);
 });
 
-test('memory is a share of what the page may use', () => {
+test('heap usage is a fraction of the limit', () => {
   expect(heapShare({ memory: { usedJSHeapSize: 300, jsHeapSizeLimit: 400 } })).toBe(0.75);
 });
 
 describe('the scout', () => {
   const reading = { ranMs: 20, lostMs: 0, gaps: 0 };
-  test('answers what its Worker measured, one look at a time', async () => {
+  test('returns the measurement of its Worker, one probe at a time', async () => {
     const worker = { postMessage: vi.fn<(ms: number) => void>(), onmessage: undefined as unknown, terminate: vi.fn<() => void>() };
     const scout = scoutOf(() => worker as unknown as Worker);
     const first = scout(20);
@@ -197,7 +197,7 @@ describe('the scout', () => {
     expect(worker.postMessage).toHaveBeenCalledExactlyOnceWith(20);
   });
 
-  test('knows nothing where there can be no Worker, or it fails', async () => {
+  test('returns undefined if the Worker cannot be created or fails', async () => {
     const none = scoutOf(() => {
       throw new Error('refused');
     });
@@ -211,18 +211,18 @@ describe('the scout', () => {
 });
 
 describe('a probe', () => {
-  /** A clock on which every read is a step later, but for the gaps: by the number of the read. */
+  /** A clock that advances one step per read, plus the gaps, which are keyed by read number. */
   const clockWith = (stepMs: number, gaps: Readonly<Record<number, number>> = {}) => {
     let [now, reads] = [0, 0];
     return () => (now += stepMs + (gaps[reads++] ?? 0));
   };
   const step = { rounds: 1, gapMsMin: 1.5 };
 
-  test('that nobody interrupts loses nothing, however slow the processor is', () => {
+  test('loses no time if it is not interrupted, however slow the processor is', () => {
     for (const stepMs of [0.05, 0.1, 0.4, 1.2]) expect(probe(clockWith(stepMs), step, 2, 100)).toMatchObject({ lostMs: 0, gaps: 0 });
   });
 
-  test('by a clock that ticks more seldom than programs take turns takes no tick for a gap', () => {
+  test('does not mistake the ticks of a coarse clock for gaps', () => {
     // Firefox, and Firefox that resists fingerprinting.
     for (const [tickMs, least] of [
       [1, 1.5],
@@ -236,25 +236,25 @@ describe('a probe', () => {
     }
   });
 
-  test('counts what it lost, and computes its time all the same', () => {
+  test('counts lost time, and still computes for its full duration', () => {
     const seen = probe(clockWith(0.1, { 3: 3, 9: 4 }), step, 2, 100);
     expect(seen.gaps).toBe(2);
     expect(seen.lostMs).toBeCloseTo(7);
     expect(seen.ranMs).toBeCloseTo(9.1, 0);
   });
 
-  test('a clock that stands still holds nothing up', () => {
+  test('ends even if the clock stands still', () => {
     expect(probe(() => 5, step, 2, 100)).toEqual({ ranMs: 0, lostMs: 0, gaps: 0 });
     expect(calibrated(() => 5)).toMatchObject({ gapMsMin: 1.5 });
   });
 
-  test('leaves out a machine that slept, and ends after so long by the clock', () => {
+  test('ignores a system sleep, and ends after a maximum elapsed time', () => {
     expect(probe(clockWith(0.1, { 5: 60_000 }), step, 2, 100)).toMatchObject({ lostMs: 0, gaps: 0 });
     const crowded = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [i, 10]));
     expect(probe(clockWith(0.1, crowded), step, 2, 30).ranMs).toBeLessThan(45);
   });
 
-  test('comes ten times a second, and more often for a moment once something was seen', () => {
+  test('runs ten times a second, and briefly more often after contention', () => {
     let now = 0;
     let crowdedUntil = 0;
     const prober = new Prober(() => (now += now < crowdedUntil ? 3 : 0.1), step);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { nameShelf } from './name-shelf.ts';
 
-test('a name is kept, the later one counts whatever the clock says, and nonsense is none', () => {
+test('stores a name, orders names despite a clock set back, and ignores invalid data', () => {
   const items = new Map<string, string>();
   const storage = { getItem: (key: string) => items.get(key) ?? null, setItem: (key: string, value: string) => void items.set(key, value) };
   const shelf = nameShelf(storage);

@@ -1,4 +1,4 @@
-// The name that the person has chosen, in localStorage, for all tabs and networks of the profile.
+// Stores the user's display name in localStorage, for all tabs and networks of the profile.
 import * as v from 'valibot';
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import { ownNameOf } from '../kernel/lib/own-name.ts';
@@ -13,9 +13,9 @@ const nameSchema = v.object({
 });
 
 export interface OwnName {
-  /** '' if they no longer have one. */
+  /** '' if the user has removed it. */
   readonly name: string;
-  /** When it was chosen, in ms since 1970. Of two names the later one counts, everywhere. */
+  /** When it was chosen, in ms since 1970. The latest name wins on every peer. */
   readonly at: number;
 }
 
@@ -41,11 +41,11 @@ export function nameShelf(storage: TextStorage | undefined = profileTexts()): Na
       // If the clock was set back, the new name must still be the later one.
       const chosen = { name: ownNameOf(text), at: Math.max(now, (own()?.at ?? 0) + 1) };
       try {
-        if (storage === undefined) throw new Error('no storage');
+        if (storage === undefined) throw new Error('localStorage is unavailable');
         storage.setItem(item, JSON.stringify({ v: 1, ...chosen }));
         return success(chosen);
       } catch {
-        return failure('storage', 'This browser could not keep that: it has no room for it, or keeps no data for websites.');
+        return failure('storage', 'The name could not be saved: browser storage is full or disabled.');
       }
     },
   };

@@ -12,13 +12,13 @@ function memory(): TextStorage & { readonly items: Map<string, string> } {
   return { items, getItem: (key) => items.get(key) ?? null, setItem: (key, value) => void items.set(key, value) };
 }
 
-test('a profile that joined nothing is in the public network', () => {
+test('a new profile is in the public network', () => {
   const shelf = networkShelf(sha256, memory());
   expect(shelf.current()).toBeNull();
   expect(shelf.networks()).toEqual([]);
 });
 
-test('a network is kept under the name chosen for it, and every tab finds the profile there', async () => {
+test('saves a network under its chosen name, and makes it current in every tab', async () => {
   const storage = memory();
   const shelf = networkShelf(sha256, storage);
   const network = await shelf.look({ key: keyOf(1), name: 'a class' });
@@ -26,11 +26,11 @@ test('a network is kept under the name chosen for it, and every tab finds the pr
   expect(shelf.moveTo({ ...network, name: 'my class' }).ok).toBe(true);
   const elsewhere = networkShelf(sha256, storage);
   expect(elsewhere.current()).toEqual({ ...network, name: 'my class' });
-  // An invite does not rename what is known.
+  // An invite does not rename a saved network.
   expect(await elsewhere.look({ key: keyOf(1), name: 'another name' })).toEqual({ ...network, name: 'my class' });
 });
 
-test('it goes back to the public network, keeps the key until it is forgotten, and forgets no network it is in', async () => {
+test('keeps the key after leaving a network, and refuses to forget the current one', async () => {
   const shelf = networkShelf(sha256, memory());
   const network = await shelf.look({ key: keyOf(1), name: 'lab' });
   shelf.moveTo(network);
@@ -41,7 +41,7 @@ test('it goes back to the public network, keeps the key until it is forgotten, a
   expect(shelf.networks()).toEqual([]);
 });
 
-test('a yes to what an invite asks counts once, and only in its network', async () => {
+test('consent to an invite is consumed once, and only in its network', async () => {
   const storage = memory();
   const shelf = networkShelf(sha256, storage);
   const [ours, theirs] = [await shelf.look({ key: keyOf(1), name: '' }), await shelf.look({ key: keyOf(2), name: '' })];
@@ -53,7 +53,7 @@ test('a yes to what an invite asks counts once, and only in its network', async 
   expect([networkShelf(sha256, storage).takeAgreed(), shelf.takeAgreed()]).toEqual([true, false]);
 });
 
-test('it knows so many networks and no more; those it knows it may still move to', async () => {
+test('limits the number of networks, but can still switch to a saved one', async () => {
   const shelf = networkShelf(sha256, memory());
   for (let n = 0; n < networksKnownMax; n++) expect(shelf.moveTo(await shelf.look({ key: keyOf(n), name: `${n}` })).ok).toBe(true);
   expect(shelf.moveTo(await shelf.look({ key: keyOf(99), name: 'one more' }))).toMatchObject({ ok: false, fault: { code: 'overloaded' } });
@@ -61,16 +61,13 @@ test('it knows so many networks and no more; those it knows it may still move to
   expect(shelf.current()?.name).toBe('3');
 });
 
-test.each(['', 'null', '{', '[]', '{"v":2}', '{"v":1,"current":"x","networks":[]}'])(
-  'what is kept and not ours (%j) counts for nothing',
-  (text) => {
-    const storage = memory();
-    storage.items.set('lull-networks', text);
-    expect(networkShelf(sha256, storage).current()).toBeNull();
-  },
-);
+test.each(['', 'null', '{', '[]', '{"v":2}', '{"v":1,"current":"x","networks":[]}'])('ignores invalid stored data (%j)', (text) => {
+  const storage = memory();
+  storage.items.set('lull-networks', text);
+  expect(networkShelf(sha256, storage).current()).toBeNull();
+});
 
-test('where the browser keeps nothing, that is said instead of thrown', async () => {
+test('returns a fault instead of throwing if storage is disabled', async () => {
   const refuses: TextStorage = {
     getItem: () => {
       throw new Error('SecurityError');

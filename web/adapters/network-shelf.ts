@@ -1,5 +1,4 @@
-// The private networks whose keys this profile has, and the one that it is in. They are in localStorage, because a page must know its
-// network before it starts anything, and all tabs must agree.
+// Stores the keys of the profile's private networks, and which one is current. It uses localStorage, because a page needs its network before anything starts, and all tabs must agree.
 import * as v from 'valibot';
 import { bytesOfHex } from '../kernel/lib/bytes.ts';
 import { networkTitleCharsMax, networkTitleOf, type Invite, type KnownNetwork } from '../kernel/lib/invite.ts';
@@ -8,10 +7,10 @@ import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Digest } from '../kernel/platform.ts';
 import { profileTexts } from './site-data.ts';
 
-/** More are refused, so that people can still read the list. */
+/** Keeps the list short enough to read. */
 export const networksKnownMax = 32;
 const item = 'lull-networks';
-/** The network whose invite the person has agreed to, until a page in that network has started to compute. */
+/** The network in which the user has agreed to compute, until a page in that network has started to. */
 const agreedItem = 'lull-agreed';
 
 const hex32 = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
@@ -25,7 +24,7 @@ const shelfSchema = v.object({
 });
 type Shelf = v.InferOutput<typeof shelfSchema>;
 
-/** Subset of the browser's Storage. Both functions may throw if the browser keeps nothing. */
+/** Subset of the browser's Storage. Both functions may throw if storage is disabled. */
 export interface TextStorage {
   getItem(key: string): string | null;
   setItem(key: string, value: string): void;
@@ -36,15 +35,15 @@ export interface NetworkShelf {
   current(): KnownNetwork | null;
   /** Sorted by name. */
   networks(): readonly KnownNetwork[];
-  /** The network of an invite's key. If it is known already, it keeps the name it has here. */
+  /** Resolves an invite to its network. A saved network keeps its existing name. */
   look(invite: Invite): Promise<KnownNetwork>;
-  /** Keeps the key and moves to the network. Takes effect when the tabs of the profile are reloaded. Faults: 'storage', 'overloaded'. */
+  /** Saves the key and switches to the network. Takes effect when the profile's tabs reload. Faults: 'storage', 'overloaded'. */
   moveTo(network: KnownNetwork | null): Outcome<void>;
-  /** The person has agreed to what the invite of this network asks. The next page in that network acts on it. */
+  /** Records that the user has accepted the invite's request to compute. The next page in that network acts on it. */
   agree(network: string): void;
   /** True once after `agree`, in that network. */
   takeAgreed(): boolean;
-  /** 'refused' for the network that the profile is in. */
+  /** Fault: 'refused' for the current network. */
   forget(network: string): Outcome<void>;
 }
 
@@ -54,17 +53,17 @@ export function networkShelf(sha256: Digest['sha256'], storage: TextStorage | un
       const parsed = v.safeParse(shelfSchema, JSON.parse(storage?.getItem(item) ?? 'null'));
       if (parsed.success) return parsed.output;
     } catch {
-      // It cannot be read, or is not ours. Then there is only the public network.
+      // Unreadable or invalid: fall back to the public network.
     }
     return { v: 1, current: null, networks: [] };
   };
   const write = (shelf: Shelf): Outcome<void> => {
-    if (storage === undefined) return failure('storage', 'This browser keeps no data for websites, so it cannot remember a network.');
+    if (storage === undefined) return failure('storage', 'The network could not be saved: browser storage is disabled.');
     try {
       storage.setItem(item, JSON.stringify(shelf));
       return success(undefined);
     } catch {
-      return failure('storage', 'This browser could not keep that: it has no room for it, or keeps no data for websites.');
+      return failure('storage', 'The network could not be saved: browser storage is full or disabled.');
     }
   };
   const known = (shelf: Shelf, id: string | null) => shelf.networks.find(({ network }) => network === id);
@@ -83,7 +82,7 @@ export function networkShelf(sha256: Digest['sha256'], storage: TextStorage | un
       if (to === null) return write({ ...shelf, current: null });
       const others = shelf.networks.filter(({ network }) => network !== to.network);
       if (others.length >= networksKnownMax)
-        return failure('overloaded', `This browser knows ${networksKnownMax} private networks: forget one first.`);
+        return failure('overloaded', `This browser already has ${networksKnownMax} private networks, the maximum. Forget one first.`);
       const { network, key } = to;
       return write({ v: 1, current: network, networks: [...others, { network, key, name: networkTitleOf(to.name) }] });
     },
@@ -91,7 +90,7 @@ export function networkShelf(sha256: Digest['sha256'], storage: TextStorage | un
       try {
         storage?.setItem(agreedItem, network);
       } catch {
-        // The network could be stored a moment ago. If this fails, the person has to start donating by hand.
+        // Unlikely, since the network has just been saved. The user then has to start donating manually.
       }
     },
     takeAgreed() {
@@ -106,7 +105,7 @@ export function networkShelf(sha256: Digest['sha256'], storage: TextStorage | un
     },
     forget(id) {
       const shelf = read();
-      if (shelf.current === id) return failure('refused', 'This browser is in that network: leave it first.');
+      if (shelf.current === id) return failure('refused', 'The current network cannot be forgotten. Leave it first.');
       return write({ ...shelf, networks: shelf.networks.filter(({ network }) => network !== id) });
     },
   };

@@ -1,12 +1,12 @@
-// Lets the browser keep the site itself, so that it opens without the server. Nothing waits for this or depends on it.
+// Registers the service worker that caches the site, so that it opens without the server. Nothing depends on it.
 import { serviceWorkers } from './site-data.ts';
 
-/** Later than joining and drawing, so that it does not slow them down. */
+/** Delayed so that it does not slow down joining and the first render. */
 const afterMs = 4_000;
 
 export function keepSite(): void {
   setTimeout(() => {
-    // This is refused in private windows, and if the site may not store anything. The page then needs the server, but works otherwise.
+    // Refused in private windows and if site data is blocked. The page then needs the server to load, but otherwise works.
     serviceWorkers()
       ?.register('/sw.js')
       .catch(() => undefined);

@@ -1,4 +1,4 @@
-// The console's side of the operator's desk on the server (signaling/operator-desk.ts). Only signatures are sent, never the key.
+// The operator console's client for the server's operator API (signaling/operator-desk.ts). Only signatures are sent, never the key.
 import { hexOf } from '../kernel/lib/bytes.ts';
 import { encodeWire } from '../kernel/lib/wire-codec.ts';
 import type { Signer } from '../kernel/platform.ts';
@@ -7,14 +7,14 @@ import { proofHeader, requestStatement, type ListKind, type Versioned } from '..
 
 const answerMsMax = 30_000;
 const refusals: Readonly<Record<number, string>> = {
-  400: 'The list would be longer than tabs take. Remove old entries first.',
+  400: 'The list would exceed the size that tabs accept. Remove old entries first.',
   403: 'The server does not accept this key.',
   409: 'The list was changed elsewhere at the same moment. Try again.',
-  413: 'The list is larger than the server or its proxy takes. Remove old entries first.',
-  503: 'The server cannot write to the operator’s directory. Its log says why.',
+  413: 'The list is too large for the server or its proxy. Remove old entries first.',
+  503: 'The server cannot write to the operator’s directory. See the server’s log.',
 };
 
-/** Everything rejects with a sentence. */
+/** All methods reject with a message for the user. */
 export class OperatorClient {
   constructor(
     private readonly signer: Signer,
@@ -39,7 +39,7 @@ export class OperatorClient {
     const text = await (await this.#request(`/${kind.file}`)).text();
     if (text.trim() === 'null') return kind.empty;
     const signed = parseSignedText(text);
-    // Otherwise the key would sign whatever the server has put in.
+    // Otherwise the key would sign whatever the server has inserted.
     const isOwn = signed !== undefined && (await this.signer.verify(this.signer.identity, kind.statement(signed.bytes), signed.signature));
     const list = isOwn ? kind.read(signed.bytes) : undefined;
     if (list === undefined) throw new Error(`The server’s ${kind.name} is not signed with this key.`);
@@ -56,7 +56,7 @@ export class OperatorClient {
   async #request(path: string, request: RequestInit = {}): Promise<Response> {
     const answer = await this.ask(path, { ...request, signal: AbortSignal.timeout(answerMsMax) }).catch(() => undefined);
     if (answer === undefined) throw new Error('The server cannot be reached.');
-    if (!answer.ok) throw new Error(refusals[answer.status] ?? `The server answered with status ${answer.status}.`);
+    if (!answer.ok) throw new Error(refusals[answer.status] ?? `The server responded with status ${answer.status}.`);
     return answer;
   }
 }

@@ -1,4 +1,4 @@
-// The operator of the site, reached through the server that the page came from.
+// A tab's client for the server's operator API: fetches the signed lists and sends abuse reports.
 import type { IdentityId } from '../kernel/lib/ids.ts';
 import { failure, success } from '../kernel/lib/outcome.ts';
 import type { OperatorDesk } from '../kernel/platform.ts';
@@ -24,7 +24,7 @@ export function operatorDesk(
         const text = (await answer.text()).trim();
         if (text === 'null') return success(null);
         const signed = parseSignedText(text);
-        return signed === undefined ? failure('malformed', `What the server hands out is no ${name}.`) : success(signed);
+        return signed === undefined ? failure('malformed', `The server sent an invalid ${name}.`) : success(signed);
       } catch {
         return away();
       }
@@ -34,8 +34,8 @@ export function operatorDesk(
         const request = { method: 'POST', body: signedText(report), signal: AbortSignal.timeout(answerMsMax) };
         const { status } = await ask('/reports', request);
         if (status === 204) return success(undefined);
-        if (status === 429 || status >= 500) return failure('overloaded', 'The server takes no more reports just now.');
-        return failure('refused', `The server does not take this report (${status}).`);
+        if (status === 429 || status >= 500) return failure('overloaded', 'The server cannot accept more reports right now.');
+        return failure('refused', `The server rejected this report (status ${status}).`);
       } catch {
         return away();
       }

@@ -25,7 +25,7 @@ function newJoin(): DirectoryJoin {
   };
 }
 
-/** Writes down what it hears, one line each, and lets a test wait for a line. */
+/** Records each callback as a line, and lets a test wait for one. */
 class Listener implements DirectoryListener {
   readonly heard: string[] = [];
   #wake: (() => void)[] = [];
@@ -53,8 +53,8 @@ class Listener implements DirectoryListener {
   }
 }
 
-describe('over a socket of our own', () => {
-  /** A server that says what the test says. */
+describe('with a fake socket', () => {
+  /** A fake server that the test controls. */
   class ScriptedSocket implements DirectorySocket {
     onmessage: DirectorySocket['onmessage'] = null;
     onclose: DirectorySocket['onclose'] = null;
@@ -100,7 +100,7 @@ describe('over a socket of our own', () => {
     const listener = new Listener();
     directory.start(join, listener);
     const last = () => sockets.at(-1)!;
-    /** The server goes away `times` times, each time the moment it was found again. Answers how long each search took. */
+    /** Drops the connection `times` times, each as soon as it reopens. Returns the reconnect delays. */
     const lose = async (times: number): Promise<number[]> => {
       const waits: number[] = [];
       for (let i = 0; i < times; i++) {
@@ -114,7 +114,7 @@ describe('over a socket of our own', () => {
     return { time, sockets, sites, directory, listener, last, lose };
   };
 
-  test('tries again ever more rarely, up to every 15 s, with chance in it', async () => {
+  test('reconnects with jittered backoff of up to 15 s', async () => {
     const { lose } = set();
     const waits = await lose(12);
     waits.forEach((wait, i) => {
@@ -142,7 +142,7 @@ describe('over a socket of our own', () => {
     expect(events).toEqual([true, { type: 'elected' }, false, false]);
   });
 
-  test('tells of a move and of neighbours, and asks to be returned to where it was moved', async () => {
+  test('reports moves and neighbours, and rejoins the group it was moved to', async () => {
     const { time, last, listener, sockets } = set();
     const [there, near] = ['cd'.repeat(16), 'ef'.repeat(16)];
     last().say({ type: 'neighbours', absorbed: [], neighbours: [] });
@@ -157,7 +157,7 @@ describe('over a socket of our own', () => {
     expect(JSON.parse(last().sent[0]!)).toMatchObject({ lastGroup: there });
   });
 
-  test('tells after every connection which site the server hands out', async () => {
+  test('reports the site version after every connection', async () => {
     const { last, lose, sites } = set();
     last().welcome();
     await lose(1);
@@ -165,7 +165,7 @@ describe('over a socket of our own', () => {
     expect(sites).toEqual(['v', 'newer']);
   });
 
-  test('starts with the short wait again after a connection that held, not after one that did not', async () => {
+  test('resets the backoff only after a stable connection', async () => {
     const { time, last, lose } = set();
     await lose(8);
     last().welcome();
@@ -176,14 +176,14 @@ describe('over a socket of our own', () => {
     expect((await lose(1))[0]).toBeLessThanOrEqual(250);
   });
 
-  test('says what changes, once: a server that stays away is one sentence', async () => {
+  test('reports an unchanged state only once', async () => {
     const { listener, last, lose } = set();
     await lose(3);
     last().welcome();
     last().say({ type: 'joined', ...other });
     last().say({ type: 'left', peer: other.peer });
     expect(listener.heard).toEqual([
-      'down The server is away. Lull keeps trying.',
+      'down The server is unreachable. Retrying.',
       'up',
       `welcome ${group} ${other.peer}`,
       `joined ${other.peer}`,
@@ -196,22 +196,22 @@ describe('over a socket of our own', () => {
     ['{"type":"welcome"}'],
     ['x'.repeat(70_000)],
     [{ type: 'welcome', group, members: Array(49).fill(other), siteVersion: 'v', absorbed: [], neighbours: [] }],
-  ])('leaves a server that says %s, and tries again', async (frame) => {
+  ])('reconnects after the invalid frame %s', async (frame) => {
     const { time, sockets, listener, last } = set();
     const first = last();
     first.say(frame);
     expect(first.closed).toBe(true);
-    expect(listener.heard).toEqual(['down The server said something that this page does not understand.']);
+    expect(listener.heard).toEqual(['down The server sent a message that this page does not understand.']);
     await time.advance(250);
     expect(sockets).toHaveLength(2);
     first.onmessage?.({ data: JSON.stringify({ type: 'left', peer: other.peer }) });
     expect(listener.heard).toHaveLength(1);
   });
 
-  test('notices a server that has gone silent, and one that never answers', async () => {
+  test('detects a server that stops responding, or never responds', async () => {
     const { time, sockets, listener, last } = set();
     await time.advance(10_000);
-    expect(listener.heard).toEqual(['down The server does not answer. Lull keeps trying.']);
+    expect(listener.heard).toEqual(['down The server is not responding. Retrying.']);
     await time.advance(500);
     last().welcome();
     for (let i = 0; i < 10; i++) {
@@ -220,10 +220,10 @@ describe('over a socket of our own', () => {
     }
     expect(sockets).toHaveLength(2);
     await time.advance(30_000);
-    expect(listener.heard.at(-1)).toBe('down The server has gone silent. Lull keeps trying.');
+    expect(listener.heard.at(-1)).toBe('down The server has stopped responding. Retrying.');
   });
 
-  test('passes a refusal on, and asks again rarely', async () => {
+  test('reports a refusal, and retries with the longest backoff', async () => {
     const { time, sockets, listener, last } = set();
     last().say({ type: 'refused', code: 'version', message: 'Reload the page.' });
     expect(listener.heard).toEqual(['refused Reload the page.']);
@@ -233,15 +233,15 @@ describe('over a socket of our own', () => {
     expect(sockets).toHaveLength(2);
   });
 
-  test('a proof that cannot be made is no end', async () => {
+  test('retries if signing the proof fails', async () => {
     const { time, sockets, listener, last } = set({ ...newJoin(), prove: () => Promise.reject(new Error('no key')) });
     last().say({ type: 'challenge', nonce: '00'.repeat(32), siteVersion: 'v' });
     await time.advance(250);
-    expect(listener.heard).toEqual(['down This browser could not sign for its identity.']);
+    expect(listener.heard).toEqual(['down This browser could not sign with its identity key.']);
     expect(sockets).toHaveLength(2);
   });
 
-  test('stopped, it says and does nothing more', async () => {
+  test('does nothing after it is stopped', async () => {
     const { time, sockets, listener, directory, last } = set();
     last().welcome();
     const socket = last();
@@ -254,7 +254,7 @@ describe('over a socket of our own', () => {
     expect(listener.heard).toEqual(['up', `welcome ${group} ${other.peer}`]);
   });
 
-  test('knows the address from that of the page', () => {
+  test('derives its URL from that of the page', () => {
     expect(directoryUrlOf(new URL('https://lull.example/jobs?x'))).toBe('wss://lull.example/directory');
     expect(directoryUrlOf(new URL('http://localhost:8787/'))).toBe('ws://localhost:8787/directory');
   });
@@ -292,7 +292,7 @@ describe('with the real server', () => {
     return { is, listener, stop: () => directory.stop() };
   };
 
-  test('two peers are welcomed into one group and hear of each other coming and going', async () => {
+  test('two peers join one group and are notified when the other joins and leaves', async () => {
     const ann = join();
     const welcome = await ann.listener.line('welcome');
     const ben = join();
@@ -302,7 +302,7 @@ describe('with the real server', () => {
     expect(await ann.listener.line('left')).toBe(`left ${ben.is.peer}`);
   });
 
-  test('comes back to its group by itself when the server is restarted', async () => {
+  test('rejoins its group after a server restart', async () => {
     const last = groupId('ef'.repeat(16));
     const ann = join({ ...newJoin(), lastGroup: last });
     expect(await ann.listener.line('welcome')).toBe(`welcome ${last}`);
@@ -315,7 +315,7 @@ describe('with the real server', () => {
     expect(await server.metric('lull_peers')).toBe(1);
   });
 
-  test('hears why it is refused', async () => {
+  test('reports the reason for a refusal', async () => {
     const somebodyElse = newJoin();
     const eve = join({ ...newJoin(), prove: (challenge) => somebodyElse.prove(challenge) });
     expect(await eve.listener.line('refused')).toBe('refused This tab could not prove who it is.');

@@ -33,7 +33,7 @@ const frameSchema = v.variant('type', [directoryFrameSchema, trackerConfirmation
 
 const welcomeMsMax = 10_000;
 const silenceMsMax = 3 * directoryBeatEveryMs;
-/** A connection that lasted this long was a good one, so the next attempt starts with the shortest delay again. */
+/** A connection that lasted this long resets the backoff. */
 const steadyMs = 5_000;
 
 /** The part of a WebSocket that is used. Both the browser's and that of the `ws` package fit. */
@@ -51,7 +51,7 @@ export interface PeerDirectoryOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly openSocket?: (url: string) => DirectorySocket;
-  /** Called with every welcome, with the version of the site that the server has now. */
+  /** Called on every welcome, with the site version that the server is serving. */
   readonly onSite?: (version: string) => void;
 }
 
@@ -62,11 +62,11 @@ const openWebSocket = (url: string): DirectorySocket => new WebSocket(url) as Di
 
 export interface PeerDirectory extends Directory {
   readonly tracker: TrackerPort;
-  /** Resolves once its socket has been requested. Browsers open the sockets to one host one after the other, in that order. */
+  /** Resolves once its socket has been requested. Browsers open the sockets to one host sequentially, in request order. */
   readonly begun: Promise<void>;
 }
 
-/** Nothing here throws or rejects. If the server is away, silent or wrong, that is reported as a `state`, and another attempt follows. */
+/** Never throws or rejects. An unreachable, silent or misbehaving server is reported as a `state`, and the connection is retried. */
 export function peerDirectory({
   url,
   clock,
@@ -99,7 +99,7 @@ class Connection {
   #cancelTimer: Cancel = () => undefined;
   #failures = 0;
   #upSince: number | undefined;
-  /** What the listener was told last, so that it only hears of changes. */
+  /** The last state reported, so that the listener receives only changes. */
   #told: string | undefined;
   #group: GroupId | null;
   /** Whether the server confirmed the tracker on this socket. An older server does not. */
@@ -120,18 +120,18 @@ class Connection {
     try {
       socket = this.options.openSocket(this.options.url + (this.tracker() === undefined ? '' : trackerQueryString));
     } catch {
-      // The browser does not even try this address. It is tried again all the same, because the policy may change while the page is open.
+      // The browser blocks this address. Retry anyway, because the policy may change while the page is open.
       return this.#retry('The server cannot be reached from this page.');
     }
     this.#socket = socket;
-    // A socket that was given up may still send messages. They are ignored.
+    // Ignore events from an abandoned socket.
     const current = (run: () => void) => {
       if (this.#socket === socket) run();
     };
     socket.onmessage = ({ data }) => current(() => this.#receive(socket, data));
-    socket.onclose = () => current(() => this.#retry('The server is away. Lull keeps trying.'));
-    socket.onerror = () => current(() => this.#retry('The server is away. Lull keeps trying.'));
-    this.#timer(welcomeMsMax, () => this.#retry('The server does not answer. Lull keeps trying.'));
+    socket.onclose = () => current(() => this.#retry('The server is unreachable. Retrying.'));
+    socket.onerror = () => current(() => this.#retry('The server is unreachable. Retrying.'));
+    this.#timer(welcomeMsMax, () => this.#retry('The server is not responding. Retrying.'));
   }
 
   stop(): void {
@@ -146,7 +146,7 @@ class Connection {
 
   #receive(socket: DirectorySocket, data: unknown): void {
     const frame = parseFrame(data);
-    if (frame === undefined) return this.#retry('The server said something that this page does not understand.');
+    if (frame === undefined) return this.#retry('The server sent a message that this page does not understand.');
     if (this.#upSince !== undefined) this.#watchSilence();
     switch (frame.type) {
       case 'challenge':
@@ -186,7 +186,7 @@ class Connection {
       case 'beat':
         return;
       case 'refused':
-        // It is no use to try again soon, unless the server says so itself.
+        // Use the longest backoff, unless the refusal is temporary.
         if (frame.code !== 'overloaded' && frame.code !== 'too-late') this.#failures = Number.POSITIVE_INFINITY;
         return this.#retry(frame.message, 'refused');
       default:
@@ -200,11 +200,11 @@ class Connection {
     try {
       signature = hexOf(await this.join.prove(joinProofBytes(nonce, { network, peer, store })));
     } catch {
-      if (this.#socket === socket) this.#retry('This browser could not sign for its identity.');
+      if (this.#socket === socket) this.#retry('This browser could not sign with its identity key.');
       return;
     }
     if (this.#socket !== socket) return;
-    // The group that it is in now counts, not the one that it started from.
+    // Rejoin the current group, not the initial one.
     const message: DirectoryJoinMessage = {
       type: 'join',
       v: directoryVersion,
@@ -219,7 +219,7 @@ class Connection {
   }
 
   #watchSilence(): void {
-    this.#timer(silenceMsMax, () => this.#retry('The server has gone silent. Lull keeps trying.'));
+    this.#timer(silenceMsMax, () => this.#retry('The server has stopped responding. Retrying.'));
   }
 
   #retry(reason: string, state: 'down' | 'refused' = 'down'): void {
@@ -228,7 +228,7 @@ class Connection {
     this.#upSince = undefined;
     this.#drop();
     const delay = backOffMs(++this.#failures, 250, 15_000);
-    // Half of the delay is random, so that the tabs do not all come back at the same moment after the server has restarted.
+    // Jitter, so that tabs do not all reconnect at the same moment after a server restart.
     this.#timer(delay * (0.5 + random.fraction() / 2), () => this.open());
     this.#tell(state, reason);
   }
@@ -241,7 +241,7 @@ class Connection {
     if (socket === undefined) return;
     socket.onmessage = null;
     socket.onclose = null;
-    // `ws` throws errors that nobody listens for.
+    // `ws` throws errors that have no listener.
     socket.onerror = () => undefined;
     socket.close();
   }

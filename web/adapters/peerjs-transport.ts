@@ -1,10 +1,9 @@
-// Links over WebRTC, introduced by a PeerServer. PeerJS opens the connection and its first channel, the control plane. The data plane is a
-// second, negotiated channel of the same RTCPeerConnection. After the introduction no data passes through PeerJS.
+// The Transport port over WebRTC, signaled through a PeerServer. PeerJS opens the connection and its first channel, the control plane. The data plane is a second, negotiated channel of the same RTCPeerConnection. After signaling no data passes through PeerJS.
 //
 //   dial         ---offer/answer/candidates over the PeerServer---> inbound
 //   dialThrough  ---offer/answer carried by members--------------> answer
 //
-// The server may come and go. Links stay open, and the connection to the server is tried again with growing delays.
+// Links stay open while the server is down, and the connection to it is retried with backoff.
 import type { DataConnection, Peer } from 'peerjs';
 import { backOffMs } from '../kernel/lib/back-off.ts';
 import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
@@ -36,12 +35,9 @@ export interface PeerjsTransportOptions {
   /** Every link goes through a TURN server, so that no peer learns this tab's address. Without such a server there are no links. */
   readonly relayOnly?: boolean;
   readonly report: Platform['report'];
-  /** Makes the token that shows the PeerServer that this id is ours (protocol/directory.ts). */
+  /** Creates the token that proves to the PeerServer that this id is ours (protocol/directory.ts). */
   readonly tokenOf: (self: PeerId) => Promise<string>;
-  /**
-   * If both sockets go to the same host, one waits for the other. The directory's goes first: nobody is dialled before the directory has
-   * said who is there, and the PeerServer's socket can open meanwhile.
-   */
+  /** Browsers open sockets to one host sequentially. The directory's goes first: no peer is dialled until it has listed the members, and the PeerServer's socket can open meanwhile. */
   readonly after?: Promise<void>;
 }
 
@@ -49,10 +45,7 @@ const pendingInboundMax = 32;
 const pendingDialsMax = 64;
 const turnMsMax = 500;
 
-/**
- * PeerJS looks at the browser when it is loaded, and throws if there is no WebRTC, so it is not loaded then. Otherwise it is loaded with
- * the page, while the server is certainly up.
- */
+/** PeerJS throws on import if the browser has no WebRTC. Otherwise it is loaded with the page, while the server is certainly up. */
 const peerjs = typeof RTCPeerConnection === 'undefined' ? Promise.resolve(undefined) : import('peerjs').catch(() => undefined);
 
 /** The PeerServer on the same host as the page. */
@@ -61,7 +54,7 @@ export function peerServerAt(location: { readonly protocol: string; readonly hos
   return { host: location.hostname, port: Number(location.port) || (secure ? 443 : 80), path: '/peerjs', secure };
 }
 
-/** `start` returns a fault if the server is away, and goes on trying until `stop`. 'conflict': another tab has this id. */
+/** `start` returns a fault if the server is down, and keeps retrying until `stop`. 'conflict': another tab has this id. */
 export function peerjsTransport(options: PeerjsTransportOptions): Transport {
   return new PeerjsTransport(options);
 }
@@ -76,13 +69,13 @@ class PeerjsTransport implements Transport {
   #retry: Cancel | undefined;
   #failures = 0;
   #obstacle: Obstacle | null = null;
-  /** Peers to which no direct way was found. The next attempt may use a relay, on both sides. */
+  /** Peers without a direct route. The next attempt may use a relay, on both sides. */
   readonly #relayed = new Set<PeerId>();
   #started: Promise<Outcome<void>> | undefined;
   /** PeerJS reads this for every connection that it makes. */
   readonly #config: RTCConfiguration;
   readonly #links = new Set<RtcLink>();
-  /** A tab that is being closed says so. Otherwise the others would only notice after about ten seconds of silence. */
+  /** Closes the links when the tab closes. Otherwise peers would notice only after about ten seconds of silence. */
   readonly #leave = () => {
     for (const link of this.#links) link.close();
   };
@@ -99,19 +92,19 @@ class PeerjsTransport implements Transport {
 
   async #start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>> {
     if (typeof RTCPeerConnection === 'undefined')
-      return failure('refused', 'This browser cannot connect tabs to each other (WebRTC is off).');
+      return failure('refused', 'This browser cannot connect to other tabs (WebRTC is disabled).');
     const run = Symbol('run');
     this.#run = run;
     this.#self = self;
     this.#onLink = onLink;
     globalThis.addEventListener?.('pagehide', this.#leave);
     const [library, token] = await Promise.all([peerjs, this.options.tokenOf(self), this.#turn()]);
-    if (library === undefined) return failure('unreachable', 'A part of this page could not be loaded: reload it.');
+    if (library === undefined) return failure('unreachable', 'Part of this page failed to load. Reload the page.');
     this.#makePeer = library.Peer;
-    if (this.#run !== run) return failure('unreachable', 'The tab has stopped its connections.');
+    if (this.#run !== run) return failure('unreachable', 'This tab has closed its connections.');
     return new Promise((resolve) => {
       const cancel = this.options.clock.after(connectTimeoutMs, () =>
-        resolve(failure('too-late', 'The meeting point did not answer in time.')),
+        resolve(failure('too-late', 'The signaling server did not respond in time.')),
       );
       this.#connect(self, token, (outcome) => {
         cancel();
@@ -129,9 +122,9 @@ class PeerjsTransport implements Transport {
   async dial(remote: PeerId): Promise<Outcome<Link>> {
     await this.options.ice.ready();
     const peer = this.#peer;
-    if (remote === this.#self) return failure('unreachable', 'That is this tab itself.');
+    if (remote === this.#self) return failure('unreachable', 'A tab cannot connect to itself.');
     if (peer === undefined || peer.destroyed || peer.disconnected)
-      return failure('unreachable', 'The meeting point is away, so no new tab can be reached.');
+      return failure('unreachable', 'The signaling server is unreachable, so no new connections can be opened.');
     if (this.#count('dialled') >= pendingDialsMax) return failure('overloaded', 'Too many connections are being opened.');
     let connection: DataConnection | undefined;
     this.#config.iceServers = this.#serversFor(remote);
@@ -140,7 +133,7 @@ class PeerjsTransport implements Transport {
     } catch {
       // Chromium does not make more than 500 connections for one page.
     }
-    if (connection === undefined) return failure('overloaded', 'The browser opens no more connections.');
+    if (connection === undefined) return failure('overloaded', 'The browser’s connection limit has been reached.');
     return this.#open(connection, remote, true);
   }
 
@@ -150,11 +143,11 @@ class PeerjsTransport implements Transport {
 
   async dialThrough(remote: PeerId, carry: (offer: string) => Promise<Outcome<string>>): Promise<Outcome<Link>> {
     await this.options.ice.ready();
-    if (remote === this.#self) return failure('unreachable', 'That is this tab itself.');
-    if (this.#self === undefined) return failure('unreachable', 'The tab has stopped its connections.');
+    if (remote === this.#self) return failure('unreachable', 'A tab cannot connect to itself.');
+    if (this.#self === undefined) return failure('unreachable', 'This tab has closed its connections.');
     if (this.#count('dialled') >= pendingDialsMax) return failure('overloaded', 'Too many connections are being opened.');
     const connection = this.#carried(remote);
-    if (connection === undefined) return failure('overloaded', 'The browser opens no more connections.');
+    if (connection === undefined) return failure('overloaded', 'The browser’s connection limit has been reached.');
     const opened = this.#open(connection, remote, true);
     const offer = await connection.offer();
     const answer = offer.ok ? await carry(offer.value) : offer;
@@ -166,10 +159,10 @@ class PeerjsTransport implements Transport {
   }
 
   async answer(remote: PeerId, offer: string): Promise<Outcome<string>> {
-    if (remote === this.#self || this.#self === undefined) return failure('unreachable', 'The tab has stopped its connections.');
+    if (remote === this.#self || this.#self === undefined) return failure('unreachable', 'This tab has closed its connections.');
     if (this.#count('inbound') >= pendingInboundMax) return failure('overloaded', 'Too many connections are being opened.');
     const connection = this.#carried(remote);
-    if (connection === undefined) return failure('overloaded', 'The browser opens no more connections.');
+    if (connection === undefined) return failure('overloaded', 'The browser’s connection limit has been reached.');
     void this.#take(connection, remote);
     const answer = await connection.answer(offer);
     if (!answer.ok) connection.close();
@@ -201,16 +194,14 @@ class PeerjsTransport implements Transport {
     this.#self = undefined;
     this.#run = undefined;
     this.#started = undefined;
-    for (const opening of this.#opening) opening.fail('unreachable', 'The tab has stopped its connections.');
+    for (const opening of this.#opening) opening.fail('unreachable', 'This tab has closed its connections.');
     for (const link of this.#links) link.close();
     const peer = this.#peer;
     this.#peer = undefined;
     peer?.destroy();
   }
 
-  /**
-   * Uses a single PeerJS object. A new one is only made if PeerJS has given up the old one, which happens only before the first success.
-   */
+  /** Reuses one PeerJS object. A new one is created only if PeerJS has destroyed the old one, which happens only before the first success. */
   #connect(self: PeerId, token: string, first: (outcome: Outcome<void>) => void): void {
     const { server } = this.options;
     const peer = new this.#makePeer!(self, { ...server, token, config: this.#config, debug: 0 });
@@ -226,11 +217,11 @@ class PeerjsTransport implements Transport {
     peer.on('error', (error) => {
       if (this.#peer !== peer) return;
       if (error.type === 'unavailable-id' && this.#links.size === 0) {
-        first(failure('conflict', 'Another tab already uses this address: reload the page.'));
+        first(failure('conflict', 'Another tab already uses this peer id. Reload the page.'));
       } else if (error.type === 'network' || error.type === 'server-error' || error.type === 'socket-error') {
-        first(failure('unreachable', 'The meeting point cannot be reached.'));
+        first(failure('unreachable', 'The signaling server cannot be reached.'));
       } else if (error.type === 'webrtc') {
-        this.options.report('info', 'a connection could not be negotiated', error.message);
+        this.options.report('info', 'WebRTC negotiation failed', error.message);
       }
     });
   }
@@ -238,7 +229,7 @@ class PeerjsTransport implements Transport {
   #retryLater(peer: Peer, again: () => void): void {
     if (this.#peer !== peer || this.#retry !== undefined) return;
     const ceiling = backOffMs(++this.#failures, 500, 30_000);
-    // At random times, so that a group does not come back all at once.
+    // Jitter, so that a group does not reconnect at the same moment.
     this.#retry = this.options.clock.after(ceiling * (0.5 + this.options.random.fraction() / 2), () => {
       this.#retry = undefined;
       if (this.#peer !== peer) return;
@@ -247,10 +238,7 @@ class PeerjsTransport implements Transport {
     });
   }
 
-  /**
-   * Stands between the server and PeerJS, which believes everything it is told. A stranger's offer with an unknown serialisation would
-   * throw, an offer for a call would stay in memory, and the server's LEAVE would close links that are fine.
-   */
+  /** Filters the server's messages, which PeerJS trusts blindly. An offer with an unknown serialisation would throw, a media offer would leak memory, and the server's LEAVE would close healthy links. */
   #guard(peer: Peer): void {
     const handle: unknown = Reflect.get(peer, '_handleMessage');
     if (typeof handle !== 'function') throw new Error('PeerJS has changed: no _handleMessage');
@@ -263,14 +251,14 @@ class PeerjsTransport implements Transport {
           return;
         case 'offer':
           if (this.#count('inbound') >= pendingInboundMax || this.#knows(kind.from, kind.connection)) return;
-          // Candidates follow immediately, so this does not wait for new credentials. Those of the dialler are new.
+          // Candidates follow immediately, so this cannot wait for new credentials. The dialler's are fresh.
           void this.options.ice.ready();
           this.#config.iceServers = this.#serversFor(kind.from);
           Reflect.apply(handle, peer, [message]);
           return;
         case 'expired':
           for (const opening of this.#opening)
-            if (opening.remote === kind.from && opening.dialled) opening.fail('unreachable', 'That tab is not there.');
+            if (opening.remote === kind.from && opening.dialled) opening.fail('unreachable', 'The other tab is offline.');
           return;
         case 'ignored':
           return;
@@ -304,7 +292,7 @@ class PeerjsTransport implements Transport {
   }
 
   async #open(connection: Connecting, remote: PeerId, dialled: boolean): Promise<Outcome<Link>> {
-    // PeerJS forgets it when it closes.
+    // PeerJS clears this field when it closes.
     const { peerConnection } = connection;
     const opening = new Opening(connection, remote, dialled, this.options.clock);
     this.#opening.add(opening);
@@ -315,7 +303,7 @@ class PeerjsTransport implements Transport {
       return outcome;
     }
     const link = outcome.value;
-    if (link.closed) return failure('unreachable', 'The connection closed at once.');
+    if (link.closed) return failure('unreachable', 'The connection closed immediately after opening.');
     this.#links.add(link);
     link.onClose(() => this.#links.delete(link));
     return outcome;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { profileMoves } from './profile-moves.ts';
 
-test('when one tab moves, it and every other tab of the profile are loaded again, each once', async () => {
+test('a change in one tab reloads every tab of the profile once', async () => {
   const loads: string[] = [];
   const name = `moves ${Math.random()}`;
   const channels = ['a', 'b', 'c'].map((tab) => ({ tab, channel: new BroadcastChannel(name) }));
@@ -22,7 +22,7 @@ test('when one tab moves, it and every other tab of the profile are loaded again
   for (const { channel } of channels) channel.close();
 });
 
-test('where there is no channel the tab itself is loaded again', () => {
+test('without a BroadcastChannel only this tab reloads', () => {
   let loads = 0;
   profileMoves(
     () => loads++,

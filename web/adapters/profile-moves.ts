@@ -1,4 +1,4 @@
-// All tabs of a profile are one person in one network. When that changes in one tab, every tab is reloaded.
+// Reloads all tabs of a profile when one of them changes the identity or network, which they all share.
 import { tabChannel } from './site-data.ts';
 
 const channelName = 'lull-profile';
@@ -6,7 +6,7 @@ const channelName = 'lull-profile';
 type Channel = Pick<BroadcastChannel, 'onmessage' | 'postMessage'>;
 
 export interface ProfileMoves {
-  /** The profile's identity or network was changed here. The other tabs are told, then this one reloads. */
+  /** Notifies the other tabs that the identity or network has changed, then reloads this one. */
   moved(): void;
 }
 
@@ -15,7 +15,7 @@ export function profileMoves(
   open: () => Channel | undefined = () => tabChannel(channelName),
 ): ProfileMoves {
   const others = open();
-  // The message does not reach the tab that has sent it.
+  // A BroadcastChannel does not deliver to its sender.
   if (others !== undefined) others.onmessage = reload;
   return {
     moved() {

@@ -3,7 +3,7 @@ import { electSpeaker } from './profile.ts';
 
 afterEach(() => void vi.unstubAllGlobals());
 
-test('where the site may keep nothing, and locks are refused, a tab speaks for itself', async () => {
+test('a tab becomes the leader if locks are refused', async () => {
   const request = vi.fn<() => Promise<void>>(() => Promise.reject(new DOMException('The request was denied.', 'SecurityError')));
   vi.stubGlobal('navigator', { locks: { request } });
   const said: string[] = [];

@@ -1,17 +1,17 @@
-// One tab of a browser profile speaks for the profile's store. The others wait for its lock, and one takes over when it ends.
+// Elects the leader tab of a browser profile, which owns the profile's store. The other tabs wait for its lock, and one takes over when it closes.
 import { tabLocks } from './site-data.ts';
 
 export interface Election {
-  /** Stops speaking for the store, or stops waiting for that. */
+  /** Resigns, or stops waiting for the lock. */
   stop(): void;
 }
 
 export interface ElectionListener {
-  /** This tab speaks for the store from now on. */
+  /** This tab has become the leader. */
   onElected(): void;
-  /** Another tab speaks for the store. Called once, and only if this one has to wait. */
+  /** Another tab is the leader. Called once, and only if this one has to wait. */
   onWaiting?(): void;
-  /** This tab no longer speaks for the store, although `stop` was not called. */
+  /** This tab has lost leadership without a call to `stop`. */
   onLost?(): void;
 }
 
@@ -35,7 +35,7 @@ export function electSpeaker(name: string, listener: ElectionListener): Election
   };
   const failed = () => {
     if (stopped) return;
-    // Locks are refused if the site may not store anything. Then its tabs share nothing anyway.
+    // Locks are refused if site data is blocked. Then the tabs share nothing anyway.
     if (waiting) void hold();
     else listener.onLost?.();
   };

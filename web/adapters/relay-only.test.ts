@@ -6,7 +6,7 @@ function texts() {
   return { getItem: (key: string) => stored.get(key) ?? null, setItem: (key: string, value: string) => void stored.set(key, value) };
 }
 
-test('a link makes the choice before the first connection, and later visits keep it until it is taken back', () => {
+test('the URL enables relay-only before the first connection, and it persists until disabled', () => {
   const storage = texts();
   const visit = (search: string) => relayOnly(search, storage, new EventTarget());
   expect(visit('').isOn()).toBe(false);
@@ -16,14 +16,14 @@ test('a link makes the choice before the first connection, and later visits keep
   expect(visit('').isOn()).toBe(false);
 });
 
-test('a browser that cannot store the choice hides the address all the same', () => {
+test('relay-only applies even if it cannot be stored', () => {
   const setItem = () => {
     throw new Error('full');
   };
   expect(relayOnly('?relay=only', { ...texts(), setItem }, new EventTarget()).isOn()).toBe(true);
 });
 
-test('a choice in another tab counts here, and cleared site data does not undo it', () => {
+test('follows a change in another tab, but not the clearing of site data', () => {
   const page = new EventTarget();
   const relay = relayOnly('', texts(), page);
   const told: boolean[] = [];

@@ -1,4 +1,4 @@
-// Whether this browser connects through the site's TURN server alone, so that other tabs never see its address.
+// The relay-only setting: connect only through the site's TURN server, so that other tabs never see this browser's IP address.
 import type { TextStorage } from './network-shelf.ts';
 import { profileTexts } from './site-data.ts';
 
@@ -6,13 +6,13 @@ const item = 'lull-relay-only';
 
 export interface RelayOnly {
   isOn(): boolean;
-  /** For all tabs of the profile; for this page alone where the browser stores nothing. */
+  /** Applies to all tabs of the profile, or only to this page if storage is disabled. */
   choose(on: boolean): void;
   /** Called after a change in any tab of the profile. */
   onChange(listener: () => void): void;
 }
 
-/** A tab connects as soon as it opens. `?relay=only` in its address makes the choice before that. */
+/** A tab connects as soon as it opens, so `?relay=only` in the URL enables the setting before that. */
 export function relayOnly(
   search: string = location.search,
   storage: TextStorage | undefined = profileTexts(),
@@ -29,14 +29,14 @@ export function relayOnly(
     try {
       storage?.setItem(item, String(next));
     } catch {
-      // No room: the choice still holds for this page.
+      // Storage is full: the setting still applies to this page.
     }
     become(next);
   };
   if (new URLSearchParams(search).get('relay') === 'only') choose(true);
   page.addEventListener('storage', (event) => {
     const { key, newValue } = event as StorageEvent;
-    // Clearing the site's data is no choice to show one's address.
+    // Clearing site data must not expose the user's address.
     if (key === item && newValue !== null) become(newValue === 'true');
   });
   return { isOn: () => on, choose, onChange: (listener) => void listeners.push(listener) };

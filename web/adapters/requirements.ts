@@ -1,28 +1,25 @@
-// What Lull cannot work without. Says in plain words what is missing, and what to do about it.
+// Detects missing browser features that Lull requires, and describes the problem and its remedy.
 
 export interface Problem {
   readonly what: string;
   readonly toDo: string;
 }
 
-/**
- * Of everything that is needed, Ed25519 came last in Chromium and AbortSignal.any in Safari. For Firefox this is the oldest version that
- * was tried.
- */
-export const whatRuns = 'Lull runs in Chrome and Edge from 137 on, Firefox from 140 on and Safari from 17.4 on.';
+/** The newest required feature is Ed25519 in Chromium and AbortSignal.any in Safari. For Firefox this is the oldest version tested. */
+export const whatRuns = 'Lull requires Chrome or Edge 137, Firefox 140, or Safari 17.4 or later.';
 
 /** Undefined if this browser, at this address, has everything that is needed. */
 export function missingFeature(): Problem | undefined {
   if (!isSecureContext) {
     return {
-      what: 'Lull cannot work on this address',
-      toDo: `Browsers allow what Lull needs only on https and on localhost. Open the site by https, or ask whoever runs it to set TLS_CERT and TLS_KEY.`,
+      what: 'Lull requires a secure connection',
+      toDo: `The browser features that Lull needs are available only over https and on localhost. Open the site over https, or ask its operator to set TLS_CERT and TLS_KEY.`,
     };
   }
   if (typeof RTCPeerConnection === 'undefined') {
     return {
       what: 'This browser has no WebRTC',
-      toDo: `Tabs talk to each other by it. See whether an extension or a policy turns it off. ${whatRuns}`,
+      toDo: `Tabs need WebRTC to connect to each other. Check whether an extension or a policy disables it. ${whatRuns}`,
     };
   }
   if (typeof Worker === 'undefined' || typeof WebAssembly === 'undefined' || !('any' in AbortSignal)) {

@@ -1,24 +1,21 @@
-// How wrong this machine's clock is. Jobs contain times, and everybody else refuses a job from a clock that is days off.
+// Measures and corrects the skew of the system clock. Jobs contain timestamps, and peers refuse a job from a clock that is days off.
 import * as v from 'valibot';
 import { thisPagesSite, type SiteAccess } from './site-access.ts';
 
 const toldSchema = v.object({ server: v.number(), others: v.nullable(v.number()) });
 
-/** Less than this does no harm. */
+/** A smaller skew is harmless. */
 const offMsMin = 3_600_000;
-/** How long the page waits for the answer. Nearly every clock is right. */
+/** Short, because nearly every clock is correct. */
 const answerMsMax = 3_000;
 
-/**
- * By how many ms this clock is ahead of the right time, negative if it is behind; 0 if it is right, or nobody can tell. It only counts as
- * wrong if the server and most other tabs agree that it is.
- */
+/** How far this clock is ahead, in ms; negative if it is behind, 0 if it is correct or the skew is unknown. It counts as wrong only if the server and most other tabs agree. */
 export function aheadOf(here: number, { server, others }: v.InferOutput<typeof toldSchema>): number {
   const agree = (a: number, b: number) => Math.abs(a - b) < offMsMin;
   return agree(here, server) || (others !== null && !agree(server, others)) ? 0 : here - server;
 }
 
-/** Asks the site's server. Never rejects. */
+/** Measures the skew against the site's server. Never rejects. */
 export async function clockAheadMs({ fetch }: SiteAccess = thisPagesSite()): Promise<number> {
   try {
     const here = Date.now();
@@ -29,10 +26,7 @@ export async function clockAheadMs({ fetch }: SiteAccess = thisPagesSite()): Pro
   }
 }
 
-/**
- * The right time on a machine whose clock was `aheadMs` ahead. Somebody may correct that clock while the page is open. So of the two
- * possible times, the one that fits the time passed since then is used.
- */
+/** A corrected wall clock for a system clock that was `aheadMs` ahead. The system clock may be fixed while the page is open, so this returns whichever of the two candidate times fits the monotonic clock. */
 export function rightWall(aheadMs: number, wall: () => number, now: () => number): () => number {
   const began = wall() - aheadMs - now();
   return () => {

@@ -1,21 +1,20 @@
-// An RTCDataChannel as the port's Channel. It avoids two traps of browsers: a channel with more than 16 MiB buffered is closed, and what
-// arrives before anybody listens is lost.
+// The Channel port on an RTCDataChannel. It avoids two browser pitfalls: a channel with more than 16 MiB buffered is closed, and messages that arrive before there is a listener are lost.
 import type { Channel } from '../kernel/platform.ts';
 
 /** The largest message that Chromium sends. */
 const messageBytesCap = 256 * 1024;
-/** The rest waits here. This is far below the 16 MiB at which Chromium closes the channel. */
+/** The high-water mark of the browser's buffer; the rest is queued here. Far below the 16 MiB at which Chromium closes the channel. */
 const handedBytesMax = 4 * 1024 * 1024;
 const handedBytesLow = 1024 * 1024;
-/** If the other side takes nothing while this much is waiting, it is as good as gone. */
+/** A peer that lets this much queue up is treated as dead. */
 const waitingBytesMax = 128 * 1024 * 1024;
-/** How many messages are kept that arrive before anybody listens. */
+/** How many messages are buffered until there is a listener. */
 const keptMessagesMax = 4_096;
 
 export class RtcChannel implements Channel {
   #messageBytesMax = messageBytesCap;
   #open = true;
-  /** Accepted but not given to the browser yet. Only used when more than `handedBytesMax` are on their way. */
+  /** Messages not yet passed to the browser, because its buffer is above `bufferedBytesHigh`. */
   #waiting: Uint8Array<ArrayBuffer>[] = [];
   #waitingBytes = 0;
   #kept: Uint8Array[] = [];
@@ -38,14 +37,14 @@ export class RtcChannel implements Channel {
     return this.#messageBytesMax;
   }
 
-  /** Sets how large a message the other side accepts, once the connection is up. */
+  /** Sets the remote side's maximum message size, once the connection is up. */
   limit(bytes: number): void {
     this.#messageBytesMax = Math.min(messageBytesCap, bytes);
   }
 
   send(message: Uint8Array): void {
     if (message.length > this.#messageBytesMax)
-      throw new RangeError(`a message of ${message.length} bytes; the most is ${this.#messageBytesMax}`);
+      throw new RangeError(`a message of ${message.length} bytes exceeds the limit of ${this.#messageBytesMax}`);
     if (!this.#open) return;
     if (this.#waiting.length > 0 || this.channel.bufferedAmount + message.length > handedBytesMax) {
       this.#waitingBytes += message.length;
@@ -68,12 +67,12 @@ export class RtcChannel implements Channel {
   }
 
   onMessage(listen: (message: Uint8Array) => void): void {
-    if (this.#listener !== undefined) throw new Error('a channel has one listener');
+    if (this.#listener !== undefined) throw new Error('the channel already has a listener');
     this.#listener = listen;
     queueMicrotask(() => this.#flush());
   }
 
-  /** The link has ended: nothing more is delivered, and those who wait for room are told. */
+  /** Closes the channel: nothing more is delivered, and `whenBelow` callbacks run. */
   finish(): void {
     this.#open = false;
     this.#waiting = [];
@@ -124,7 +123,7 @@ export class RtcChannel implements Channel {
     this.#arm();
   }
 
-  /** The event comes when the amount falls to the threshold from above. So the threshold is the highest amount that somebody waits for. */
+  /** `bufferedamountlow` fires when the amount falls to the threshold, so that must be the highest level that anything waits for. */
   #arm(): void {
     let threshold = this.#waiting.length > 0 ? handedBytesLow : 0;
     for (const { low } of this.#low) threshold = Math.max(threshold, low);

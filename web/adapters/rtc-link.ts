@@ -1,6 +1,6 @@
-// Two channels of one RTCPeerConnection as the port's Link, whoever has negotiated them.
+// The Link port on two channels of one RTCPeerConnection, however it was signaled.
 //
-//   Opening: waiting for both channels  --- both open: RtcLink ---  closed, or too late: a fault
+//   PendingLink: waiting for both channels  --- both open: RtcLink ---  closed, or timed out: a fault
 import type { PeerId } from '../kernel/lib/ids.ts';
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import { connectTimeoutMs } from '../kernel/limits.ts';
@@ -15,10 +15,7 @@ const dataLabel = 'lull-data';
 const dataChannelId = 100;
 /** Smaller than the kernel's largest control frame. No honest peer has a reason to ask for less. */
 const messageBytesLeast = 64 * 1024;
-/**
- * ICE reports 'disconnected' about 5 s after the last sign of life, and may recover. Another 5 s later, membership has given up the peer as
- * well.
- */
+/** ICE reports 'disconnected' about 5 s after the last packet, and may recover. Another 5 s later, membership has declared the peer dead as well. */
 const disconnectedMsMax = 5_000;
 
 /** A connection that is being negotiated: the part of PeerJS's DataConnection that is used here. */
@@ -45,26 +42,27 @@ export class Opening {
   ) {
     this.connection = over.connectionId;
     const { peerConnection } = over;
-    // Made at once on both sides, so that neither can send before the other listens.
+    // Created immediately on both sides, so that neither can send before the other listens.
     const dataChannel = peerConnection.createDataChannel(dataLabel, { negotiated: true, id: dataChannelId, ordered: true });
     let control: RtcChannel | undefined;
     let controlChannel: RTCDataChannel | undefined;
     let link: RtcLink | undefined;
-    const overflow = () => (link === undefined ? this.fail('overloaded', 'The far side sent too much too early.') : link.close());
+    const overflow = () =>
+      link === undefined ? this.fail('overloaded', 'The other tab sent too much data before the connection was open.') : link.close();
     const data = new RtcChannel(dataChannel, overflow);
-    const cancel = clock.after(connectTimeoutMs, () => this.fail('too-late', 'No connection to that tab came up in time.'));
+    const cancel = clock.after(connectTimeoutMs, () => this.fail('too-late', 'Connecting to the other tab timed out.'));
     this.outcome = new Promise<Outcome<RtcLink>>((resolve) => (this.#settle = resolve)).then((outcome) => {
       cancel();
       return outcome;
     });
     const check = () => {
       if (control === undefined || dataChannel.readyState !== 'open' || link !== undefined) return;
-      // The channels may be up before the page hears how the negotiation ended.
+      // The channels may open before the signaling state is stable.
       if (peerConnection.signalingState !== 'stable') return;
       const binding = bindingOf(peerConnection.localDescription?.sdp ?? '', peerConnection.remoteDescription?.sdp ?? '');
       const bytesMax = peerConnection.sctp?.maxMessageSize ?? messageBytesLeast;
       if (binding === undefined || bytesMax < messageBytesLeast) {
-        this.fail('unreachable', 'The far side does not speak as Lull does.');
+        this.fail('unreachable', 'The other tab’s WebRTC settings are incompatible with Lull.');
         return;
       }
       for (const plane of [control, data]) plane.limit(bytesMax);
@@ -81,15 +79,16 @@ export class Opening {
     dataChannel.addEventListener('open', check);
     peerConnection.addEventListener('signalingstatechange', check);
     over.on('close', () => this.#settle(failure('unreachable', 'The connection closed before it was open.')));
-    over.on('error', () => this.fail('unreachable', 'No way to that tab was found.'));
+    over.on('error', () => this.fail('unreachable', 'No network route to the other tab was found.'));
     peerConnection.addEventListener('connectionstatechange', () => {
-      if (link === undefined && peerConnection.connectionState === 'failed') this.fail('unreachable', 'No way to that tab was found.');
+      if (link === undefined && peerConnection.connectionState === 'failed')
+        this.fail('unreachable', 'No network route to the other tab was found.');
     });
   }
 
   fail(code: 'unreachable' | 'too-late' | 'overloaded', message: string): void {
     this.#settle(failure(code, message));
-    // If it has succeeded, closing is up to the link.
+    // After a success, the link is responsible for closing.
     void this.outcome.then((outcome) => {
       if (!outcome.ok) this.over.close();
     });

@@ -12,7 +12,7 @@ test('both sides get the same bytes from the same two certificates', () => {
   expect(bindingOf(b, a)).toEqual(bindingOf(a, b));
 });
 
-test('a fingerprint named twice is one; two, a weaker hash, none, or damaged digits are refused', () => {
+test('accepts a repeated fingerprint; rejects two, none, a weaker hash or invalid digits', () => {
   expect(fingerprintOf(sdp(line('0a'), line('0A')))).toBeDefined();
   for (const bad of [sdp(line('0a'), line('0b')), sdp(line('0a', 'sha-1')), sdp(), sdp('a=fingerprint:sha-256 0A:0B\r\n')]) {
     expect(fingerprintOf(bad)).toBeUndefined();
@@ -20,6 +20,6 @@ test('a fingerprint named twice is one; two, a weaker hash, none, or damaged dig
   }
 });
 
-test('a far side that shows our own certificate is refused', () => {
+test('rejects a peer that presents our own certificate', () => {
   expect(bindingOf(sdp(line('0a')), sdp(line('0a')))).toBeUndefined();
 });

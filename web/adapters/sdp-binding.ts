@@ -1,4 +1,4 @@
-// Binds an identity to a link, by the fingerprints of both DTLS certificates as the two sides have agreed on them.
+// Channel binding: ties an identity proof to one link, using the fingerprints of both DTLS certificates.
 import { concatBytes, bytesOfHex } from '../kernel/lib/bytes.ts';
 
 /**

@@ -1,4 +1,4 @@
-// What the server tells a tab before its kernel starts: ICE servers, and the boot document.
+// Loads the site's configuration before the kernel starts: ICE servers, operator, rates and the boot document.
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { IdentityId } from '../kernel/lib/ids.ts';
 import { identityIdSchema } from '../kernel/protocol/schemas.ts';
@@ -26,9 +26,9 @@ const configSchema = v.object({
 
 export interface Site {
   readonly siteVersion: string;
-  /** '' for a site that is too old to say. */
+  /** '' if the server is too old to report it. */
   readonly protocol: string;
-  /** The public key of the site's operator; null if nobody denies anything or takes reports. */
+  /** The public key of the site's operator; null if it has none. */
   readonly operator: IdentityId | null;
   readonly iceServers: RTCIceServer[];
   readonly turn: boolean;
@@ -38,16 +38,16 @@ export interface Site {
   readonly bootDocument: string;
 }
 
-/** Fault 'unreachable' with a sentence for a person. */
+/** Faults: 'unreachable' and 'malformed', with a message for the user. */
 export async function loadSite({ url, fetch }: SiteAccess = thisPagesSite()): Promise<Outcome<Site>> {
   try {
-    // Requested exactly as the page's HTML preloads them (worker/preload-plugin.ts). The server says itself that its settings must not be
-    // cached.
+    // Requested exactly as the page's HTML preloads them (worker/preload-plugin.ts). The server's headers already prevent caching.
     const [config, boot] = await Promise.all([fetch('/config.json'), fetch('/boot.xml')]);
     if (!config.ok || !boot.ok)
-      return failure('unreachable', `The server answered ${config.ok ? boot.status : config.status}: try again in a moment.`);
+      return failure('unreachable', `The server responded with status ${config.ok ? boot.status : config.status}. Try again in a moment.`);
     const parsed = v.safeParse(configSchema, await config.json());
-    if (!parsed.success) return failure('malformed', 'The server gave a configuration this page does not understand: reload it.');
+    if (!parsed.success)
+      return failure('malformed', 'The server sent a configuration that this page does not understand. Reload the page.');
     const iceServers = parsed.output.iceServers.map(({ urls, username, credential }) => ({
       urls,
       ...(username !== undefined && { username }),
@@ -67,6 +67,6 @@ export async function loadSite({ url, fetch }: SiteAccess = thisPagesSite()): Pr
       bootDocument: await boot.text(),
     });
   } catch {
-    return failure('unreachable', 'The server cannot be reached: see whether you are online, then reload the page.');
+    return failure('unreachable', 'The server cannot be reached. Check your connection, then reload the page.');
   }
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { databases, isForbidden, profileTexts, serviceWorkers, tabChannel, tabLocks, tabTexts } from './site-data.ts';
 import { forbid } from './testing/forbidden.ts';
 
-test('a browser that throws at the names of all that a site may keep is one that has none of it', () => {
+test('APIs that throw on access count as unavailable', () => {
   expect(isForbidden()).toBe(false);
   const allow = forbid(['localStorage', 'sessionStorage', 'indexedDB', 'navigator', 'BroadcastChannel']);
   const all = [profileTexts(), tabTexts(), databases(), tabLocks(), tabChannel('x'), serviceWorkers()];

@@ -1,5 +1,4 @@
-// What the browser stores for this site, and what the site's tabs share. The person, a policy or a private window may forbid all of it. One
-// browser then throws when the name is read, another only when it is used. So all code asks here (web/tidy.test.ts checks this).
+// Guarded access to the browser's storage and cross-tab APIs, which the user, a policy or a private window may block. Some browsers then throw when the global is read, others only when it is used. All code goes through this file (web/tidy.test.ts checks this).
 
 /** Undefined if the browser does not have it, or forbids it. */
 function ifAllowed<T>(take: () => T | undefined): T | undefined {
@@ -10,9 +9,9 @@ function ifAllowed<T>(take: () => T | undefined): T | undefined {
   }
 }
 
-/** Texts that all tabs of the profile share. Writing throws if there is no room. */
+/** Shared by all tabs of the profile. Writing throws if the quota is exceeded. */
 export const profileTexts = (): Storage | undefined => ifAllowed(() => globalThis.localStorage);
-/** Texts that this tab still has after a reload. Writing throws if there is no room. */
+/** Private to this tab, and survives a reload. Writing throws if the quota is exceeded. */
 export const tabTexts = (): Storage | undefined => ifAllowed(() => globalThis.sessionStorage);
 export const databases = (): IDBFactory | undefined => ifAllowed(() => globalThis.indexedDB);
 /** Asking for a lock may still be refused. */
@@ -21,10 +20,7 @@ export const tabLocks = (): LockManager | undefined => ifAllowed(() => navigator
 export const tabChannel = (name: string): BroadcastChannel | undefined => ifAllowed(() => new BroadcastChannel(name));
 export const serviceWorkers = (): ServiceWorkerContainer | undefined => ifAllowed(() => navigator.serviceWorker);
 
-/**
- * Whether the site may store nothing at all. Chromium reports this properly for texts; for databases it only says that something unknown
- * went wrong.
- */
+/** Whether site data is blocked altogether. Chromium reports this clearly for localStorage, but only as an unknown error for IndexedDB. */
 export function isForbidden(): boolean {
   try {
     return globalThis.localStorage === null;

@@ -9,7 +9,7 @@ function memory(text?: string): TextStorage {
   return { getItem: (key) => items.get(key) ?? null, setItem: (key, value) => void items.set(key, value) };
 }
 
-test('a profile gives for one team in each network, and every tab finds it', () => {
+test('stores one team per network, visible to every tab', () => {
   const storage = memory();
   const shelf = teamShelf(storage);
   expect(shelf.of('public')).toBeNull();
@@ -25,13 +25,13 @@ test('a profile gives for one team in each network, and every tab finds it', () 
   expect([shelf.of('public'), shelf.of(keyOf(9))]).toEqual([null, crows]);
 });
 
-test('it keeps so many and no more', () => {
+test('limits the number of teams', () => {
   const shelf = teamShelf(memory());
   for (let n = 0; n <= networksKnownMax; n++) expect(shelf.put({ network: keyOf(n), key: keyOf(n), name: '' }).ok).toBe(true);
   expect(shelf.put({ network: 'public', key: keyOf(1), name: '' })).toMatchObject({ ok: false, fault: { code: 'overloaded' } });
 });
 
-test('a browser that keeps nothing says so', () => {
+test('returns a fault if storage is disabled', () => {
   const full: TextStorage = {
     getItem: () => null,
     setItem: () => {
@@ -41,9 +41,6 @@ test('a browser that keeps nothing says so', () => {
   expect(teamShelf(full).put({ network: 'public', key: keyOf(1), name: '' })).toMatchObject({ ok: false, fault: { code: 'storage' } });
 });
 
-test.each(['', 'null', '{', '[]', '{"v":2}', '{"v":1,"teams":[{"network":"x"}]}'])(
-  'what is kept and not ours (%j) counts for nothing',
-  (text) => {
-    expect(teamShelf(memory(text)).of('public')).toBeNull();
-  },
-);
+test.each(['', 'null', '{', '[]', '{"v":2}', '{"v":1,"teams":[{"network":"x"}]}'])('ignores invalid stored data (%j)', (text) => {
+  expect(teamShelf(memory(text)).of('public')).toBeNull();
+});

@@ -1,4 +1,4 @@
-// The team that this profile gives for in each network. It is in localStorage, like its networks, so that all tabs agree.
+// Stores the profile's team in each network. It uses localStorage, so that all tabs agree.
 import * as v from 'valibot';
 import { networkTitleCharsMax, networkTitleOf } from '../kernel/lib/invite.ts';
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
@@ -6,7 +6,7 @@ import type { Team } from '../kernel/lib/team.ts';
 import { networksKnownMax, type TextStorage } from './network-shelf.ts';
 import { profileTexts } from './site-data.ts';
 
-/** The public network, and as many private ones as a profile may know. */
+/** One for the public network, and one for each private network. */
 const teamsMax = networksKnownMax + 1;
 const item = 'lull-teams';
 
@@ -26,7 +26,7 @@ const shelfSchema = v.object({
 
 export interface TeamShelf {
   of(network: string): Team | null;
-  /** Replaces the team that the profile gave for in that network. Faults: 'storage', 'overloaded'. */
+  /** Replaces the profile's team in that network. Faults: 'storage', 'overloaded'. */
   put(team: Team): Outcome<void>;
   /** Fault: 'storage'. */
   remove(network: string): Outcome<void>;
@@ -38,17 +38,17 @@ export function teamShelf(storage: TextStorage | undefined = profileTexts()): Te
       const parsed = v.safeParse(shelfSchema, JSON.parse(storage?.getItem(item) ?? 'null'));
       if (parsed.success) return parsed.output.teams;
     } catch {
-      // It cannot be read, or is not ours. Then there is no team.
+      // Unreadable or invalid: no team.
     }
     return [];
   };
   const write = (teams: readonly Team[]): Outcome<void> => {
-    if (storage === undefined) return failure('storage', 'This browser keeps no data for websites, so it cannot remember a team.');
+    if (storage === undefined) return failure('storage', 'The team could not be saved: browser storage is disabled.');
     try {
       storage.setItem(item, JSON.stringify({ v: 1, teams }));
       return success(undefined);
     } catch {
-      return failure('storage', 'This browser could not keep that: it has no room for it, or keeps no data for websites.');
+      return failure('storage', 'The team could not be saved: browser storage is full or disabled.');
     }
   };
   const without = (network: string) => read().filter((team) => team.network !== network);
@@ -56,7 +56,8 @@ export function teamShelf(storage: TextStorage | undefined = profileTexts()): Te
     of: (network) => read().find((team) => team.network === network) ?? null,
     put({ network, key, name }) {
       const others = without(network);
-      if (others.length >= teamsMax) return failure('overloaded', `This browser gives for ${teamsMax} teams already: leave one first.`);
+      if (others.length >= teamsMax)
+        return failure('overloaded', `This browser is already in ${teamsMax} teams, the maximum. Leave one first.`);
       return write([...others, { network, key, name: networkTitleOf(name) }]);
     },
     remove: (network) => write(without(network)),

@@ -11,7 +11,7 @@ function ruleOf(href: string): (address: string) => string | null {
   return rule!;
 }
 
-test('scripts of this site may be run, and no others', () => {
+test('allows only the scripts of this site', () => {
   const rule = ruleOf('https://lull.example/jobs/1');
   expect(rule('/assets/ticker.js')).toBe('/assets/ticker.js');
   expect(rule('https://lull.example/assets/codec.js')).toBe('https://lull.example/assets/codec.js');
@@ -26,6 +26,6 @@ test('scripts of this site may be run, and no others', () => {
     expect(rule(address)).toBeNull();
 });
 
-test('where the browser knows no Trusted Types nothing is asked of it', () => {
+test('does nothing in a browser without Trusted Types', () => {
   expect(() => trustOwnScripts({ location: { href: 'https://lull.example/', origin: 'https://lull.example' } })).not.toThrow();
 });

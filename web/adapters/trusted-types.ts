@@ -1,5 +1,4 @@
-// The site's policy requires Trusted Types, so that no text becomes markup or script, whoever sent it. What remains is to say from which
-// addresses Workers may be started: only from this site's own.
+// The default Trusted Types policy. The site's CSP requires Trusted Types, so that no string becomes markup or script. This policy allows only Worker URLs of the site's own origin.
 
 /** Subset of TrustedTypePolicyFactory (Chromium; Firefox from 148 on). */
 interface Factory {

@@ -1,6 +1,6 @@
-/** worker/engines-plugin.ts */
+/** Provided by worker/engines-plugin.ts. */
 declare module 'virtual:engines' {
-  /** Paths of the site's engines, by runtime. 'built-in': the page of the sandbox has it. */
+  /** Paths of the site's engines, by runtime. 'built-in': included in the sandbox page. */
   export const engines: Readonly<
     Partial<Record<string, 'built-in' | { readonly script: string; readonly assets: Readonly<Record<string, string>> }>>
   >;

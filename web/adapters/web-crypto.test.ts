@@ -17,13 +17,13 @@ const rfcSignatureOfNothing =
   'e5564300c360ac729086e2cc806e828a84877f1eb8e5d974d873e065224901555fb8821590a33bacc61e39701cf9b46bd25bf5f0595bbe24655141438e7a100b';
 const seeded = (seed: Uint8Array<ArrayBuffer>) => ({ bytes: () => seed, fraction: () => 0 });
 
-test('sha256 of a view is that of its bytes', async () => {
+test('sha256 of a view hashes only its bytes', async () => {
   expect(hexOf(await webDigest.sha256(text('xabcx').subarray(1, 4)))).toBe(
     'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad',
   );
 });
 
-test('sha256 is of what the bytes were when it was asked for, whatever is written there then', async () => {
+test('sha256 is unaffected by later writes to its input', async () => {
   const room = new Uint8Array(256 * 1024).fill(1);
   const asked = webDigest.sha256(room);
   room.fill(2);
@@ -36,7 +36,7 @@ test('a seed gives the keys and signatures of RFC 8032', async () => {
   expect(hexOf(await signer.sign(new Uint8Array(0)))).toBe(rfcSignatureOfNothing);
 });
 
-test('where a browser does not give the public key of a seed out, as Firefox 140 does not, the identity is the same', async () => {
+test('derives the same identity if the browser cannot export the public key (Firefox 140)', async () => {
   const refusing = vi.spyOn(crypto.subtle, 'exportKey').mockRejectedValue(new DOMException('The operation failed.', 'OperationError'));
   const { signer } = value(await openIdentity({ name: 'older Firefox', random: seeded(rfcSeed) }));
   expect(refusing).toHaveBeenCalled();
@@ -45,7 +45,7 @@ test('where a browser does not give the public key of a seed out, as Firefox 140
   expect(hexOf(await signer.sign(new Uint8Array(0)))).toBe(rfcSignatureOfNothing);
 });
 
-test('a signature verifies for its identity and bytes only, and rubbish verifies as false', async () => {
+test('a signature verifies only for its identity and bytes, and garbage verifies as false', async () => {
   const { signer } = value(await openIdentity({ name: 'verify', random: seededRandom('verify') }));
   const other = value(await openIdentity({ name: 'verify other', random: seededRandom('other') })).signer;
   const signature = await signer.sign(text('job'));
@@ -61,7 +61,7 @@ test('a signature verifies for its identity and bytes only, and rubbish verifies
   ]).toEqual([true, false, false, false, false, false]);
 });
 
-test('two tabs that open at once have one identity, and so has the next visit', async () => {
+test('concurrent tabs and later visits get the same identity', async () => {
   const opened = await Promise.all(['a', 'b', 'c'].map((seed) => openIdentity({ name: 'race', random: seededRandom(seed) })));
   const later = await openIdentity({ name: 'race', random: seededRandom('later') });
   const identities = new Set([...opened, later].map((outcome) => value(outcome).signer.identity));
@@ -70,7 +70,7 @@ test('two tabs that open at once have one identity, and so has the next visit', 
   expect(new Set(seeds.map((seed) => hexOf(value(seed)))).size).toBe(1);
 });
 
-test('a browser that cannot open what it keeps for a moment makes nobody somebody else', async () => {
+test('a temporary database failure does not change the identity', async () => {
   const before = value(await openIdentity({ name: 'moment', random: seededRandom('before') }));
   const failing = (error: string) =>
     vi.spyOn(indexedDB, 'open').mockImplementationOnce(() => {
@@ -85,7 +85,7 @@ test('a browser that cannot open what it keeps for a moment makes nobody somebod
   refusing.mockRestore();
 });
 
-test('an exported secret makes the same identity elsewhere after a reload', async () => {
+test('an exported secret gives the same identity in another profile after a reload', async () => {
   const here = value(await openIdentity({ name: 'here', random: seededRandom('here') }));
   const there = value(await openIdentity({ name: 'there', random: seededRandom('there') }));
   expect(value(await there.importSeed(value(await here.exportSeed())))).toBe(here.signer.identity);
@@ -95,7 +95,7 @@ test('an exported secret makes the same identity elsewhere after a reload', asyn
   expect(await reloaded.importSeed(new Uint8Array(31))).toMatchObject({ ok: false, fault: { code: 'malformed' } });
 });
 
-test('a secret that somebody brings is an identity of which nothing is kept', async () => {
+test('an identity from a supplied secret is not stored', async () => {
   expect(value(await identityIdOf(rfcSeed))).toBe(rfcPublic);
   const brought = value(await identityOfSeed(rfcSeed.slice()));
   expect([brought.kept, brought.signer.identity, hexOf(value(await brought.exportSeed()))]).toEqual([false, rfcPublic, hexOf(rfcSeed)]);
@@ -103,14 +103,14 @@ test('a secret that somebody brings is an identity of which nothing is kept', as
   expect(await brought.importSeed(rfcSeed)).toMatchObject({ ok: false, fault: { code: 'storage' } });
 });
 
-test('who one was before stays, can be gone back to, and can be removed; who one is cannot', async () => {
+test('a previous identity can be restored or removed, but the current one cannot be removed', async () => {
   const open = async () => value(await openIdentity({ name: 'two', random: seededRandom('first') }));
   const first = await open();
   await first.importSeed(rfcSeed);
   const second = await open();
   expect(second.signer.identity).toBe(rfcPublic);
   expect(value(await second.others())).toEqual([first.signer.identity]);
-  // A tab that was not loaded again: what the profile has become is in use, whatever this tab still is.
+  // A tab that has not reloaded: the profile's current identity is in use, whichever one this tab still has.
   expect(await first.remove(second.signer.identity)).toMatchObject({ ok: false, fault: { code: 'refused' } });
   expect(value(await second.become(first.signer.identity))).toBe(first.signer.identity);
   const again = await open();

@@ -1,8 +1,6 @@
-// SHA-256 and Ed25519 by WebCrypto, and the identity of this browser profile.
+// SHA-256 and Ed25519 on WebCrypto, and the stored identity of this browser profile.
 //
-// The identity is a 32-byte seed. It is imported once as a working key, a CryptoKey that cannot be read out. IndexedDB keeps it as such, so
-// everyday work never touches the seed. The seed itself is in a table of its own and is only read to be exported. Without that, an identity
-// could not be moved to another browser, and would be lost with the profile.
+// The identity is a 32-byte seed. It is imported once as a non-extractable CryptoKey, which IndexedDB stores as such, so signing never touches the seed. The seed has a table of its own and is read only for export. Without it, an identity could not move to another browser, and would be lost with the profile.
 import { openDB, type DBSchema, type IDBPDatabase } from 'idb';
 import { backOffMs } from '../kernel/lib/back-off.ts';
 import { bytesOfHex, concatBytes, hexOf } from '../kernel/lib/bytes.ts';
@@ -20,12 +18,11 @@ export const webDigest: Digest = {
 
 export const seedBytes = 32;
 const algorithm = { name: 'Ed25519' } as const;
-/** How often to try again if the browser cannot open the database at the moment. The page waits for this. */
+/** Attempts to open the database. The page waits for them. */
 const openTriesMax = 4;
 /** RFC 8410: what comes before the seed in a PKCS #8 private key. */
 const pkcs8Head = bytesOfHex('302e020100300506032b657004220420');
 
-/** What is kept for an identity. */
 interface Kept {
   readonly identity: string;
   readonly working: CryptoKey;
@@ -38,15 +35,15 @@ interface Schema extends DBSchema {
 
 export interface Identity {
   readonly signer: Signer;
-  /** False if the browser stores no data. The identity then ends with the page. */
+  /** False if storage is disabled. The identity then lasts only as long as the page. */
   readonly kept: boolean;
   /** True if this page load has made and stored it. */
   readonly isNew?: boolean;
-  /** The secret itself, only for the person to export. */
+  /** The secret seed, only for the user to export. */
   exportSeed(): Promise<Outcome<Uint8Array>>;
-  /** Changes to another identity. Takes effect when the tabs of the profile are reloaded. The old one stays among `others`. */
+  /** Switches to another identity. Takes effect when the profile's tabs reload. The old one remains in `others`. */
   importSeed(seed: Uint8Array): Promise<Outcome<IdentityId>>;
-  /** Other identities whose secrets are kept here. */
+  /** The other identities whose secrets are stored here. */
   others(): Promise<Outcome<readonly IdentityId[]>>;
   /** Changes to one of `others`, like `importSeed`. */
   become(other: IdentityId): Promise<Outcome<IdentityId>>;
@@ -54,7 +51,7 @@ export interface Identity {
   remove(other: IdentityId): Promise<Outcome<void>>;
 }
 
-const noEd25519 = () => failure('refused', `This browser cannot make the keys that Lull needs (Ed25519). ${whatRuns}`);
+const noEd25519 = () => failure('refused', `This browser does not support the Ed25519 keys that Lull needs. ${whatRuns}`);
 
 export interface IdentityOptions {
   readonly random: Random;
@@ -86,14 +83,14 @@ export async function openIdentity({ random, name = 'lull-identity' }: IdentityO
       return success({ ...identityOf(kept, database, undefined), isNew: kept === fresh });
     } catch (error) {
       database?.close();
-      // Tried again, because with another identity this profile would submit jobs that it could not look after once the page is reloaded.
+      // Retry, because jobs submitted under a temporary identity could not be managed after a reload.
       if (tries >= openTriesMax || isRefusal(error)) return success(identityOf(fresh, undefined, seed));
       await new Promise<void>((resolve) => void setTimeout(resolve, backOffMs(tries, 250)));
     }
   }
 }
 
-/** The identity of a secret that somebody has entered, or that should end with the page. Nothing is stored. */
+/** An identity from an entered or temporary secret. Nothing is stored. */
 export async function identityOfSeed(seed: Uint8Array<ArrayBuffer>): Promise<Outcome<Identity>> {
   try {
     return success(identityOf(await keysOf(seed), undefined, seed));
@@ -104,13 +101,13 @@ export async function identityOfSeed(seed: Uint8Array<ArrayBuffer>): Promise<Out
 
 export const signerOfSeed = async (seed: Uint8Array<ArrayBuffer>): Promise<Signer> => unwrap(await identityOfSeed(seed)).signer;
 
-/** Whose secret it is. Nothing is stored. Fault 'refused' if the browser has no Ed25519. */
+/** The public key of a secret. Nothing is stored. Fault 'refused' if the browser has no Ed25519. */
 export async function identityIdOf(seed: Uint8Array): Promise<Outcome<IdentityId>> {
   const identity = await identityOfSeed(new Uint8Array(seed));
   return identity.ok ? success(identity.value.signer.identity) : identity;
 }
 
-/** Writes `fresh` unless there is one already (or `replace` is set). Returns the one that is there afterwards. */
+/** Stores `fresh` if there is no current identity or `replace` is set. Returns the current identity. */
 async function keep(database: IDBPDatabase<Schema>, fresh: Kept, seed: Uint8Array<ArrayBuffer>, replace: boolean): Promise<Kept> {
   const transaction = database.transaction(['keys', 'seeds'], 'readwrite', { durability: 'strict' });
   const found = await transaction.objectStore('keys').get('current');
@@ -123,16 +120,17 @@ async function keep(database: IDBPDatabase<Schema>, fresh: Kept, seed: Uint8Arra
 }
 
 function identityOf(kept: Kept, database: IDBPDatabase<Schema> | undefined, seedInMemory: Uint8Array<ArrayBuffer> | undefined): Identity {
-  const noneKept = failure('storage', 'This browser keeps no data, so no identity can be brought in.');
+  const noneKept = failure('storage', 'Identities cannot be imported or removed: browser storage is disabled.');
   const importSeed = async (given: Uint8Array): Promise<Outcome<IdentityId>> => {
-    if (given.length !== seedBytes) return failure('malformed', `A secret has ${seedBytes} bytes; this one has ${given.length}.`);
+    if (given.length !== seedBytes)
+      return failure('malformed', `A secret must be ${seedBytes} bytes long, but this one has ${given.length}.`);
     if (database === undefined) return noneKept;
     try {
       const seed = new Uint8Array(given);
       const { identity } = await keep(database, await keysOf(seed), seed, true);
       return success(identityId(identity));
     } catch {
-      return failure('storage', 'The identity could not be kept.');
+      return failure('storage', 'The identity could not be saved in browser storage.');
     }
   };
   return {
@@ -141,7 +139,7 @@ function identityOf(kept: Kept, database: IDBPDatabase<Schema> | undefined, seed
     exportSeed: async () => {
       try {
         const seed = seedInMemory ?? (await database?.get('seeds', kept.identity));
-        return seed === undefined ? failure('not-found', 'The secret of this identity is not here.') : success(seed.slice());
+        return seed === undefined ? failure('not-found', 'This identity’s secret is not stored in this browser.') : success(seed.slice());
       } catch {
         return failure('storage', 'The secret could not be read.');
       }
@@ -152,13 +150,15 @@ function identityOf(kept: Kept, database: IDBPDatabase<Schema> | undefined, seed
         const identities = (await database?.getAllKeys('seeds')) ?? [];
         return success(identities.filter((identity) => identity !== kept.identity).map(identityId));
       } catch {
-        return failure('storage', 'What other identities are here could not be read.');
+        return failure('storage', 'The list of stored identities could not be read.');
       }
     },
     become: async (other) => {
       try {
         const seed = await database?.get('seeds', other);
-        return seed === undefined ? failure('not-found', 'The secret of that identity is not here.') : await importSeed(seed);
+        return seed === undefined
+          ? failure('not-found', 'The selected identity’s secret is not stored in this browser.')
+          : await importSeed(seed);
       } catch {
         return failure('storage', 'The secret could not be read.');
       }
@@ -172,7 +172,7 @@ function identityOf(kept: Kept, database: IDBPDatabase<Schema> | undefined, seed
         const inUse = other === kept.identity || other === current?.identity;
         if (!inUse) await transaction.objectStore('seeds').delete(other);
         await transaction.done;
-        return inUse ? failure('refused', 'That identity is in use.') : success(undefined);
+        return inUse ? failure('refused', 'The identity cannot be removed while it is in use.') : success(undefined);
       } catch {
         return failure('storage', 'The secret could not be deleted.');
       }
@@ -190,21 +190,22 @@ async function keysOf(seed: Uint8Array<ArrayBuffer>): Promise<Kept> {
 }
 
 /**
- * From a twin of the working key that can be exported and is dropped at once. @throws in Firefox up to 140, which has no public key for it
+ * Exports the public key from a temporary, extractable copy of the private key.
+ * @throws in Firefox up to 140, which does not derive the public key
  */
 async function exportedPublicKey(pkcs8: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
   const twin = await crypto.subtle.importKey('pkcs8', pkcs8, algorithm, true, ['sign']);
   const { x } = await crypto.subtle.exportKey('jwk', twin);
-  if (x === undefined) throw new Error('no public key');
+  if (x === undefined) throw new Error('the exported JWK has no public key');
   const binary = atob(x.replaceAll('-', '+').replaceAll('_', '/'));
   return Uint8Array.from(binary, (letter) => letter.charCodeAt(0));
 }
 
-/** Only fetched if it is needed. It is slower and takes 70 ms. */
+/** The fallback, loaded on demand. It takes 70 ms. */
 const computedPublicKey = async (seed: Uint8Array): Promise<Uint8Array> => (await import('@noble/ed25519')).getPublicKeyAsync(seed);
 
 export function webSigner(identity: IdentityId, working: CryptoKey): Signer {
-  /** Importing a public key costs more than a verification, so keys are kept. The least recently used one is dropped first. */
+  /** An LRU cache: importing a public key costs more than a verification. */
   const verifying = new Map<IdentityId, Promise<CryptoKey>>();
   const keyOf = (of: IdentityId) => {
     const key = verifying.get(of) ?? crypto.subtle.importKey('raw', bytesOfHex(of), algorithm, false, ['verify']);
@@ -220,7 +221,7 @@ export function webSigner(identity: IdentityId, working: CryptoKey): Signer {
       try {
         return await crypto.subtle.verify(algorithm, await keyOf(by), viewOf(signature), viewOf(bytes));
       } catch {
-        // It is no point of the curve, so nobody can have signed with it.
+        // The key is not a point on the curve, so no signature can be valid.
         return false;
       }
     },

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { VirtualClock } from '../kernel/testing/virtual-clock.ts';
 import { workerCalls } from './worker-calls.ts';
 
-/** A Worker that gets messages and never answers. */
+/** A Worker that never responds. */
 class SilentWorker extends EventTarget {
   terminated = false;
   postMessage(): void {}
@@ -31,18 +31,18 @@ function setUp() {
   return { clock, workers, outcomes, ask };
 }
 
-test('a Worker that does not answer in time is ended with all its calls, and the next call has a new one', async () => {
+test('a timeout terminates the Worker and rejects all its calls, and the next call creates a new one', async () => {
   const { clock, workers, outcomes, ask } = setUp();
   ask(1_000);
   ask(60_000);
   await clock.until(() => outcomes.length === 2, 2_000, 'both calls');
-  expect(outcomes).toEqual(['too-late: It took too long.', 'too-late: A background worker of this page hung and was started anew.']);
+  expect(outcomes).toEqual(['too-late: It took too long.', 'too-late: A background worker of this page hung and was restarted.']);
   expect(workers.map(({ terminated }) => terminated)).toEqual([true]);
   ask(1_000);
   expect(workers.map(({ terminated }) => terminated)).toEqual([true, false]);
 });
 
-test('a Worker that cannot start is a fault at once, not a wait', async () => {
+test('a Worker that cannot start fails the call immediately', async () => {
   const { clock, workers, outcomes, ask } = setUp();
   ask(60_000);
   workers[0]!.dispatchEvent(new Event('error', { cancelable: true }));

@@ -1,4 +1,4 @@
-// Calls to a Worker of ours, with Comlink. Each has a deadline, because a call to a Worker that has died never settles.
+// Comlink calls to one of our own Workers. Each has a timeout, because a call to a dead Worker never settles.
 import { wrap, type Remote } from 'comlink';
 import { FaultError } from '../kernel/lib/outcome.ts';
 import type { Clock } from '../kernel/platform.ts';
@@ -11,10 +11,7 @@ export interface WorkerCalls<Methods> {
   call<T>(run: (methods: Remote<Methods>) => Promise<T>, msMax: number, tooLate: string): Promise<T>;
 }
 
-/**
- * The Worker is made at the first call. If it fails or does not answer in time, all its calls are given up, and the next call makes a new
- * one.
- */
+/** The Worker is created on the first call. If it fails or times out, all pending calls are rejected, and the next call creates a new one. */
 export function workerCalls<Methods>(clock: Clock, make: () => Worker): WorkerCalls<Methods> {
   let current:
     | { readonly worker: Worker; readonly methods: Remote<Methods>; readonly waiting: Set<(error: FaultError) => void> }
@@ -41,7 +38,7 @@ export function workerCalls<Methods>(clock: Clock, make: () => Worker): WorkerCa
         asked.waiting.add(reject);
         const cancel = clock.after(msMax, () => {
           reject(new FaultError('too-late', tooLate));
-          giveUp(asked, new FaultError('too-late', 'A background worker of this page hung and was started anew.'));
+          giveUp(asked, new FaultError('too-late', 'A background worker of this page hung and was restarted.'));
         });
         run(asked.methods)
           .then(resolve, reject)

@@ -1,4 +1,4 @@
-// The page's half of the erasure code against the Worker's, with the buffers handed over as between threads.
+// Tests the page's side of the erasure coder against the Worker's, with buffers transferred as between threads.
 import type { Remote } from 'comlink';
 import { expect, test } from 'vitest';
 import type { Codec } from '../../worker/codec.ts';
@@ -8,7 +8,7 @@ import { vitestSuite } from '../kernel/testing/vitest-suite.ts';
 import { FaultError } from '../kernel/lib/outcome.ts';
 import { workerCoder } from './worker-coder.ts';
 
-/** A codec Worker without the thread: what goes there and what comes back is moved, and gone where it came from. */
+/** A codec Worker in this thread. Buffers are transferred in both directions, and so detached at the sender. */
 function codecThread() {
   const erasure = new ErasureCoder();
   const seen: ArrayBuffer[] = [];
@@ -32,7 +32,7 @@ function codecThread() {
 
 coderContract(vitestSuite('over a Worker'), () => codecThread().coder);
 
-test('a call uses the memory of the one before', async () => {
+test('a call reuses the buffer of the previous one', async () => {
   const { coder, seen } = codecThread();
   const first = await coder.encode(new Uint8Array(100_000).fill(1), 4, 6);
   const second = await coder.encode(new Uint8Array(99_999).fill(2), 4, 6);
@@ -44,7 +44,7 @@ test('a call uses the memory of the one before', async () => {
   expect(first[4]![0]).toBe(0);
 });
 
-test('a Worker that fails is a fault, and the next call does not miss the memory that went with it', async () => {
+test('a Worker failure is a fault, and the next call works without the lost buffer', async () => {
   const { coder, fail } = codecThread();
   await coder.encode(new Uint8Array(100_000), 4, 6);
   fail();

@@ -17,7 +17,7 @@ type Call = <T>(run: (codec: SliceCoder) => Promise<T>, msMax: number, tooLate: 
 
 /** A segment of 1 MiB takes a millisecond. If it takes this long, the Worker hangs. */
 const codingMsMax = 20_000;
-/** How many buffers are kept for later calls: about as many as calls run at the same time. */
+/** The size of the buffer pool: about the number of concurrent calls. */
 const spareBuffersMax = 4;
 
 export function workerCoder(call: Call): Coder {
@@ -37,13 +37,11 @@ export function workerCoder(call: Call): Coder {
     const buffer = fits < 0 ? new ArrayBuffer(size) : spare.splice(fits, 1)[0]!;
     fill(new Uint8Array(buffer));
     const task = { k, n, present: [...present], wanted: [...wanted], slices: buffer };
-    const answer = await call(
-      async (codec) => codec.codeSlices(transfer(task, [buffer])),
-      codingMsMax,
-      'Slices could not be coded in time.',
-    ).catch((error: unknown) => {
-      throw error instanceof FaultError ? error : new FaultError('internal', `Slices could not be coded: ${String(error)}`);
-    });
+    const answer = await call(async (codec) => codec.codeSlices(transfer(task, [buffer])), codingMsMax, 'Erasure coding timed out.').catch(
+      (error: unknown) => {
+        throw error instanceof FaultError ? error : new FaultError('internal', `Erasure coding failed: ${String(error)}`);
+      },
+    );
     spare.push(answer.slices);
     if (spare.length > spareBuffersMax) spare.shift();
     return wanted.map((_, at) => new Uint8Array(answer.made, at * length, length));

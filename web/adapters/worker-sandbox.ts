@@ -1,10 +1,7 @@
-// The Sandbox port in a browser. Each instance is an invisible frame of /sandbox.html with an origin of its own. In it, a relay
-// (worker/frame.ts) keeps one Worker with the foreign code. Removing the frame is the only way to stop it at once. Chromium keeps the
-// frames of a site in one process. When the last one is removed, an endless loop in it ends within milliseconds. While another one exists,
-// even an unused one, a loop was measured to go on for up to 2 s. So to silence everything, all frames have to go.
+// The Sandbox port in a browser. Each instance is an invisible frame of /sandbox.html with an opaque origin. In it, a relay (worker/frame.ts) runs one Worker with the untrusted code. Removing the frame is the only way to stop it immediately. Chromium runs all frames of a site in one process. When the last one is removed, an endless loop in it ends within milliseconds. While another one exists, even an unused one, a loop was measured to continue for up to 2 s. So to stop everything, all frames must be removed.
 //
 //   opening -> up (warm) -> loading -> ready <-> running
-//      any of them -> dead: by kill(), or by the watch below, after which no event follows
+//      any of them -> dead: by kill(), or by the watchdog below, after which no event follows
 import { failure, success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../kernel/platform.ts';
 import { engineFiles } from './engine-files.ts';
@@ -33,9 +30,9 @@ export interface WorkerSandboxOptions {
 
 export const framesMax = 64;
 const frameUpMsMax = 15_000;
-/** If the server has not sent the page by then, it counts as away, provided that the browser has kept the site. */
+/** If the site is cached, the server counts as down when it has not sent the page by then. */
 const fetchMsMax = 4_000;
-/** The relay answers at once. On a very busy machine a frame may be opened twice. */
+/** The relay responds immediately. On a very busy machine a frame may be opened twice. */
 const answerMsMax = 1_500;
 const serverAwayMs = 30_000;
 /** Code that never finishes loading, or takes its frame down while loading, is noticed within 5 s. */
@@ -45,26 +42,22 @@ const engineLoadMsMax = 60_000;
 const pingEveryMs = 500;
 /** Used once the code should have loaded. */
 const pingLateEveryMs = 250;
-/**
- * If the process of a frame has ended, neither the frame nor the browser says so. It shows by this many unanswered pings. If the only
- * consequence is a closer look, few are enough. If an item will be blamed, twice as many are needed, because the machine may just be busy.
- */
+/** Neither the frame nor the browser reports a crashed process, so this many missed pings detect it. A few suffice if the only consequence is a careful rerun. Blaming an item takes twice as many, because the machine may just be busy. */
 const pingsMissedMax = 3;
 const pingsMissedBlamingMax = 2 * pingsMissedMax;
-/** How long an item may go on after `task.signal` has told it that its time is up. */
+/** How long an item may continue after `task.signal` has signalled its timeout. */
 const itemGraceMs = 250;
-/** An item that is to stand still and does not by then is killed: whoever has come back does not wait for it. */
+/** An item that does not pause within this time is killed, so that a returning user does not have to wait. */
 const standStillMsMax = 500;
-/** Once it stands still only our own code runs, to copy its state. That takes longer for a large memory. */
+/** Once the item is paused, only our own code runs, to copy its state. That takes longer for a large memory. */
 const copyMsMax = 5_000;
-/** Looks right after the item's time is up, not up to a second later. */
+/** Check right after the item's deadline, not up to a second later. */
 const deadlineSlackMs = 20;
-/** The first items of the job that took the warm frame go first. But somebody who runs many small jobs soon needs the next frame. */
+/** Lets the job that took the warm frame start first, yet has the next frame ready soon for a series of small jobs. */
 const rewarmAfterMs = 100;
 /** A prestarted engine holds memory, so it does not wait for a job for ever. */
 const prestartedMsMax = 120_000;
 
-/** A frame and its port. */
 interface Frame {
   readonly element: HTMLIFrameElement;
   readonly port: MessagePort;
@@ -85,7 +78,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   let warm: Warm | undefined;
   let rewarm: Cancel | undefined;
   let frames = 0;
-  /** Until then nothing is fetched, because it has just failed. */
+  /** After a failed fetch, the cached page is used until this time. */
   let serverAwayUntil = Number.NEGATIVE_INFINITY;
 
   async function openFrame(dropped?: AbortSignal): Promise<Outcome<Frame>> {
@@ -113,19 +106,19 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       dropped?.addEventListener('abort', () => {
         cancel();
         closeFrame(frame);
-        resolve(failure('refused', 'No sandbox is wanted any more.'));
+        resolve(failure('refused', 'The sandbox is no longer needed.'));
       });
       element.addEventListener(
         'load',
         () => {
           // Wherever the frame is navigated from here, it has no origin.
           element.setAttribute('sandbox', sandboxFlags);
-          // If the browser could not fetch the page, it shows one of its own, which never answers.
+          // If the fetch failed, the browser shows its own error page, which never responds.
           if (from === 'fetched' && siteIsKept()) {
             cancel();
             cancel = clock.after(answerMsMax, fail);
           }
-          // An opaque origin has no name, hence '*'. The page that was loaded is ours, and nobody else can navigate the frame.
+          // An opaque origin has no name, hence '*'. The loaded page is ours, and nothing else can navigate the frame.
           element.contentWindow?.postMessage({ t: 'port' }, '*', [port2]);
         },
         { once: true },
@@ -136,7 +129,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
           cancel();
           if (parseFrameMessage(event.data, undefined)?.t === 'up') return resolve(success(frame));
           closeFrame(frame);
-          resolve(failure('internal', 'The sandbox did not start as it should.'));
+          resolve(failure('internal', 'The sandbox failed to start.'));
         },
         { once: true },
       );
@@ -171,7 +164,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       if (!modules.ok) return modules;
       if (warm?.prestarted !== undefined && !isSameKind(warm.prestarted, job)) dropWarm();
       let opened = await takeWarm();
-      // A warm frame ends without notice if another one takes down their common process.
+      // A warm frame dies silently if another frame crashes their shared process.
       if (opened?.ok && !(await answers(opened.value, clock))) {
         closeFrame(opened.value);
         opened = undefined;
@@ -228,11 +221,7 @@ const isSameKind = (a: EngineKind, b: EngineKind) => a.runtime === b.runtime && 
 
 const sandboxFlags = 'allow-scripts';
 
-/**
- * Where the page of a frame comes from. A service worker does not see the requests of a frame whose `sandbox` attribute takes away its
- * origin. So the kept page is requested by a frame without that attribute. The `sandbox` in the page's own policy, which is kept with it,
- * then takes away the origin before anything runs, and the relay does nothing in a page that has one.
- */
+/** Where a frame's page comes from. A service worker does not see the requests of a frame whose `sandbox` attribute removes its origin, so the cached page is requested without that attribute. The `sandbox` directive of the page's own CSP, which is cached with it, then removes the origin before anything runs, and the relay does nothing in a page that has an origin. */
 type PageFrom = 'fetched' | 'kept';
 
 /** Whether the service worker of this site serves this page. */
@@ -293,11 +282,11 @@ function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock,
   /** Since when it has been loading, or running its span. */
   let busySince = 0;
   let nextLook: Cancel | undefined;
-  /** Kills an item that is late in standing still, or in giving its state. */
+  /** Kills an item that takes too long to pause or to return its state. */
   let late: Cancel | undefined;
-  /** Whoever has asked for a state, in order. */
+  /** Pending `save` calls, in order. */
   const asking: ((saved: Saved | undefined) => void)[] = [];
-  /** Large states are read one after the other: what has changed belongs to what was there before. */
+  /** States are read sequentially, because each delta builds on the previous state. */
   let reading: Promise<unknown> = Promise.resolve();
 
   const send = (message: HostToFrame) => frame.port.postMessage(message);
@@ -318,7 +307,7 @@ function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock,
   const busy = () => state === 'loading' || state === 'running';
 
   const loadsLate = () => state === 'loading' && clock.now() - busySince >= loadMsMax;
-  /** Also while the code is loading, as long as it has time for that. */
+  /** Whether a crash would be blamed on the code: in a careful run, or while it is loading within its time limit. */
   const blames = () => (state === 'loading' ? !loadsLate() : careful);
   const look = () => {
     if (!busy()) return;
@@ -327,7 +316,7 @@ function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock,
         type: 'dead',
         cause: 'unresponsive',
         index: state === 'running' ? next : null,
-        message: 'The sandbox stopped answering; the code may have used up its memory.',
+        message: 'The sandbox stopped responding; the code may have run out of memory.',
       });
       return;
     }
@@ -357,7 +346,7 @@ function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock,
       last({ type: 'failed', error: { index: 0, name: 'LoadError', message, stack: '' } });
       return;
     }
-    last({ type: 'dead', cause: 'item-time', index: next, message: `It took longer than ${job.itemMs / 1000} s.` });
+    last({ type: 'dead', cause: 'item-time', index: next, message: `The item took longer than ${job.itemMs / 1000} s.` });
   };
 
   const kept = ({ id, index, state: bytes }: Extract<Question, { t: 'keep' }>) => {
@@ -375,7 +364,7 @@ function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock,
 
   const onFrame = (message: FrameToHost | undefined) => {
     if (message === undefined) {
-      last({ type: 'dead', cause: 'garbled', index: state === 'running' ? next : null, message: 'The sandbox sent what it should not.' });
+      last({ type: 'dead', cause: 'garbled', index: state === 'running' ? next : null, message: 'The sandbox sent an invalid message.' });
       return;
     }
     if (message.t === 'pong') return onPong(message.n, message.stalledMs);
@@ -399,7 +388,12 @@ function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock,
         break;
       case 'finished':
         if (next !== end)
-          return last({ type: 'dead', cause: 'garbled', index: next, message: 'The sandbox said it was done before it was.' });
+          return last({
+            type: 'dead',
+            cause: 'garbled',
+            index: next,
+            message: 'The sandbox reported completion before sending all results.',
+          });
         state = 'ready';
         break;
       case 'progress':
@@ -473,7 +467,7 @@ function instance(frame: Frame, { job, engine, modules }: Loading, clock: Clock,
 
 const blobOf = (bytes: Uint8Array) => new Blob([bytes as Uint8Array<ArrayBuffer>]);
 
-/** Undefined too if the sandbox has gone down with the bytes. */
+/** Also undefined if the sandbox crashed before the bytes were read. */
 async function pieceOf({ index, follows, state }: Saved): Promise<SavedPiece | undefined> {
   const bytes = await state?.arrayBuffer().catch(() => undefined);
   return bytes && { index, follows, state: new Uint8Array(bytes) };

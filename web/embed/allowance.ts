@@ -1,18 +1,18 @@
-// What one embedding page may do, per second and at once: one person's browser gives it, so no page may use it up.
+// Rate and concurrency limits for one embedding page, so that it cannot exhaust the user's browser.
 import type { Rate } from '../kernel/lib/token-bucket.ts';
 
 export interface Allowances {
-  /** Messages of any kind; who sends more is cut off, for each costs us to read. */
+  /** Messages of any kind. A page that sends more is disconnected, because each one has to be parsed. */
   readonly messages: Rate;
-  /** Calls and pulls; more of them wait. */
+  /** Calls and pulls. Excess calls are delayed. */
   readonly calls: Rate;
-  /** Those that ask other tabs or store something: start, find, standing, put, get. */
+  /** Calls that contact other tabs or store data: start, find, standing, put, get. */
   readonly costly: Rate;
   readonly callsAtOnceMax: number;
   readonly putsAtOnceMax: number;
   readonly streamsAtOnceMax: number;
   readonly watchedMax: number;
-  /** Lists being sent, and their values all together. */
+  /** Lists in transit, and the total number of their values. */
   readonly listsAtOnceMax: number;
   readonly listValuesMax: number;
 }

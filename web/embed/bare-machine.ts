@@ -1,4 +1,4 @@
-// An embedded page gives nothing and watches nobody: its kernel is told nothing of the machine or its person, and can run nothing.
+// Stub Machine and Sandbox ports for an embedded kernel, which never donates and learns nothing about the machine or its user.
 import { failure } from '../kernel/lib/outcome.ts';
 import type { Machine, Sandbox } from '../kernel/platform.ts';
 
@@ -9,8 +9,7 @@ export const bareMachine: Machine = {
   watch: () => () => undefined,
 };
 
-/** There is none: whatever anybody asks, no code runs in an embedded page. */
 export const noSandbox: Sandbox = {
-  open: () => Promise.resolve(failure('refused', 'An embedded page runs no code.')),
+  open: () => Promise.resolve(failure('refused', 'An embedded page cannot run job code.')),
   warm: () => undefined,
 };

@@ -1,10 +1,10 @@
-// The first words with the page that frames this one. Only the browser's own word for who it is counts: MessageEvent.origin.
+// The handshake with the embedding page. Its origin is taken only from MessageEvent.origin, which the browser sets.
 import { portVersion, type WindowMessage } from '../sdk/remote/port-protocol.ts';
 
 export interface Visitor {
   readonly origin: string;
   readonly port: MessagePort;
-  /** The secret it brings, 64 hex digits; null: its own identity. */
+  /** An imported secret, 64 hex digits; null to use the origin's own identity. */
   readonly identity: string | null;
   /** The key of a private network; null: the public one. */
   readonly network: string | null;
@@ -13,7 +13,7 @@ export interface Visitor {
 const secretForm = /^[0-9a-f]{64}$/;
 const isSecretOrNull = (given: unknown): given is string | null => given === null || (typeof given === 'string' && secretForm.test(given));
 
-/** Resolves with the first page that opens the door: the direct parent of this frame, once. Never, where nobody frames it. */
+/** Resolves on the first valid `open` message from this frame's direct parent. Never resolves in a top-level page. */
 export function visitor(frame: Window): Promise<Visitor> {
   return new Promise((resolve) => {
     if (frame.parent === frame) return;
@@ -26,7 +26,7 @@ export function visitor(frame: Window): Promise<Visitor> {
       resolve({ origin, port, identity, network });
     };
     frame.addEventListener('message', listen);
-    // Says nothing but that it is there, so anybody may hear it.
+    // The message reveals nothing, so any origin may receive it.
     frame.parent.postMessage({ lull: 'up', version: portVersion } satisfies WindowMessage, '*');
   });
 }

@@ -1,4 +1,4 @@
-// The host and the SDK's client over a port in memory, on whole kernels.
+// Tests the host with the SDK's client over an in-memory port, on real kernels.
 import { afterEach, describe, expect, it } from 'vitest';
 import { failure } from '../kernel/lib/outcome.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
@@ -12,7 +12,7 @@ import { EmbedHost, type HostPort } from './host.ts';
 import type { Port } from '../sdk/remote/port-calls.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
 
-/** Two ends of one port: whole messages, cloned, in order. */
+/** Two ends of a port that delivers cloned messages in order. */
 function ports(): { page: Port; host: HostPort; said: { t: string }[] } {
   const listeners: Record<'page' | 'host', ((event: { data?: unknown }) => void)[]> = { page: [], host: [] };
   const said: { t: string }[] = [];
@@ -26,7 +26,7 @@ function ports(): { page: Port; host: HostPort; said: { t: string }[] } {
       if (type === 'message') listeners[here].push(listener);
     },
     start: () => undefined,
-    // What was said before still arrives.
+    // Messages sent earlier still arrive.
     close: () => {
       listeners[here].length = 0;
     },
@@ -99,7 +99,7 @@ describe('an embedding page', () => {
     expect((await group.clock.finish(job.source())).code).toContain('2 * n');
   });
 
-  it('is told which item failed, with the stack of where it ran', async () => {
+  it('receives a failed item with its remote stack', async () => {
     const { group, net } = await served('embed failure', 2);
     const job = net.map('export default (n) => n', { range: [0, 9] });
     const error = (await group.clock.finish(job.values().catch((caught: unknown) => caught))) as AggregateError;
@@ -107,7 +107,7 @@ describe('an embedding page', () => {
     await expect(group.clock.finish(job.reduce((sum) => sum, 0))).rejects.toMatchObject({ name: 'ItemError', index: 7 });
   });
 
-  it('sends long lists in runs, and hears which run cannot be sent', async () => {
+  it('sends long lists in chunks, and gets an error for an unsendable value', async () => {
     const { group, net } = await served('embed lists', 1);
     const job = net.map(
       'export default (n) => n',
@@ -141,13 +141,13 @@ describe('an embedding page', () => {
     });
   });
 
-  it('calls a job off by its signal, before and after it is handed over', async () => {
+  it('cancels a job by its signal, before and after submission', async () => {
     const { group, net, embedded, lull } = await served('embed abort', 2, {}, 250);
     const early = new AbortController();
     const late = new AbortController();
     const first = net.map('export default (n) => n', { range: [0, 100_000] }, { signal: early.signal });
     const second = net.map('export default (n) => n', { range: [0, 100_000] }, { signal: late.signal });
-    // Here the jobs are made; others acknowledge them half a second later.
+    // The jobs are created here; other peers acknowledge them half a second later.
     await group.clock.until(() => lull.jobs().length === 2, 30_000, 'the jobs');
     early.abort();
     await expect(group.clock.finish(first.ready)).rejects.toMatchObject({ code: 'aborted' });
@@ -160,7 +160,7 @@ describe('an embedding page', () => {
     ]);
   });
 
-  it('cannot donate, and finds no job of anybody else', async () => {
+  it('cannot donate or find the jobs of other identities', async () => {
     const { group, net, givers, embedded } = await served('embed theirs', 1);
     const theirs = await group.clock.finish(
       lullOf(group, givers[0]!).submit({ name: 'theirs', code: 'export default (n) => n', inputs: { range: [0, 5] } }),
@@ -171,7 +171,7 @@ describe('an embedding page', () => {
     expect([net.jobs(), net.job(theirs.id)]).toEqual([[], undefined]);
   });
 
-  it('is refused a job of anybody else by id, whatever it asks of it', async () => {
+  it('is refused every operation on the job of another identity', async () => {
     const { group, page, said, givers } = await served('embed by id', 1);
     const theirs = await group.clock.finish(
       lullOf(group, givers[0]!).submit({ name: 'theirs', code: 'export default (n) => n', inputs: { range: [0, 5] } }),
@@ -186,7 +186,7 @@ describe('an embedding page', () => {
     ]);
   });
 
-  it('is cut off for what is no message, and for too many', async () => {
+  it('is disconnected for an invalid message, or for too many', async () => {
     for (const [seed, send] of [
       ['malformed', (page: Port) => page.postMessage({ t: 'call', id: 1, method: 'donate', job: null, args: [true] })],
       ['flood', (page: Port) => Array.from({ length: 60 }, (_, n) => page.postMessage({ t: 'ping', n }))],
@@ -198,7 +198,7 @@ describe('an embedding page', () => {
     }
   });
 
-  it('waits its turn where it asks often or for much at once', async () => {
+  it('is delayed when it exceeds a rate or concurrency limit', async () => {
     const { group, net } = await served('embed rates', 0, { costly: { perSecond: 1, burst: 2 }, putsAtOnceMax: 1 });
     const began = group.clock.now();
     const puts = await group.clock.finish(Promise.all(['a', 'b', 'c', 'd'].map((text) => net.put(text, { name: `${text}.txt` }))));
@@ -207,7 +207,7 @@ describe('an embedding page', () => {
     expect(await group.clock.finish(net.exportIdentity())).toBe('5'.repeat(64));
   });
 
-  it('hears that the connection was closed, whatever it waits for', async () => {
+  it('has all pending calls rejected when the connection closes', async () => {
     const { net } = await served('embed close', 0);
     const job = net.map('export default (n) => n', { range: [0, 5] });
     const waiting = job.values();
@@ -217,8 +217,10 @@ describe('an embedding page', () => {
   });
 });
 
-it('the kernel of an embedding page has no sandbox and is told nothing of the machine', async () => {
-  expect(await noSandbox.open({} as never, { event: () => undefined })).toEqual(failure('refused', 'An embedded page runs no code.'));
+it('an embedded kernel has no sandbox and no information about the machine', async () => {
+  expect(await noSandbox.open({} as never, { event: () => undefined })).toEqual(
+    failure('refused', 'An embedded page cannot run job code.'),
+  );
   expect(bareMachine).toMatchObject({ cores: 1, memoryMiB: null });
   expect(bareMachine.signals).toBeUndefined();
 });

@@ -1,5 +1,4 @@
-// Serves the public API to one embedding page, through one port: what it may ask (requests.ts), how often (allowance.ts), and of which
-// jobs (own-jobs.ts). It never gives, changes no limits and sees no job that is not its own identity's.
+// Serves the public API to one embedding page over one port, restricting what it may call (embed/requests.ts), how often (allowance.ts), and on which jobs (own-jobs.ts). The page cannot donate, change limits, or see the jobs of other identities.
 import { appMethods } from '../api/app-methods.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
@@ -16,7 +15,7 @@ import { OwnJobs } from './own-jobs.ts';
 import { parseArgs, parseFrame, type ArgsOf, type Frame, type WireInputs } from './requests.ts';
 import { ResultStream } from './result-stream.ts';
 
-/** What is used of a MessagePort. */
+/** Subset of MessagePort. */
 export interface HostPort {
   postMessage(message: ToPage): void;
   addEventListener(type: 'message' | 'messageerror' | 'close', listener: (event: { readonly data?: unknown }) => void): void;
@@ -28,7 +27,7 @@ export interface EmbedHostOptions {
   readonly lull: Lull;
   readonly port: HostPort;
   readonly clock: Clock;
-  /** Calls whenever jobs or members may have changed. */
+  /** Calls `listener` whenever jobs or members may have changed. */
   readonly watch: (listener: () => void) => Cancel;
   readonly exportIdentity: () => Promise<string>;
   /** The identity outlives the page. */
@@ -38,7 +37,7 @@ export interface EmbedHostOptions {
   readonly readsAnyJob?: boolean;
 }
 
-/** Changes are told together, so often at most. */
+/** Changes are batched and sent at most this often. */
 const tellEveryMs = 50;
 const costly = new Set<string>(['start', 'find', 'usage', 'put', 'get', 'host', 'findApps', 'findJobs']);
 const appHandlesMax = 256;
@@ -55,14 +54,14 @@ export class EmbedHost {
   readonly #messages: TokenBucket;
   readonly #callRate: TokenBucket;
   readonly #costlyRate: TokenBucket;
-  /** Calls under way: that of a started job until it is handed over. */
+  /** Pending calls. A `start` call is pending until its job is submitted. */
   readonly #calls = new Map<number, AbortController>();
   readonly #streams = new Map<number, ResultStream>();
   #streamsEnding = 0;
   readonly #watched = new Map<string, Cancel>();
   readonly #lists = new Map<number, { readonly values: unknown[]; whole: boolean }>();
   #listValues = 0;
-  /** Kept, because a handle signs its credential once. */
+  /** Cached, because a handle signs its credential once. */
   readonly #apps = new Map<string, App>();
   #admitted: Promise<unknown> = Promise.resolve();
   readonly #puts: Turns;
@@ -93,13 +92,13 @@ export class EmbedHost {
     );
   }
 
-  /** Nothing can be served: the page is told why. */
+  /** Sends the page a fatal error and disconnects. */
   refuse(fault: WireFault): void {
     this.#send({ t: 'refused', fault });
     this.stop();
   }
 
-  /** May be called twice. */
+  /** Idempotent. */
   stop(): void {
     if (this.#over) return;
     this.#over = true;
@@ -134,9 +133,9 @@ export class EmbedHost {
 
   #hear(data: unknown): void {
     if (this.#over) return;
-    if (!this.#messages.take()) return this.refuse({ code: 'overloaded', message: 'This page sends more messages than may be.' });
+    if (!this.#messages.take()) return this.refuse({ code: 'overloaded', message: 'The embedding page exceeded the message rate limit.' });
     const frame = parseFrame(data);
-    if (frame === undefined) return this.refuse({ code: 'malformed', message: 'This page sent what is no message of Lull.' });
+    if (frame === undefined) return this.refuse({ code: 'malformed', message: 'Invalid message from the embedding page.' });
     switch (frame.t) {
       case 'call':
         return void this.#call(frame);
@@ -149,7 +148,7 @@ export class EmbedHost {
       case 'shut':
         return this.#shut(frame.id);
       case 'watch':
-        // Whoever asks to look at what is not there sees nothing.
+        // Watching an unknown job fails silently.
         return this.#answering(null, () => this.#watch(frame.job, frame.on));
       case 'ping':
         return this.#send({ t: 'pong', n: frame.n });
@@ -159,22 +158,22 @@ export class EmbedHost {
   async #call(call: Call): Promise<void> {
     const { id, method } = call;
     try {
-      if (!this.#up) throw new LullError('overloaded', 'The connection is not up yet: await ready first.');
-      if (this.#calls.has(id)) throw new LullError('conflict', 'A call of that number is under way.');
-      if (this.#calls.size >= this.#limits.callsAtOnceMax) throw tooMany(`${this.#limits.callsAtOnceMax} calls at once`);
+      if (!this.#up) throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
+      if (this.#calls.has(id)) throw new LullError('conflict', 'A call with this id is already in progress.');
+      if (this.#calls.size >= this.#limits.callsAtOnceMax) throw tooMany(`concurrent calls (the limit is ${this.#limits.callsAtOnceMax})`);
     } catch (error) {
       return this.#send({ t: 'fault', id, fault: faultOf(error) });
     }
     this.#calls.set(id, new AbortController());
     let leave: (() => void) | undefined;
     try {
-      // An app must get its calls in order, also where one had to wait and the next did not.
+      // An app must receive its calls in order, even if one was delayed and the next was not.
       const turn = this.#turn(this.#callRate);
       await (this.#admitted = this.#admitted.then(() => turn));
       if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method)) await this.#turn(this.#costlyRate);
       if (method === 'put') leave = await this.#puts.enter();
       const value = await this.#do(call);
-      // So that what the page reads after its call is not older than the answer.
+      // Send the state first, so that what the page reads after its call is not older than the response.
       this.#tell();
       this.#send({ t: 'answer', id, value });
     } catch (error) {
@@ -196,7 +195,7 @@ export class EmbedHost {
       case 'findApps':
         return this.#lull.findApps();
       case 'findJobs':
-        // The jobs themselves travel as state, ahead of the answer.
+        // The jobs themselves are sent as state, ahead of the response.
         return void (await this.#lull.findJobs());
       case 'host': {
         const [code, options] = argsOf(method, args);
@@ -232,7 +231,7 @@ export class EmbedHost {
       case 'usage': {
         const { identity } = this.#lull.self;
         const [{ taker = identity, ...options }] = argsOf(method, args);
-        if (taker !== identity) throw new LullError('refused', 'What other identities have used cannot be read from here.');
+        if (taker !== identity) throw new LullError('refused', 'This client cannot read the usage of other identities.');
         return this.#lull.usage({ ...options, taker: identity });
       }
       case 'exportIdentity':
@@ -253,16 +252,16 @@ export class EmbedHost {
   }
 
   async #ofJob(method: JobMethod, { job: key, args }: Call): Promise<unknown> {
-    if (key === null) throw new LullError('malformed', `The call of ${method} names no job.`);
+    if (key === null) throw new LullError('malformed', `The call to ${method} does not specify a job.`);
     const job = this.#jobs.of(key);
     if (method === 'append') return job.append(this.#inputsOf(argsOf(method, args)[0]));
     if (jobMethods[method].paged) argsOf('page', args);
     return Reflect.apply(job[method], job, args) as unknown;
   }
 
-  /** Answers when the tab may be closed. */
+  /** Resolves when the tab may be closed. */
   async #start(key: number, spec: ReturnType<typeof argsOf<'start'>>[1], signal: AbortSignal): Promise<void> {
-    if (this.#jobs.has(key)) throw new LullError('conflict', 'A job of that number was started before.');
+    if (this.#jobs.has(key)) throw new LullError('conflict', 'A job with this key has already been started.');
     const { code, inputs, ...options } = spec;
     // The SDK validates the options.
     const job = this.#lull.map(code as string | ObjectRef, this.#inputsOf(inputs), { ...(options as Partial<JobSpec>), signal });
@@ -281,14 +280,15 @@ export class EmbedHost {
   #takeValues(number: number, values: readonly unknown[], last: boolean): void {
     let list = this.#lists.get(number);
     if (list === undefined) {
-      if (this.#lists.size >= this.#limits.listsAtOnceMax) throw tooMany(`${this.#limits.listsAtOnceMax} lists at once`);
+      if (this.#lists.size >= this.#limits.listsAtOnceMax)
+        throw tooMany(`input lists in transit (the limit is ${this.#limits.listsAtOnceMax})`);
       this.#lists.set(number, (list = { values: [], whole: false }));
     }
-    if (list.whole) throw new LullError('conflict', 'That list was whole already.');
+    if (list.whole) throw new LullError('conflict', 'The input list is already complete.');
     if (this.#listValues + values.length > this.#limits.listValuesMax) {
       this.#listValues -= list.values.length;
       this.#lists.delete(number);
-      throw new LullError('too-large', `At most ${this.#limits.listValuesMax.toLocaleString('en')} items may be on their way.`);
+      throw new LullError('too-large', `At most ${this.#limits.listValuesMax.toLocaleString('en')} items can be in transit at a time.`);
     }
     this.#listValues += values.length;
     for (const value of values) list.values.push(value);
@@ -299,16 +299,16 @@ export class EmbedHost {
   #inputsOf(inputs: WireInputs): Inputs {
     if (!('list' in inputs)) return inputs as Inputs;
     const list = this.#lists.get(inputs.list);
-    if (list === undefined || !list.whole) throw new LullError('bad-input', 'That list was not sent, or was used before.');
+    if (list === undefined || !list.whole) throw new LullError('bad-input', 'The input list is missing, incomplete or already used.');
     this.#lists.delete(inputs.list);
     this.#listValues -= list.values.length;
     return { items: list.values };
   }
 
   #open({ id, job: key, order }: Extract<Frame, { t: 'open' }>): void {
-    if (this.#streams.has(id)) throw new LullError('conflict', 'A reading of that number is open.');
+    if (this.#streams.has(id)) throw new LullError('conflict', 'A result stream with this id is already open.');
     if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
-      throw tooMany(`${this.#limits.streamsAtOnceMax} readings at once`);
+      throw tooMany(`open result streams (the limit is ${this.#limits.streamsAtOnceMax})`);
     const job = this.#jobs.of(key);
     const results =
       order === 'input' ? job : order === 'completed' ? job.asCompleted() : job.encodedResults(order === 'encoded' ? 'input' : 'completed');
@@ -317,11 +317,11 @@ export class EmbedHost {
 
   async #pull(id: number, max: number): Promise<void> {
     const stream = this.#streams.get(id);
-    // Its opening was refused, and that was told.
+    // Opening the stream failed, and that was already reported.
     if (stream === undefined) return;
     if (stream.pulling || !this.#callRate.take()) {
       this.#shut(id);
-      return this.#send({ t: 'fault', id, fault: faultOf(tooMany('that many readings in so short a time')) });
+      return this.#send({ t: 'fault', id, fault: faultOf(tooMany('requests for results')) });
     }
     try {
       const { results, over } = await stream.pull(max);
@@ -330,7 +330,7 @@ export class EmbedHost {
       if (over) this.#streams.delete(id);
     } catch (error) {
       this.#streams.delete(id);
-      // Whoever is told that it is over looks at how it stands.
+      // The page reads the job's state when it receives the fault.
       this.#tell();
       this.#send({ t: 'fault', id, fault: faultOf(error) });
     }
@@ -359,10 +359,10 @@ export class EmbedHost {
     );
   }
 
-  /** What throws is told to whoever waits under that number. */
+  /** Runs `work`, and reports an exception as the fault of request `id`. */
   #answering(id: number | null, work: () => void): void {
     try {
-      if (!this.#up) throw new LullError('overloaded', 'The connection is not up yet: await ready first.');
+      if (!this.#up) throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
       work();
     } catch (error) {
       if (id !== null) this.#send({ t: 'fault', id, fault: faultOf(error) });
@@ -389,7 +389,7 @@ export class EmbedHost {
 
 const isJobMethod = (method: string): method is JobMethod => Object.hasOwn(jobMethods, method);
 
-const tooMany = (what: string) => new LullError('overloaded', `An embedding page may not have ${what}: try again in a moment.`);
+const tooMany = (what: string) => new LullError('overloaded', `Too many ${what}. Try again in a moment.`);
 
 function argsOf<Method extends Parameters<typeof parseArgs>[0]>(method: Method, args: readonly unknown[]) {
   const parsed = parseArgs(method, args);
@@ -399,9 +399,9 @@ function argsOf<Method extends Parameters<typeof parseArgs>[0]>(method: Method, 
 
 function faultOf(error: unknown): WireFault {
   if (error instanceof LullError) return { code: error.code, message: error.message };
-  // A bug of ours: the page is told that there is one, not our insides.
+  // An internal error: send its message, but no stack or other details.
   return {
     code: 'internal',
-    message: `Something went wrong in the site: ${error instanceof Error ? error.message : 'unknown'}`.slice(0, 300),
+    message: `Internal error in Lull: ${error instanceof Error ? error.message : 'unknown'}`.slice(0, 300),
   };
 }

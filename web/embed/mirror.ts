@@ -1,11 +1,11 @@
-// What an embedding page is told without asking: who it is, who is there, their apps, and how its own jobs stand. Only what has changed is said.
+// Computes the state updates pushed to an embedding page: its identity, peers, apps and jobs. Only changes are sent.
 import type { AppInfo } from '../sdk/app-types.ts';
 import type { Job, Lull } from '../sdk/types.ts';
 import type { JobSnapshot, State } from '../sdk/remote/port-protocol.ts';
 
 export interface MirroredJob {
   readonly job: Job;
-  /** The page's number for it, where it started the job. */
+  /** The page's key for the job, if the page started it. */
   readonly key: number | null;
 }
 
@@ -26,14 +26,14 @@ export class Mirror {
 
   constructor(private readonly lull: Pick<Lull, 'self' | 'peers' | 'groups' | 'metrics' | 'app'>) {}
 
-  /** Those that the page knows and that have ended stay, so that it sees their end. */
+  /** Apps that have ended are retained, so that the page sees their final state. */
   appsAre(alive: readonly AppInfo[]): void {
     const ended = this.#apps.flatMap(({ id }) => this.lull.app(id).info ?? []).filter((info) => info.ended);
     this.#appsChanged ||= alive.length + this.#apps.length > 0;
     this.#apps = [...alive, ...ended];
   }
 
-  /** All that is not as it was told, or undefined. `jobs` are those that the client may see. */
+  /** What has changed since the last call, or undefined. `jobs` are those that the client may see. */
   changes(jobs: readonly MirroredJob[]): State | undefined {
     const { self } = this.lull;
     const peers = this.lull.peers();

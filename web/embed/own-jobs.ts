@@ -1,11 +1,11 @@
-// The jobs an embedding page may touch: those of its own identity. Everybody else's might as well not be there.
+// Restricts an embedding page to the jobs of its own identity. Other jobs appear not to exist.
 import { LullError } from '../sdk/errors.ts';
 import type { JobKey } from '../sdk/remote/port-protocol.ts';
 import type { Job, Lull } from '../sdk/types.ts';
 import type { MirroredJob } from './mirror.ts';
 
 export class OwnJobs {
-  /** Those this connection started, by the page's number. */
+  /** Jobs started over this connection, by the page's key. */
   readonly #started = new Map<number, Job>();
   readonly #keys = new WeakMap<Job, number>();
 
@@ -30,11 +30,11 @@ export class OwnJobs {
     this.#started.delete(key);
   }
 
-  /** @throws LullError 'not-found' for whatever is not this identity's */
+  /** @throws LullError 'not-found' for an unknown job or another identity's */
   of(key: JobKey): Job {
     const job = typeof key === 'number' ? this.#started.get(key) : this.lull.job(key);
     if (job === undefined || !(this.#owns(job) || this.#foreign.has(job)))
-      throw new LullError('not-found', 'This page has no such job: find(id) asks the network.');
+      throw new LullError('not-found', 'Job not found in this page. Use find(id) to search the network.');
     return job;
   }
 

@@ -6,7 +6,7 @@ import { parseArgs, parseFrame } from './requests.ts';
 import { ResultStream, roughBytes } from './result-stream.ts';
 import { worldOf } from './world.ts';
 
-it('each embedding origin has a world of its own, and each identity it brings another', () => {
+it('each embedding origin and each imported identity has its own storage partition', () => {
   const names = [
     worldOf('https://a.example', null, null),
     worldOf('https://a.example:8443', null, null),
@@ -19,7 +19,7 @@ it('each embedding origin has a world of its own, and each identity it brings an
   expect(names).not.toContain('lull');
 });
 
-it('a page without an origin, and an identity that was brought, leave nothing behind', () => {
+it('nothing is stored for an opaque origin, nor the secret of an imported identity', () => {
   expect(worldOf('null', null, null)).toEqual({ store: null, identity: null });
   expect(worldOf('https://a.example', 'ab'.repeat(32), null).identity).toBeNull();
 });
@@ -37,22 +37,22 @@ it.each([
   { t: 'open', id: 1, job: '../x', order: 'input' },
   { t: 'pull', id: 1, max: 1e9 },
   { t: 'ping', n: 1, more: 1 },
-])('%j is no message', (data) => {
+])('rejects the frame %j', (data) => {
   expect(parseFrame(data)).toBeUndefined();
 });
 
-it('arguments are checked one by one, and what is wrong is said', () => {
+it('validates each argument, and reports which is wrong', () => {
   expect(parseArgs('page', [0, 10])).toEqual({ ok: true, args: [0, 10] });
-  expect(parseArgs('page', [0, 1e9])).toEqual({ ok: false, message: expect.stringContaining('At most 2000 at once') });
+  expect(parseArgs('page', [0, 1e9])).toEqual({ ok: false, message: expect.stringContaining('At most 2000 items') });
   expect(parseArgs('start', [1, { name: 'x', code: 'y', inputs: { list: 'first' } }])).toMatchObject({ ok: false });
-  expect(parseArgs('put', [5, {}])).toEqual({ ok: false, message: expect.stringContaining('can be put') });
+  expect(parseArgs('put', [5, {}])).toEqual({ ok: false, message: expect.stringContaining('must be bytes, a Blob or a string') });
 });
 
 async function* resultsOf(count: number, value: unknown): AsyncGenerator<Result, void> {
   for (let index = 0; index < count; index++) yield { index, value, by: ['x'], tookMs: 1 };
 }
 
-it('results travel together: as many as were asked for, and not too many bytes', async () => {
+it('batches results up to the requested count and a byte limit', async () => {
   const clock = new VirtualClock();
   const small = new ResultStream(resultsOf(10, 1), clock);
   expect((await clock.finish(small.pull(4))).results.map(({ index }) => index)).toEqual([0, 1, 2, 3]);
@@ -62,7 +62,7 @@ it('results travel together: as many as were asked for, and not too many bytes',
   await clock.finish(large.shut());
 });
 
-it('a result that is late is not waited for, and comes with the next', async () => {
+it('a late result does not delay the batch, and comes with the next pull', async () => {
   const clock = new VirtualClock();
   async function* slow(): AsyncGenerator<Result, void> {
     yield* resultsOf(1, 1);
@@ -74,13 +74,13 @@ it('a result that is late is not waited for, and comes with the next', async () 
   expect(await clock.finish(stream.pull(10))).toMatchObject({ over: true, results: [{ index: 1 }] });
 });
 
-it('the size of a value is counted to a bound, whatever its form', () => {
+it('estimates the size of any value up to a bound', () => {
   expect(roughBytes('x'.repeat(100), 1e6)).toBeGreaterThanOrEqual(100);
   expect(roughBytes({ a: [new Uint8Array(500), new Map([['k', 'v']])] }, 1e6)).toBeGreaterThanOrEqual(500);
   expect(roughBytes(Array(1e7).fill(0), 1_000)).toBe(1_000);
 });
 
-it('only the page that frames it opens the door, once, and who it is the browser says', async () => {
+it('accepts one handshake, only from the parent frame, with the origin that the browser reports', async () => {
   const listeners: ((event: object) => void)[] = [];
   const told: unknown[] = [];
   const parent = { postMessage: (message: unknown) => told.push(message) };

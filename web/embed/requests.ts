@@ -1,4 +1,4 @@
-// What an embedding page may ask, word by word: it is a stranger, and what does not fit here never reaches the public API.
+// Schemas for the requests of an embedding page. The page is untrusted, and invalid requests never reach the public API.
 import * as v from 'valibot';
 import { appMethods, type AppMethod } from '../api/app-methods.ts';
 import { appSettings, hostOptions } from '../api/app-spec.ts';
@@ -31,7 +31,7 @@ const frameSchema = v.variant('t', [
 ]);
 export type Frame = v.InferOutput<typeof frameSchema>;
 
-/** undefined where it is none. */
+/** Undefined if the frame is invalid. */
 export function parseFrame(data: unknown): Frame | undefined {
   const parsed = v.safeParse(frameSchema, data);
   return parsed.success ? parsed.output : undefined;
@@ -42,11 +42,11 @@ const objectRefSchema = v.strictObject({
   size: natural,
   name: text(200),
   type: text(100),
-  /** Whoever put it was told so; it is not asked for again. */
+  /** Returned by `put`; accepted and ignored here. */
   copies: v.optional(natural),
 });
 
-/** As the public API takes them; but a list was sent before, in runs, and is named here by its number. */
+/** As in the public API, except that a list is sent beforehand in chunks and referenced by its number. */
 const inputsSchema = v.union(
   [
     v.strictObject({ list: positive }),
@@ -55,11 +55,14 @@ const inputsSchema = v.union(
     v.strictObject({ chunks: objectRefSchema, bytes: v.number() }),
     v.strictObject({ table: v.union([v.instance(Blob), v.string(), objectRefSchema]), ...tableOptionsEntries }),
   ],
-  'Inputs are a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table } or { files }.',
+  'Inputs must be a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table } or { files }.',
 );
 export type WireInputs = v.InferOutput<typeof inputsSchema>;
 
-const codeSchema = v.union([text(codeCharsMax), objectRefSchema], 'The code is the text of an ES module, or an object that holds one.');
+const codeSchema = v.union(
+  [text(codeCharsMax), objectRefSchema],
+  'The code must be the source of an ES module, or a stored object that contains one.',
+);
 
 const nothing = v.strictTuple([]);
 const putOptions = v.strictObject({ name: v.optional(text(200)), type: v.optional(text(100)), expiresAt: v.optional(v.date()) });
@@ -68,16 +71,19 @@ const putOptions = v.strictObject({ name: v.optional(text(200)), type: v.optiona
 const namesOf = (options: Options) => v.strictObject(Object.fromEntries(Object.keys(options).map((name) => [name, v.optional(v.any())])));
 const appImage = v.strictTuple([codeSchema, namesOf(hostOptions)]);
 
-/** The arguments that the public API does not check itself. Giving, limits and the person's own things cannot be called at all. */
+/** The arguments that the public API does not check itself. Donation, limits and the user's settings cannot be called at all. */
 export const argsSchemas = {
   append: v.strictTuple([inputsSchema]),
-  page: v.strictTuple([natural, v.pipe(natural, v.maxValue(pageItemsMax, `At most ${pageItemsMax} at once.`))]),
+  page: v.strictTuple([natural, v.pipe(natural, v.maxValue(pageItemsMax, `At most ${pageItemsMax} items can be read per call.`))]),
   start: v.strictTuple([positive, v.looseObject({ inputs: inputsSchema })]),
-  /** Of list number n: more values, and whether they are the last. */
+  /** A list's number, its next values, and whether they are the last. */
   values: v.strictTuple([positive, listOf(v.any(), valuesPerMessageMax), v.boolean()]),
   find: v.strictTuple([v.string()]),
-  put: v.strictTuple([v.union([v.instance(Blob), v.instance(Uint8Array), v.string()], 'Bytes, a Blob or a text can be put.'), putOptions]),
-  get: v.strictTuple([v.union([text(100), objectRefSchema], 'An object is named by its id, or by what put() gave.')]),
+  put: v.strictTuple([
+    v.union([v.instance(Blob), v.instance(Uint8Array), v.string()], 'The data must be bytes, a Blob or a string.'),
+    putOptions,
+  ]),
+  get: v.strictTuple([v.union([text(100), objectRefSchema], 'Expected an object id, or the reference that put() returned.')]),
   /** The options are checked where they are used. */
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   host: appImage,
@@ -93,7 +99,7 @@ export const argsSchemas = {
 } as const;
 export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<(typeof argsSchemas)[Method]>;
 
-/** The arguments, or a sentence about what is wrong with them. */
+/** The parsed arguments, or an error message. */
 export function parseArgs<Method extends keyof typeof argsSchemas>(
   method: Method,
   args: readonly unknown[],

@@ -1,9 +1,9 @@
-// A job's results on their way to an embedding page: as many as it asks for, no further ahead than one.
+// Streams a job's results to an embedding page in batches, with backpressure: it reads at most one result ahead.
 import { isFile } from '../kernel/lib/files.ts';
 import type { Clock } from '../kernel/platform.ts';
 import type { Result } from '../sdk/types.ts';
 
-/** About so many bytes of values a message; one value may be larger. */
+/** The target size of a batch. A single value may be larger. */
 const bytesPerMessage = 1024 * 1024;
 
 export class ResultStream {
@@ -15,12 +15,12 @@ export class ResultStream {
     private readonly clock: Clock,
   ) {}
 
-  /** True while an answer is under way: there is one at a time. */
+  /** True while a pull is pending. Only one is allowed at a time. */
   get pulling(): boolean {
     return this.#pulling;
   }
 
-  /** At least one result, unless it is over. Rejects as the job does. */
+  /** Returns at least one result, unless the stream has ended. Rejects if the job does. */
   async pull(max: number): Promise<{ results: Result[]; over: boolean }> {
     this.#pulling = true;
     try {
@@ -30,7 +30,7 @@ export class ResultStream {
       const results = [first.value];
       let bytes = roughBytes(first.value, bytesPerMessage);
       while (results.length < max && bytes < bytesPerMessage) {
-        // What comes in the same turn goes along; somebody may wait for the first alone.
+        // Batch only results that are available immediately, so that the first is not delayed.
         const next = await this.#within(0);
         if (next === undefined) break;
         this.#next = undefined;
@@ -44,7 +44,7 @@ export class ResultStream {
     }
   }
 
-  /** Resolves when the reading has ended: not before what it waits for has come. */
+  /** Resolves when the iterator has ended, which is only after its pending `next` has settled. */
   async shut(): Promise<void> {
     this.#next?.catch(() => undefined);
     await Promise.resolve(this.iterator.return?.()).catch(() => undefined);
@@ -60,7 +60,7 @@ export class ResultStream {
       cancel = this.clock.after(ms, () => resolve(undefined));
     });
     const ahead = this.#ahead();
-    // Where it is late, the next pull waits for it and hears what became of it.
+    // After a timeout, the next pull awaits this promise and handles its rejection.
     ahead.catch(() => undefined);
     try {
       return await Promise.race([ahead, late]);
@@ -70,11 +70,11 @@ export class ResultStream {
   }
 }
 
-/** The size of a value as it would be sent, within a factor of a few; counting ends at `max`. */
+/** Estimates a value's serialised size, within a small factor. Stops counting at `max`. */
 export function roughBytes(value: unknown, max: number): number {
   let bytes = 0;
   const left: unknown[] = [value];
-  // What waits to be counted has eight bytes at least, each.
+  // Each pending value counts at least eight bytes.
   while (left.length > 0 && bytes + 8 * left.length < max) {
     const one = left.pop();
     bytes += 8;

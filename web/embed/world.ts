@@ -1,17 +1,15 @@
-// Each embedding site has a world of its own in this browser: identity, jobs, data. Browsers that partition storage keep them apart by
-// themselves; the names keep them apart where that is off, or where one site frames another.
+// Names the databases of an embedding origin, so that each has its own identity, jobs and data. Browsers that partition storage isolate them anyway; the names do so where partitioning is off, or where one site frames another.
 
 export interface World {
-  /** Database of the store, of the identity, and the lock of who speaks for them; null: nothing is kept. */
+  /** The names of the store's database (and its leader lock) and of the identity's database; null: in memory only. */
   readonly store: string | null;
   readonly identity: string | null;
 }
 
 /**
- * @param origin of the embedding page, as the browser says. 'null' is said of all pages without one (files, sandboxed frames), so they
- * would share a world: theirs ends with the page
- * @param imported the identity that the page brought, which has a world beside the page's own
- * @param network the id of a private network, whose data is kept apart; one identity is the same in all networks
+ * @param origin of the embedding page. All pages without one (files, sandboxed frames) report 'null' and would share a partition, so theirs is in memory only
+ * @param imported an identity that the page supplied, which gets a partition of its own
+ * @param network the id of a private network, whose data is stored separately; the identity is the same in all networks
  */
 export function worldOf(origin: string, imported: string | null, network: string | null): World {
   if (origin === 'null' || origin === '') return { store: null, identity: null };

@@ -1,4 +1,4 @@
-/** As in a browser that lets a site keep nothing: the mere names throw. Answers with how to bring them back. */
+/** Makes reading these globals throw, as in a browser that blocks site data. Returns a function that restores them. */
 export function forbid(names: readonly string[]): () => void {
   const before = names.map((name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const);
   const get = () => {

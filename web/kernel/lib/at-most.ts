@@ -1,12 +1,9 @@
-/** The part of a clock used here. */
+/** Subset of the Clock port. */
 interface Timer {
   after(ms: number, run: () => void): () => void;
 }
 
-/**
- * Resolves when `work` is done or after `ms`, whichever comes first. On a time-out it calls `late`; the work itself goes on. Rejects if
- * `work` rejects in time.
- */
+/** Resolves when `work` is done or after `ms`, whichever comes first. On a timeout it calls `onTimeout`; the work itself continues. Rejects if `work` rejects in time. */
 export function atMost(clock: Timer, ms: number, work: Promise<void>, late?: () => void): Promise<void> {
   return new Promise((resolve, reject) => {
     const cancel = clock.after(ms, () => {

@@ -1,2 +1,2 @@
-/** How long to wait after this many failures in a row: `firstMs` at first, then twice as long each time, up to `mostMs`. */
+/** Exponential backoff after this many consecutive failures: `firstMs`, doubling up to `maxMs`. */
 export const backOffMs = (failures: number, firstMs: number, mostMs = Infinity): number => Math.min(mostMs, firstMs * 2 ** (failures - 1));

@@ -6,6 +6,6 @@ export const bytesIn = (data: unknown): Uint8Array | undefined =>
       ? new Uint8Array(data)
       : undefined;
 
-/** Whether this is a typed array of numbers, rather than one that holds bytes. */
+/** Whether this is a numeric typed array, as opposed to raw bytes. */
 export const isNumbers = (value: unknown): value is ArrayBufferView & Iterable<number | bigint> =>
   ArrayBuffer.isView(value) && !(value instanceof Uint8Array || value instanceof Uint8ClampedArray || value instanceof DataView);

@@ -9,11 +9,11 @@ const leb = (value: number): number[] => (value < 128 ? [value] : [128 + (value 
 
 interface Made {
   readonly version?: readonly number[];
-  /** `module.name`, with what follows: a function of type 0 if nothing else is said. */
+  /** Module, name and the import's descriptor, which defaults to a function of type 0. */
   readonly imports?: readonly (readonly [module: string, name: string, kind?: readonly number[]])[];
   readonly exports?: readonly string[];
 }
-/** A module that has these lists, and nothing in it. */
+/** A module with only these imports and exports. */
 function made({ version = [1, 0, 0, 0], imports = [], exports = ['_start', 'memory'] }: Made = {}): Uint8Array {
   const imported = imports.flatMap(([module, name, kind = [0, 0]]) => [...text(module), ...text(name), ...kind]);
   const exported = exports.flatMap((name) => [...text(name), 0, 0]);
@@ -26,12 +26,12 @@ function made({ version = [1, 0, 0, 0], imports = [], exports = ['_start', 'memo
   ]);
 }
 
-test('a program that asks for all of WASI preview 1, and for nothing else, can run', () => {
+test('accepts a program that imports all of WASI preview 1 and nothing else', () => {
   expect(programProblem(made())).toBeUndefined();
   expect(programProblem(made({ imports: wasiFunctionNames.map((name) => ['wasi_snapshot_preview1', name]) }))).toBeUndefined();
 });
 
-test('a program with threads can run, in the form that can be stopped', () => {
+test('accepts and detects a threaded program', () => {
   const threads = made({
     imports: [
       ['env', 'memory', [2, 3, 1, 10]],
@@ -52,32 +52,34 @@ test.each<readonly [string, Made]>([
   ['--use abort=', { imports: [['env', 'abort']] }],
   ['Emscripten', { imports: [['a', 'b']] }],
   ['Emscripten', { imports: [['env', 'emscripten_resize_heap']] }],
-  ['asks for "rb-js-abi-host.eval-js"', { imports: [['rb-js-abi-host', 'eval-js']] }],
+  ['imports "rb-js-abi-host.eval-js"', { imports: [['rb-js-abi-host', 'eval-js']] }],
   ['component', { version: [13, 0, 1, 0] }],
   ['library', { exports: ['memory', 'add'] }],
-  ['memory to itself', { exports: ['_start'] }],
-])('what is %s is refused, with what to do', (why, module) => {
+  ['does not export its memory', { exports: ['_start'] }],
+])('rejects an unsupported module with a message containing: %s', (why, module) => {
   expect(programProblem(made(module))).toContain(why);
 });
 
-test('files that are no module, or half of one', () => {
-  expect(programProblem(new Uint8Array(0))).toContain('no WebAssembly module');
+test('rejects files that are not modules, or are truncated', () => {
+  expect(programProblem(new Uint8Array(0))).toContain('not a WebAssembly module');
   expect(programProblem(encoder.encode('\x7FELF and so on'))).toContain('Linux');
-  expect(programProblem(made().slice(0, -3))).toContain('cut off');
+  expect(programProblem(made().slice(0, -3))).toContain('truncated');
 });
 
-test('a command line runs one of the programs, over columns that there are', () => {
+test('checks the programs, output file and columns of a command line', () => {
   const tree = made();
   expect(commandProblem('tree {}', { tree })).toBeUndefined();
   expect(commandProblem('tree {}', { tree: null })).toBeUndefined();
   expect(commandProblem('tree {} | tree > out/{}', { tree })).toBeUndefined();
   expect(commandProblem('tree {} > result.txt', { tree })).toContain('write to out/result.txt');
-  expect(commandProblem('tree {} | sort | tail', { tree })).toBe('The command runs "sort" and "tail", and what is there is called tree.');
+  expect(commandProblem('tree {} | sort | tail', { tree })).toBe(
+    'The command runs "sort" and "tail", but the only programs provided are: tree.',
+  );
   expect(commandProblem('tree {}; tree', { tree })).toContain('Only "|" joins programs');
-  expect(commandProblem('treee {}', { tree })).toBe('The command runs "treee", and what is there is called tree.');
-  expect(commandProblem('tree {}', {})).toBe('The command runs "tree", and there is no program.');
-  expect(commandProblem('tree {}', { tree: encoder.encode('#!/bin/sh') })).toMatch(/^tree is no WebAssembly module/);
+  expect(commandProblem('treee {}', { tree })).toBe('The command runs "treee", but the only programs provided are: tree.');
+  expect(commandProblem('tree {}', {})).toBe('The command runs "tree", but no program was provided.');
+  expect(commandProblem('tree {}', { tree: encoder.encode('#!/bin/sh') })).toMatch(/^tree is not a WebAssembly module/);
   expect(commandProblem('tree {beta}', { tree }, ['alpha', 'beta'])).toBeUndefined();
-  expect(commandProblem('tree | tree > {bta}', { tree }, ['alpha', 'beta'])).toContain('{bta}, and a row has alpha, beta');
-  expect(commandProblem('tree {bta}', { tree }, ['alpha', 'beta'])).toContain('{bta}, and a row has alpha, beta');
+  expect(commandProblem('tree | tree > {bta}', { tree }, ['alpha', 'beta'])).toContain('{bta}, but the columns are alpha, beta');
+  expect(commandProblem('tree {bta}', { tree }, ['alpha', 'beta'])).toContain('{bta}, but the columns are alpha, beta');
 });

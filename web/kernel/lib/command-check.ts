@@ -1,10 +1,11 @@
-// Whether a command line can run with the programs that are there, before anything is uploaded. For the SDK (sdk/program-check.ts), the New job page and the terminal.
+// Validates a command line against the available programs before anything is uploaded. Used by the SDK (sdk/program-check.ts), the New job page and the CLI.
 import { columnsIn, CommandLineError, parseCommandLine, type CommandLine } from './command-line.ts';
 import { programProblem } from './wasm-program.ts';
 
 /**
- * What is wrong, in a sentence for whoever wrote the command; undefined if it can run. `programs`: by name, null for one whose bytes are not at hand. `columns`: of the
- * table whose rows are the items, if they are known.
+ * Returns an error message, or undefined if the command can run.
+ * @param programs by name; null if the bytes are not available
+ * @param columns of the input table, if known
  */
 export function commandProblem(
   line: string,
@@ -21,8 +22,8 @@ export function commandProblem(
   const names = Object.keys(programs);
   const missing = new Set(command.commands.map(({ program }) => program).filter((program) => !names.includes(program)));
   if (missing.size > 0) {
-    const there = names.length === 0 ? 'there is no program' : `what is there is called ${names.join(', ')}`;
-    return `The command runs ${[...missing].map((program) => `"${program.slice(0, 100)}"`).join(' and ')}, and ${there}.`;
+    const there = names.length === 0 ? 'no program was provided' : `the only programs provided are: ${names.join(', ')}`;
+    return `The command runs ${[...missing].map((program) => `"${program.slice(0, 100)}"`).join(' and ')}, but ${there}.`;
   }
   for (const [name, bytes] of Object.entries(programs)) {
     const problem = bytes === null ? undefined : programProblem(bytes);
@@ -30,10 +31,10 @@ export function commandProblem(
   }
   const [to] = command.to?.file ?? [];
   if (typeof to === 'string' && !/^(?:\.?\/)?(?:out|dev)(?:\/|$)/.test(to))
-    return `Of the files that a command writes, those in the folder out come back: write to out/${to.slice(0, 100)}.`;
+    return `Only files in the "out" folder are returned: write to out/${to.slice(0, 100)}.`;
   const unknown = columns && columnsIn(command).find((column) => !columns.includes(column));
   return unknown === undefined ? undefined : noColumn(unknown, columns!);
 }
 
 export const noColumn = (column: string, columns: readonly string[]): string =>
-  `The command asks for {${column}}, and a row has ${columns.slice(0, 20).join(', ')}. Braces that are plain text stand in single quotes.`;
+  `The command uses {${column}}, but the columns are ${columns.slice(0, 20).join(', ')}. Put literal braces in single quotes.`;

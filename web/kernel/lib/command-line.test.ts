@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { columnsIn, filled, parseCommandLine, withProgramNames, type Word } from './command-line.ts';
 
 const text = (word: Word) => filled(word, (column) => (column === null ? 'ITEM' : `<${column}>`));
-/** What the programs get where the item is ITEM and a column `a` is <a>. */
+/** The programs' arguments, with ITEM for the item and <a> for a column `a`. */
 function given(line: string): string[] {
   const { commands, from, to } = parseCommandLine(line);
   const words = commands.flatMap(({ environment, program, args }, place) => [
@@ -37,8 +37,8 @@ test.each([
   ['a && b', 'Only "|" joins programs'],
   ['a |& b', 'Only "|" joins programs'],
   ['a; b', 'Only "|" joins programs'],
-  ['a | | b', 'On each side'],
-  ['a |', 'On each side'],
+  ['a | | b', 'a program on each side'],
+  ['a |', 'a program on each side'],
   ['a 2>&1', 'A number before'],
   ['a 2> b', 'A number before'],
   ['a >&2', 'the name of a file'],
@@ -49,24 +49,24 @@ test.each([
   ['a > b | c', 'once, with the last'],
   ['a | b < c', 'once, with the first'],
   ['a > b > c', 'once, with the last'],
-  ['a > *.txt', 'looks up files'],
-  ['a "$(b)"', 'a command inside the command'],
-  ['a `b`', 'a command inside the command'],
+  ['a > *.txt', 'Wildcards'],
+  ['a "$(b)"', 'Command substitution'],
+  ['a `b`', 'Command substitution'],
   ['a "$HOME"', 'variables'],
-  ['a *.fa', 'looks up files'],
-  ['a\nb', 'stands on one line'],
+  ['a *.fa', 'Wildcards'],
+  ['a\nb', 'must be on one line'],
   ['a “b”', 'curly quotes'],
   ['a –nt', 'long dash'],
   [`a 'b`, 'never closed'],
   ['a "b', 'never closed'],
   ['', 'names no program'],
   ['A=1', 'names no program'],
-  ['{} a', 'The first word is the program'],
-])('%s is refused by name', (line, why) => {
+  ['{} a', 'The first word must be a program name'],
+])('rejects %s with a specific message', (line, why) => {
   expect(() => parseCommandLine(line)).toThrow(why);
 });
 
-test('what of the item a command takes', () => {
+test('detects the placeholders that a command uses', () => {
   expect(parseCommandLine('a b').takesItem).toBe(false);
   expect(parseCommandLine("a '{}'").takesItem).toBe(false);
   expect(parseCommandLine('a b{}').takesItem).toBe(true);
@@ -74,7 +74,7 @@ test('what of the item a command takes', () => {
   expect(columnsIn(parseCommandLine('X={x} a {} {b c} | b {d} > {e}'))).toEqual(['x', 'b c', 'd', 'e']);
 });
 
-test('programs get other names, and nothing else changes', () => {
+test('renames programs without changing anything else', () => {
   const named = (line: string) => withProgramNames(line, (program) => program.replace('x/', ''));
   expect(named(' x/a x/a |\tA=1 "x/b" \'x/b\' > x/c\r\n')).toBe("a x/a |\tA=1 b 'x/b' > x/c");
   expect(named("< d x/it\\'s\\ a")).toBe(String.raw`< d 'it'\''s a'`);

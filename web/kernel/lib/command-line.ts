@@ -1,8 +1,7 @@
-// A command line, such as `fasttree -nt {} | tail -c 200 > out/end.txt`: split into words as a shell does, but without a shell. `{}` is the item, `{name}` the column
-// `name` of a row. In single quotes everything is plain text. What only a shell could do is refused by name.
+// Parses a command line such as `fasttree -nt {} | tail -c 200 > out/end.txt` into words, as a shell does. `{}` is the item, and `{name}` the column `name` of a row. Single quotes make text literal. Syntax that needs a real shell is rejected with a specific message.
 
 type Piece = string | { readonly column: string | null };
-/** One word: text, and places that the item fills. */
+/** One word: literal text and placeholders. */
 export type Word = readonly Piece[];
 
 export interface Command {
@@ -10,17 +9,17 @@ export interface Command {
   readonly environment: readonly Word[];
   readonly program: string;
   readonly args: readonly Word[];
-  /** Where in the line the program's name stands. */
+  /** The position of the program's name in the line. */
   readonly place: { readonly start: number; readonly end: number };
 }
-/** Programs of which each reads what the one before it prints. */
+/** A pipeline of commands. */
 export interface CommandLine {
   readonly commands: readonly Command[];
-  /** The file that the first one reads. */
+  /** The file redirected to the first command's standard input. */
   readonly from: Word | undefined;
-  /** The file that gets what the last one prints. */
+  /** The file that the last command's standard output is redirected to. */
   readonly to: { readonly file: Word; readonly append: boolean } | undefined;
-  /** Whether any word has the item in it. Else the first program reads it from its standard input. */
+  /** Whether any word has a placeholder. Otherwise the first program reads the item from standard input. */
   readonly takesItem: boolean;
 }
 
@@ -28,25 +27,28 @@ export class CommandLineError extends Error {
   override readonly name = 'CommandLineError';
 }
 
-const quote = 'Put it in single quotes if it is plain text.';
-/** How what is refused begins, and why; `always` inside of double quotes too. */
+const quote = 'Use single quotes for literal text.';
+/** Unsupported syntax and its error message. With `always`, it is rejected inside double quotes too. */
 const refused: readonly { readonly sign: RegExp; readonly why: string; readonly always?: true }[] = [
-  { sign: /^(?:\$\(|`)/, why: `There is no shell that could run a command inside the command. ${quote}`, always: true },
-  { sign: /^\$[\w{@*#?!$-]/, why: `There is no shell that knows variables. ${quote}`, always: true },
-  { sign: /^(?:\|\||&|;)/, why: '"||", "&" and ";" are for a shell. Only "|" joins programs: each reads what the one before it prints.' },
-  { sign: /^\n/, why: 'The command stands on one line. Where a line ends in "\\", it goes on in the next.' },
-  { sign: /^(?:<[<>&(]|>[&|(]|>>[>&|(])/, why: 'Behind "<", ">" or ">>" stands the name of a file. More than that is for a shell.' },
-  { sign: /^[()]/, why: `Brackets are for a shell. ${quote}` },
-  { sign: /^[*?[]/, why: `There is no shell that looks up files for "*", "?" or "[". ${quote}` },
-  { sign: /^[“”„‘’]/, why: 'The command has curly quotes, as text editors make them. Type straight ones.' },
-  { sign: /^[–—]/, why: 'The command has a long dash, as text editors make them. Options begin with - or --.' },
+  { sign: /^(?:\$\(|`)/, why: `Command substitution is not supported, because there is no shell. ${quote}`, always: true },
+  { sign: /^\$[\w{@*#?!$-]/, why: `Shell variables are not supported. ${quote}`, always: true },
+  { sign: /^(?:\|\||&|;)/, why: '"||", "&" and ";" are not supported. Only "|" joins programs, piping the output of one into the next.' },
+  { sign: /^\n/, why: 'The command must be on one line. End a line with "\\" to continue on the next.' },
+  {
+    sign: /^(?:<[<>&(]|>[&|(]|>>[>&|(])/,
+    why: '"<", ">" and ">>" must be followed by the name of a file. Other redirections are not supported.',
+  },
+  { sign: /^[()]/, why: `Parentheses (subshells) are not supported. ${quote}` },
+  { sign: /^[*?[]/, why: `Wildcards ("*", "?" and "[") are not supported. ${quote}` },
+  { sign: /^[“”„‘’]/, why: 'The command contains curly quotes, probably from a word processor. Use straight quotes.' },
+  { sign: /^[–—]/, why: 'The command contains a long dash, probably from a word processor. Options begin with - or --.' },
 ];
 const numbered =
-  'A number before "<" or ">" is for a shell. What programs write to standard error is in the log of the item, and in its message if it fails.';
+  'A number before "<" or ">", as in 2>, is not supported. Standard error goes to the log of the item, and into its error message if it fails.';
 
 const normal = (line: string) => line.replaceAll('\r\n', '\n').trim();
 
-/** @throws CommandLineError with a sentence about what is wrong with it */
+/** @throws CommandLineError with a message for the user */
 export function parseCommandLine(line: string): CommandLine {
   const parts: Token[][] = [[]];
   for (const token of tokensOf(normal(line)))
@@ -64,10 +66,10 @@ export function parseCommandLine(line: string): CommandLine {
       }
       const { sign } = token;
       const file = tokens[++at]?.word;
-      if (file === undefined) throw new CommandLineError(`Behind "${sign}" stands the name of a file.`);
+      if (file === undefined) throw new CommandLineError(`"${sign}" must be followed by the name of a file.`);
       if (sign === '<' && part === 0 && from === undefined) from = file;
       else if (sign !== '<' && part === parts.length - 1 && to === undefined) to = { file, append: sign === '>>' };
-      else throw new CommandLineError('"<" may stand once, with the first program, and ">" or ">>" once, with the last.');
+      else throw new CommandLineError('"<" is allowed once, with the first program, and ">" or ">>" once, with the last.');
     }
     return commandOf(words, parts.length > 1);
   });
@@ -80,8 +82,9 @@ function commandOf(tokens: readonly WordToken[], isPiped: boolean): Command {
   const first = words.findIndex((word) => !(typeof word[0] === 'string' && /^[A-Za-z_]\w*=/.test(word[0])));
   const program = words[first];
   if (program === undefined)
-    throw new CommandLineError(isPiped ? 'On each side of "|" stands a program.' : 'The command line names no program.');
-  if (program.length !== 1 || typeof program[0] !== 'string') throw new CommandLineError('The first word is the program, not the item.');
+    throw new CommandLineError(isPiped ? '"|" needs a program on each side.' : 'The command line names no program.');
+  if (program.length !== 1 || typeof program[0] !== 'string')
+    throw new CommandLineError('The first word must be a program name, not a placeholder.');
   return { environment: words.slice(0, first), program: program[0], args: words.slice(first + 1), place: tokens[first]! };
 }
 
@@ -144,7 +147,7 @@ function tokensOf(line: string): Token[] {
 /** The same line, with other names for its programs. @throws CommandLineError */
 export function withProgramNames(line: string, nameOf: (program: string) => string): string {
   let renamed = normal(line);
-  // From the end on, so that the places before it stay.
+  // Right to left, so that earlier positions stay valid.
   for (const { program, place } of parseCommandLine(line).commands.toReversed()) {
     const name = nameOf(program);
     const word = /^[\w.+-]+$/.test(name) ? name : `'${name.replaceAll("'", String.raw`'\''`)}'`;
@@ -153,7 +156,7 @@ export function withProgramNames(line: string, nameOf: (program: string) => stri
   return renamed;
 }
 
-/** The word with every place filled. */
+/** Substitutes every placeholder in the word. */
 export const filled = (word: Word, valueOf: (column: string | null) => string): string =>
   word.map((piece) => (typeof piece === 'string' ? piece : valueOf(piece.column))).join('');
 

@@ -7,6 +7,6 @@ test.each([
   [90_000, '1.5 minutes'],
   [3_600_000, '1 hour'],
   [100 * 86_400_000, '100 days'],
-])('%d ms are %s', (ms, words) => {
+])('formats %d ms as %s', (ms, words) => {
   expect(durationWords(ms)).toBe(words);
 });

@@ -1,4 +1,4 @@
-// Durations in words, for sentences that the kernel writes.
+// Formats durations for the kernel's messages.
 const units: readonly (readonly [ms: number, name: string])[] = [
   [86_400_000, 'day'],
   [3_600_000, 'hour'],

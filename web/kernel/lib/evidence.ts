@@ -11,7 +11,7 @@ export const lossWeight = Math.floor(1_000 * Math.log(liarLossRate / 0.5));
 export const winWeight = Math.floor(1_000 * Math.log((1 - liarLossRate) / 0.5));
 export const convictionWeight = Math.ceil(-1_000 * Math.log(falseConvictionRate));
 
-/** How many disputes somebody who wins none must lose to be convicted. */
+/** How many disputes a donor who wins none must lose to be convicted. */
 export const lossesToConvict = Math.ceil(convictionWeight / lossWeight);
 
 export interface Evidence {
@@ -26,6 +26,6 @@ export function sumEvidence(rows: readonly Evidence[]): Evidence[] {
   return [...sums].map(([identity, weight]) => ({ identity, weight }));
 }
 
-/** A shard is too short to convict anybody, so the evidence of a job's ledgers is pooled. */
+/** A shard is too short to convict a donor, so the evidence of a job's ledgers is pooled. */
 export const convictedBy = (rows: readonly Evidence[]): IdentityId[] =>
   sumEvidence(rows).flatMap(({ identity, weight }) => (weight >= convictionWeight ? [identity] : []));

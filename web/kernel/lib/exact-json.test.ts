@@ -4,10 +4,10 @@ import { parseJson } from './exact-json.ts';
 it.each([
   ['9007199254740993', 9007199254740993n],
   ['[-12345678901234567890, 1]', [-12345678901234567890n, 1]],
-  // These a number holds exactly.
+  // A number holds these exactly.
   ['100000000000000000000', 1e20],
   ['1234567890123456', 1234567890123456],
-  // These are no whole numbers, or none at all.
+  // These are not integers, or not numbers at all.
   ['[0.12345678901234567890, 1.5e20, 12345678901234567890e-5]', [0.12345678901234568, 1.5e20, 123456789012345.67]],
   [
     '{ "12345678901234567890": "12345678901234567891 \\" 12345678901234567892" }',
@@ -17,7 +17,7 @@ it.each([
   expect(parseJson(text)).toEqual(value);
 });
 
-it('refuses what is no JSON', () => {
+it('rejects invalid JSON', () => {
   expect(() => parseJson('{ 12345678901234567890: 1 }')).toThrow(SyntaxError);
   expect(() => parseJson('012345678901234567890')).toThrow(SyntaxError);
 });

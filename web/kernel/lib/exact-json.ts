@@ -1,8 +1,8 @@
-// Reads JSON that people wrote. A whole number too large for a JavaScript number becomes a bigint, because rounding would change it.
+// Parses user-supplied JSON without losing precision: an integer too large for a JavaScript number becomes a bigint.
 
-/** Matches whole numbers of 16 digits or more. It also matches strings, so that digits inside them are skipped. */
+/** Matches integers of 16 digits or more. It also matches strings, so that digits inside them are skipped. */
 const longWholes = /"(?:[^"\\]|\\.)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
-/** Marks a string that is to become a bigint. Nobody writes this by chance. */
+/** Prefixes a string that is to become a bigint. It will not occur by accident. */
 const mark = 'lull: a big integer, ';
 
 /** @throws SyntaxError when `text` is not JSON */

@@ -1,6 +1,4 @@
-// Files and pictures as item values. A browser reads files asynchronously, but values are encoded synchronously. So the bytes of a file
-// that was read or made here are remembered for as long as the file exists. In a job's Worker, Blob and File are the classes from
-// worker/held-files.ts.
+// Files and images as item values. A browser reads files asynchronously, but values are encoded synchronously, so the bytes of a file that was read or created here are cached for its lifetime. In a job's Worker, Blob and File are the classes from worker/held-files.ts.
 
 /** The part of Blob and File used here. */
 export interface FileLike {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { forgetOldest } from './forget-oldest.ts';
 
-it('forgets what came first, and only what is too much', () => {
+it('evicts the oldest entries, and only the excess', () => {
   const kept = new Set([1, 2, 3, 4]);
   forgetOldest(kept, 4);
   expect([...kept]).toEqual([1, 2, 3, 4]);

@@ -4,7 +4,7 @@ import { GroupRings } from './group-rings.ts';
 import { groupId, type GroupId } from './ids.ts';
 
 const idOf = (number: number): GroupId => {
-  // Halves that are random to each other, as in a hash.
+  // Independent halves, as in a hash.
   const hex = (seed: number) =>
     Math.imul(seed ^ (seed >>> 15), 0x2c1b3c6d)
       .toString(16)
@@ -20,11 +20,11 @@ const reachable = (rings: GroupRings, from: GroupId): Set<GroupId> => {
   return seen;
 };
 
-/** True adds the group of that number, false takes it away. */
+/** True adds the group with that number, false removes it. */
 const steps = fc.array(fc.tuple(fc.boolean(), fc.nat({ max: 60 })), { maxLength: 120 });
 
-describe('the rings of groups', () => {
-  it('keep neighbours mutual, few and all groups connected, whatever comes and goes', () => {
+describe('group rings', () => {
+  it('keep neighbours mutual and few, and all groups connected, under churn', () => {
     fc.assert(
       fc.property(steps, (taken) => {
         const rings = new GroupRings();
@@ -53,7 +53,7 @@ describe('the rings of groups', () => {
     );
   });
 
-  it('change the neighbours of at most four groups when one comes', () => {
+  it('change the neighbours of at most four groups when one is added', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.nat({ max: 500 }), { minLength: 2, maxLength: 60 }), (numbers) => {
         const rings = new GroupRings();
@@ -68,7 +68,7 @@ describe('the rings of groups', () => {
     );
   });
 
-  it('have no group far from any other', () => {
+  it('have a small diameter', () => {
     const rings = new GroupRings();
     for (let number = 0; number < 500; number++) rings.add(idOf(number));
     const distance = new Map([[idOf(0), 0]]);

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { testDigest } from '../testing/test-crypto.ts';
 import { bytesOfHex, hexOf } from './bytes.ts';
 import { hmacSha256 } from './hmac.ts';
 
@@ -15,13 +14,13 @@ test.each<[string, Uint8Array, Uint8Array, string]>([
     text('Test Using Larger Than Block-Size Key - Hash Key First'),
     '60e431591ee0b67f0d8a26aacbf5b77f8e0bc6213728c5140546040f0ee37f54',
   ],
-])('RFC 4231, test case %s', async (_, key, message, mac) => {
-  expect(hexOf(await hmacSha256(testDigest.sha256, key, message))).toBe(mac);
+])('RFC 4231, test case %s', (_, key, message, mac) => {
+  expect(hexOf(hmacSha256(key, message))).toBe(mac);
 });
 
-test('it depends on every byte of the key', async () => {
+test('the MAC depends on the last byte of the key', () => {
   const key = bytesOfHex('00'.repeat(32));
   const bent = key.slice();
   bent[31] = 1;
-  expect(await hmacSha256(testDigest.sha256, key, text('x'))).not.toEqual(await hmacSha256(testDigest.sha256, bent, text('x')));
+  expect(hmacSha256(key, text('x'))).not.toEqual(hmacSha256(bent, text('x')));
 });

@@ -24,13 +24,10 @@ export type EventId = Brand<string, 'EventId'>;
 /** 32 hex digits, chosen by the directory. A tab without a network is a group of its own. */
 export type GroupId = Brand<string, 'GroupId'>;
 
-/** How many valid ids to remember, since most come again. When full, all are forgotten, so that ids from strangers cannot pile up. */
+/** Valid ids are cached, since most recur. The cache is cleared when full, so that untrusted ids cannot pile up. */
 const passedMax = 32_768;
 
-/**
- * Makes a test for this form. The pattern takes 0.3 us for 64 digits, and each message names several ids, mostly the same as the message
- * before; so ids that passed are remembered.
- */
+/** Creates a memoised test for this pattern. It takes 0.3 us for 64 digits, and each message has several ids, mostly the same as the previous message. */
 function form(pattern: RegExp): (text: string) => boolean {
   const passed = new Set<string>();
   return (text) => {

@@ -20,7 +20,7 @@ const merged = (...clocks: IntervalClock[]) => {
 const setOf = (list: Dots) => new Set(list.map(([actor, n]) => `${actor}/${n}`));
 
 describe('an interval clock', () => {
-  it('merges in any order, in any grouping and any number of times to the same clock', () => {
+  it('merges commutatively, associatively and idempotently', () => {
     fc.assert(
       fc.property(dots, dots, dots, (a, b, c) => {
         const [A, B, C] = [clockOf(a), clockOf(b), clockOf(c)];
@@ -33,7 +33,7 @@ describe('an interval clock', () => {
     );
   });
 
-  it('relates two clocks as sets of dots relate', () => {
+  it('compares two clocks like their sets of dots', () => {
     fc.assert(
       fc.property(dots, dots, (a, b) => {
         const [A, B] = [setOf(a), setOf(b)];
@@ -44,7 +44,7 @@ describe('an interval clock', () => {
     );
   });
 
-  it('tells exactly what the other misses', () => {
+  it('lists exactly what the other clock is missing', () => {
     fc.assert(
       fc.property(dots, dots, (a, b) => {
         const told = [...clockOf(a).missingFrom(clockOf(b))].flatMap(({ actor, span: [first, end] }) =>
@@ -55,7 +55,7 @@ describe('an interval clock', () => {
     );
   });
 
-  it('keeps one interval for numbers without a gap, survives being sent, and counts', () => {
+  it('stores consecutive numbers as one interval, round-trips, and counts them', () => {
     fc.assert(
       fc.property(dots, (a) => {
         const clock = clockOf(a);
@@ -80,7 +80,7 @@ describe('an interval clock', () => {
     expect(clock.add('ada', 3)).toBe(false);
   });
 
-  it('takes malformed intervals from outside as what they cover', () => {
+  it('normalises malformed intervals', () => {
     expect(
       IntervalClock.from({
         ada: [

@@ -4,7 +4,7 @@ import { inviteFragment, networkTitleCharsMax, networkTitleOf, parseInvite, wish
 
 const key = 'ab'.repeat(32);
 
-test('an invite says what was written, whatever the network is called', () => {
+test('an invite round-trips with any network name', () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), fc.string({ unit: 'grapheme', maxLength: 80 }), (bytes, text) => {
       const invite = { key: Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(''), name: networkTitleOf(text) };
@@ -13,8 +13,8 @@ test('an invite says what was written, whatever the network is called', () => {
   );
 });
 
-test('an invite may ask for machines in use, and leads into the same network where nobody knows of that', () => {
-  /** How the release before read a link. */
+test('an invite can request machines in use, and older releases still parse it', () => {
+  /** How older releases parse a link. */
   const before = /^#join=([0-9a-fA-F]{64})(?![0-9a-fA-F])(?:&name=([^&]*))?/;
   for (const name of ['', 'Class 7b', 'a&compute=in-use']) {
     const [plain, asking] = [inviteFragment({ key, name }), inviteFragment({ key, name }, { inUse: true })];
@@ -26,24 +26,24 @@ test('an invite may ask for machines in use, and leads into the same network whe
   expect(wishOf(`#join=${key}&compute=in-use.`).inUse).toBe(true);
 });
 
-test.each(['', '#', '#main', '#joined', '?join=1', `join=${key}`])('%j is no invite', (fragment) => {
+test.each(['%j is not an invite', '#', '#main', '#joined', '?join=1', `join=${key}`])('%j is no invite', (fragment) => {
   expect(parseInvite(fragment)).toBeUndefined();
 });
 
 test.each(['#join=', `#join=${key.slice(1)}`, `#join=${key}0`, `#join=${'zz'.repeat(32)}`, '#join=&name=class'])(
-  '%s is an invite that was damaged',
+  '%s is a damaged invite',
   (fragment) => {
     expect(parseInvite(fragment)).toBe('damaged');
   },
 );
 
-test('what a mail program adds to a link, capitals and a broken name do no harm', () => {
+test('tolerates trailing punctuation, capitals and a broken name', () => {
   expect(parseInvite(`#join=${key}.`)).toEqual({ key, name: '' });
   expect(parseInvite(`#join=${key.toUpperCase()}&name=a%20class&utm=1`)).toEqual({ key, name: 'a class' });
   expect(parseInvite(`#join=${key}&name=%E0%A4`)).toEqual({ key, name: '' });
 });
 
-test('a link that was escaped once more on its way is the invite it was', () => {
+test('parses a link that was escaped twice', () => {
   const once = encodeURIComponent(`join=${key}&name=a%20class`);
   expect(parseInvite(`#${once}`)).toEqual({ key, name: 'a class' });
   expect(parseInvite(`#join%3D${key}&name=%E0%A4`)).toEqual({ key, name: '' });
@@ -51,7 +51,7 @@ test('a link that was escaped once more on its way is the invite it was', () => 
   expect(parseInvite('#join%3D')).toBe('damaged');
 });
 
-test('a name is one short line that turns nothing around', () => {
+test('a name is reduced to one short line without bidi controls', () => {
   expect(networkTitleOf('  Class\n\t10b  ')).toBe('Class 10b');
   expect(networkTitleOf('a\u202Eb\u0000c')).toBe('a b c');
   expect(Array.from(networkTitleOf('🦦'.repeat(200)))).toHaveLength(networkTitleCharsMax);

@@ -1,6 +1,4 @@
-// The invite link of a private network: `#join=<key in hex>&name=<the name its maker chose>`, plus `&compute=in-use` if the maker also asks
-// for machines that are in use. All this is in the fragment, the part of an address that browsers never send, so neither the server nor the
-// next page learns the key. The address before the fragment is the page that the invited person sees: the start page or a job's page.
+// Formats and parses the invite link of a private network: `#join=<key in hex>&name=<network name>`, plus `&compute=in-use` to ask for machines that are in use. Browsers never send the fragment, so neither the server nor the next page learns the key. The URL before the fragment is the page that the invited user sees: the start page or a job's page.
 
 /** Length of a private network's key. */
 export const networkKeyBytes = 32;
@@ -8,17 +6,17 @@ export const networkKeyBytes = 32;
 export interface Invite {
   /** Hex, `networkKeyBytes` bytes long. */
   readonly key: string;
-  /** The name its maker chose; may be empty. Anyone can write anything here. */
+  /** Chosen by its creator, and untrusted; may be empty. */
   readonly name: string;
 }
 
-/** What a link asks for besides joining. Older releases ignore it: they join and do not ask the person anything. */
+/** What a link requests besides joining. Older releases ignore it and join without prompting. */
 export interface InviteWish {
-  /** Whoever opens the link is asked to compute while they use their machine. */
+  /** Asks the invited user to compute even while they use their machine. */
   readonly inUse: boolean;
 }
 
-/** A private network whose key is known here. */
+/** A private network whose key this browser has. */
 export interface KnownNetwork extends Invite {
   /** `networkIdOf` of the key. */
   readonly network: string;
@@ -26,15 +24,12 @@ export interface KnownNetwork extends Invite {
 
 export const networkTitleCharsMax = 60;
 const head = '#join=';
-/** Comes after the name, because every release ignores what follows the name if it does not know it. */
+/** Comes after the name, because every release ignores unknown parameters there. */
 const wishInUse = '&compute=in-use';
 /** The key's digits, an optional name, and then anything that a mail program took for part of the link. */
 const form = new RegExp(`^#join=([0-9a-fA-F]{${2 * networkKeyBytes}})(?![0-9a-fA-F])(?:&name=([^&]*))?`);
 
-/**
- * Undoes the extra escaping that some programs add when they pass on a link. Without this, the link would do nothing and the person would
- * stay in the public network without noticing.
- */
+/** Undoes the extra escaping that some programs add when they forward a link. Otherwise the link would do nothing, and the user would stay in the public network without noticing. */
 function unescaped(fragment: string): string {
   if (!/^#join%3d/i.test(fragment)) return fragment.replace('&amp;', '&');
   try {
@@ -72,7 +67,7 @@ export function titleInLink(text: string): string {
   try {
     return networkTitleOf(decodeURIComponent(text));
   } catch {
-    // The name ends in the middle of an escape. It is only for people; the key is what matters.
+    // The name ends in the middle of an escape. It is only for display; the key is what matters.
     return '';
   }
 }

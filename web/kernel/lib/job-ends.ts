@@ -1,4 +1,4 @@
-// How a job can end, for everybody who asks: the services, the API and the pages.
+// Predicates for a job's terminal states, shared by the services, the API and the dashboard.
 interface Standing {
   readonly state: string;
 }

@@ -1,17 +1,17 @@
-// What can stand between the programs of a job and their machine (worker/machine/layers.ts).
+// Layers intercept the system calls of a job's compiled programs (worker/machine/layers.ts).
 
 export type Layer =
-  /** Nothing can be done with this file or folder, or what is in it; or only writing is refused. */
+  /** Denies all access to this file or folder and its contents, or only write access. */
   | { readonly kind: 'deny'; readonly path: string; readonly only?: 'write' | undefined }
-  /** Where a program looks for `path`, or below it, it finds `to`. */
+  /** Redirects `path`, and everything below it, to `to`. */
   | { readonly kind: 'map'; readonly path: string; readonly to: string }
-  /** Counts what is opened, read and written; the item's log ends with it. */
+  /** Counts opens, reads and writes, and appends the totals to the item's log. */
   | { readonly kind: 'meter' }
-  /** Notes what each program hears of time and chance. The result has it as the file `recording`. */
+  /** Records the clock values and random numbers that each program reads, as the file `recording` in the result. */
   | { readonly kind: 'record' }
-  /** Programs hear what is in this shared file, which `record` has made: so they do the same again. */
+  /** Replays a `record` layer's recording from this shared file, so that programs repeat the same run. */
   | { readonly kind: 'replay'; readonly recording: string }
-  /** A layer of your own: the default export of the ES module in this shared file sees each call. */
+  /** A custom layer: the default export of the ES module in this shared file intercepts each call. */
   | { readonly kind: 'module'; readonly path: string; readonly options?: LayerOptions | undefined };
 
 export type LayerOptions = Readonly<Record<string, string | number | boolean>>;

@@ -1,11 +1,11 @@
-// What is known about the lines of a text that arrives in pieces.
-/** What has to be remembered of the text so far to read its next piece. */
+// The state for counting the lines of a text that arrives in chunks.
+/** The state carried from one chunk to the next. */
 export interface TextSoFar {
   /** The next byte begins a new line. */
   readonly atLineStart: boolean;
   /** The last byte was a CR. If an LF follows, the two are one line end. */
   readonly afterReturn: boolean;
-  /** The first bytes of a character that continues in the next piece: three at most. */
+  /** The first bytes (at most three) of a character that continues in the next chunk. */
   readonly unfinished: Uint8Array;
 }
 

@@ -1,4 +1,4 @@
-// JavaScript leaves the last digit of these functions to the engine. Its name would not tell enough: versions and systems differ too.
+// Fingerprints the engine's `Math` functions, whose last digit is implementation-defined. The engine's name is not enough: versions and systems differ too.
 import { hash53 } from './rendezvous.ts';
 
 const unary = [

@@ -1,4 +1,4 @@
-// What a sandbox has measured of some items. Foreign code can reach the meter, so readings are checked like any other input.
+// Resource usage as measured inside a sandbox. Untrusted code can reach the meter, so measurements are validated like any other input.
 import type { Resource, Used } from './used.ts';
 
 export interface FileUse {
@@ -49,7 +49,7 @@ export class FileUses {
     }
   }
 
-  /** All of them; none are left. */
+  /** Returns all entries and clears them. */
   take(): FileUse[] {
     const files = [...this.#byPath.values()];
     this.#byPath.clear();
@@ -60,7 +60,7 @@ export class FileUses {
 const isAmount = (value: unknown): value is number => typeof value === 'number' && value >= 0 && value <= Number.MAX_SAFE_INTEGER;
 const fieldsOf = (value: unknown) => Object(value) as Record<string, unknown>;
 
-/** A plain copy of whatever in `value` is a reading. */
+/** Copies the valid measurements out of an untrusted value. */
 export function meteredIn(value: unknown): Metered {
   const { used, files } = fieldsOf(value);
   const amounts = ofSandbox.map((resource) => [resource, fieldsOf(used)[resource]] as const);

@@ -12,13 +12,13 @@ describe('names', () => {
     expect(nameCounts).toEqual({ adjectives: 128, nouns: 256, birds: 32 });
   });
 
-  it('makes two friendly words of an identity, and the same two of each of its peers', () => {
+  it('derives two words from an identity, and the same two from its peer ids', () => {
     const identity = hex(7);
     expect(nameOf(identity)).toMatch(/^[a-z]+-[a-z]+$/);
     expect(nameOf(`${identity.slice(0, 32)}-0123456789abcdef`)).toBe(nameOf(identity));
   });
 
-  it('seldom gives two of 24 members the same name', () => {
+  it('rarely gives two of 24 members the same name', () => {
     let collisions = 0;
     for (let group = 0; group < 200; group++) {
       const names = new Set(Array.from({ length: 24 }, (_, i) => nameOf(hex(1 + group * 24 + i))));
@@ -32,7 +32,7 @@ describe('names', () => {
     expect(groupNameOf('ffffffff')).toMatch(/^[a-z]+-\d\d$/);
   });
 
-  it('names anything, hex or not, without failing', () => {
+  it('accepts ids that are not hex', () => {
     expect(nameOf('')).toBe(nameOf('zzzzzzzz'));
     expect(groupNameOf('?')).toBe('auk-00');
   });

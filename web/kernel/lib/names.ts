@@ -1,6 +1,4 @@
-// Names for people to read: two words for an identity, computed from its key, and a bird with a number for a group, computed from its id.
-// They are not unique (32 768 pairs) and prove nothing; the key's fingerprint does. Changing the lists would rename everybody, so treat
-// them like a part of the wire format.
+// Generates readable names: two words for an identity, derived from its key, and a bird with a number for a group, derived from its id. They are not unique (32 768 pairs) and prove nothing; the key's fingerprint does. Changing the lists would rename every user, so treat them as part of the wire format.
 
 const adjectives = [
   ...words('able agile airy amber ample apt azure bold bonny brave breezy brief bright brisk bronze calm candid careful cheery chief'),

@@ -1,8 +1,8 @@
-// A private network is defined by a key: whoever has the key belongs to the network. On the wire, the network is named by a hash of the
-// key, so that servers and strangers who see the name cannot find the key.
+// Derives the id and tracker salt of a private network from its key. The key grants membership; on the wire the network is identified by a hash of it, so that servers and outsiders cannot learn the key.
 import { hexOf } from './bytes.ts';
-import type { Sha256 } from './hmac.ts';
 import { encodeWire } from './wire-codec.ts';
+
+type Sha256 = (bytes: Uint8Array) => Promise<Uint8Array>;
 
 export const publicNetwork = 'public';
 

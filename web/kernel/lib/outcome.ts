@@ -2,25 +2,25 @@
 
 export type FaultCode =
   | 'unknown-uri' // nothing is bound to that URI
-  | 'refused' // the security manager or the service said no
+  | 'refused' // denied by the security manager or the service
   | 'malformed' // the message does not fit the contract
-  | 'too-large' // a bound on size was passed
-  | 'too-late' // the deadline passed first
+  | 'too-large' // a size limit was exceeded
+  | 'too-late' // timed out
   | 'overloaded' // a bounded queue is full
   | 'unreachable' // no link, direct or by one hop
   | 'not-found'
-  | 'conflict' // somebody else owns it, or a superseded fencing number
+  | 'conflict' // owned by another peer, or a superseded fencing number
   | 'storage' // full, refused, aborted
-  | 'not-built' // a name whose feature is not built yet
-  | 'internal'; // a bug of ours: reported, never thrown across a service
+  | 'not-built' // not implemented
+  | 'internal'; // a bug: reported, never thrown across a service
 
 export interface Fault {
   readonly code: FaultCode;
-  /** One sentence for people to read. */
+  /** A message for the user. */
   readonly message: string;
-  /** Set by the Storage port when there is no room, so that freeing some helps. Never leaves this tab. */
+  /** Set by the Storage port when it is full, so that freeing space helps. Never leaves this tab. */
   readonly full?: true;
-  /** Set by the Storage port when it is closed for good and its data cannot be reached. Never leaves this tab. */
+  /** Set by the Storage port when it is permanently closed. Never leaves this tab. */
   readonly closed?: true;
 }
 
@@ -32,7 +32,7 @@ export const failure = (code: FaultCode, message: string): { ok: false; fault: F
   fault: { code, message },
 });
 
-/** Throw this inside a handler to answer with a fault; the dispatcher turns it into one. */
+/** Throw this in a handler to reply with a fault; the dispatcher converts it. */
 export class FaultError extends Error {
   override readonly name = 'FaultError';
   constructor(

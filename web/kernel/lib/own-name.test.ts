@@ -11,12 +11,12 @@ test.each([
   [`e${'\u0317'.repeat(40)}`, 'e\u0317\u0317\u0317'],
   ['x'.repeat(200), 'x'.repeat(ownNameCharsMax)],
   [' \u200B ', ''],
-])('who calls themselves %j is called %j', (text, name) => {
+])('sanitises %j to %j', (text, name) => {
   expect(ownNameOf(text)).toBe(name);
   expect(ownNameOf(name)).toBe(name);
 });
 
-test('nobody can call themselves by the two words of somebody else', () => {
+test('rejects a name that looks like a generated one', () => {
   const theirs = nameOf('ab'.repeat(32));
   for (const text of [theirs, theirs.toUpperCase(), theirs.replace('-', ' '), ` ${theirs.replace('-', ' – ')}!`])
     expect(ownNameOf(text)).toBe('');

@@ -1,5 +1,4 @@
-// The name that a person chose for themselves. It proves nothing, so pages show it in quotation marks and show the two-word name of the key
-// on hover.
+// Sanitises the display name that a user has chosen. It proves nothing, so pages show it in quotation marks, with the generated name of the key on hover.
 import { isTwoWordName } from './names.ts';
 import { networkTitleOf } from './invite.ts';
 

@@ -46,19 +46,3 @@ export function slicePacked(packed: Packed, first: number, end: number): Packed 
   const to = end === 0 ? 0 : packed.ends[end - 1]!;
   return { ends: packed.ends.slice(first, end).map((value) => value - from), bytes: packed.bytes.subarray(from, to) };
 }
-
-/** Joins several packed runs into one, in order. */
-export function joinPacked(runs: readonly Packed[]): Packed {
-  const count = runs.reduce((sum, run) => sum + run.ends.length, 0);
-  const size = runs.reduce((sum, run) => sum + run.bytes.length, 0);
-  const ends = new Uint32Array(count);
-  const bytes = new Uint8Array(size);
-  let item = 0;
-  let at = 0;
-  for (const run of runs) {
-    bytes.set(run.bytes, at);
-    for (const end of run.ends) ends[item++] = at + end;
-    at += run.bytes.length;
-  }
-  return { ends, bytes };
-}

@@ -11,7 +11,7 @@ import { encodeWire } from './wire-codec.ts';
 const hex = (digits: number) => 'a1'.repeat(digits / 2);
 const peer = `${hex(32)}-${hex(16)}`;
 
-/** What passes between tabs, one of many kinds each. */
+/** One sample of each of many kinds of wire message. */
 const samples: readonly (readonly [name: string, schema: v.GenericSchema, tree: unknown])[] = [
   [
     'a request',
@@ -92,14 +92,14 @@ const samples: readonly (readonly [name: string, schema: v.GenericSchema, tree: 
   ],
 ];
 
-/** As the library does it, what is wrong included. */
+/** The result according to valibot, including its message. */
 function byLibrary(schema: v.GenericSchema, tree: unknown) {
   const parsed = v.safeParse(schema, tree);
   return parsed.success ? { success: true, output: parsed.output } : { success: false, message: parsed.issues[0].message };
 }
 
 describe('parsing', () => {
-  it.each(samples)('takes %s as it is, not copied', (_name, schema, tree) => {
+  it.each(samples)('returns a valid %s without copying', (_name, schema, tree) => {
     const parsed = parse(schema, tree);
     expect(parsed.success && parsed.output === tree).toBe(true);
     expect(byLibrary(schema, tree)).toEqual(parsed);
@@ -122,7 +122,7 @@ describe('parsing', () => {
     true,
   ];
 
-  it.each(samples)('decides what has become of %s as the library does, with the same keys in the same order', (_name, schema, tree) => {
+  it.each(samples)('agrees with valibot on a mutated %s, including key order', (_name, schema, tree) => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.nat(oddities.length - 1)), { minLength: 1, maxLength: 3 }), (changes) => {
         const changed = structuredClone(tree);
@@ -136,7 +136,7 @@ describe('parsing', () => {
     );
   });
 
-  it('leaves to the library what changes a value, or fills one in', () => {
+  it('falls back to valibot for transforms and defaults', () => {
     expect(parse(v.object({ a: v.number() }), { a: 1, b: 2 })).toEqual({ success: true, output: { a: 1 } });
     expect(parse(v.strictObject({ a: v.optional(v.number(), 3) }), {})).toEqual({ success: true, output: { a: 3 } });
     expect(parse(v.pipe(v.string(), v.transform(Number)), '4')).toEqual({ success: true, output: 4 });
@@ -144,7 +144,7 @@ describe('parsing', () => {
   });
 });
 
-/** Somewhere in the tree: replaces a value, takes one out, or adds one before the others. */
+/** Mutates the tree: replaces a value, removes one, or adds one before the others. */
 function alter(tree: unknown, where: number, how: number, value: unknown): void {
   const places: (readonly [Record<string, unknown>, string])[] = [];
   const visit = (node: unknown) => {
@@ -163,7 +163,7 @@ function alter(tree: unknown, where: number, how: number, value: unknown): void 
   else {
     const { [key]: taken, ...rest } = node;
     for (const name of Object.keys(node)) delete node[name];
-    // Last instead of where it was, or not at all.
+    // Moves the key to the end, or drops it.
     Object.assign(node, rest, how === 1 ? {} : { [key]: taken });
   }
 }

@@ -1,14 +1,9 @@
-// Checks data from outside against its schema. Nearly all of it is valid, so each schema is turned once into a plain test, which is several
-// times faster than the schema library, because the library builds every value anew. Only what fails the test goes through the library,
-// which decides and says what is wrong.
+// Validates untrusted data against a valibot schema, with a fast path. Nearly all input is valid, so each schema is compiled once into a plain predicate, which is several times faster than valibot because it does not rebuild the value. Only input that fails the predicate goes through valibot, which decides and produces the message.
 import * as v from 'valibot';
 
 export type Parsed<T> = { readonly success: true; readonly output: T } | { readonly success: false; readonly message: string };
 
-/**
- * Gives the same verdict and output as `v.safeParse`. Input that passes the plain test is returned itself, not copied, so nobody else may
- * keep a reference to it.
- */
+/** Returns the same verdict and output as `v.safeParse`. Input that passes the fast path is returned without copying, so the caller must own it. */
 export function parse<T>(schema: v.GenericSchema<unknown, T>, input: unknown): Parsed<T> {
   let test = tests.get(schema);
   if (test === undefined) tests.set(schema, (test = testOf(schema as unknown as Inside)));

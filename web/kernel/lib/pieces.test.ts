@@ -3,18 +3,18 @@ import { describe, expect, it } from 'vitest';
 import { equalBytes } from './bytes.ts';
 import { cutPieces, headOf, joined, lengthOf, runsOf, type Pieces } from './pieces.ts';
 
-/** Bytes that lie in up to nine places, some of them empty. */
+/** Bytes split over up to nine buffers, some of them empty. */
 const inPieces: fc.Arbitrary<Pieces> = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 9 });
 const anyLength = fc.integer({ min: 1, max: 50 });
 
-describe('bytes in pieces', () => {
-  it('are the same in one, and one piece is not copied', () => {
+describe('a buffer list', () => {
+  it('joins to the same bytes, without copying a single buffer', () => {
     fc.assert(fc.property(inPieces, (pieces) => equalBytes(joined(pieces), Uint8Array.from(pieces.flatMap((piece) => [...piece])))));
     const only = Uint8Array.of(1, 2);
     expect(joined([only])).toBe(only);
   });
 
-  it('are the same however they are cut, in no more pieces than there may be', () => {
+  it('splits into the same bytes, within the maximum count', () => {
     fc.assert(
       fc.property(inPieces, anyLength, fc.integer({ min: 1, max: 12 }), (pieces, bytesMax, piecesMax) => {
         const cut = cutPieces(pieces, bytesMax, piecesMax);
@@ -26,7 +26,7 @@ describe('bytes in pieces', () => {
     );
   });
 
-  it('are views when they are cut, unless they were put together because they were too many', () => {
+  it('splits into views, unless too many buffers force a copy', () => {
     const whole = Uint8Array.of(1, 2, 3, 4, 5);
     expect(cutPieces([whole], 2, 3).map((piece) => [piece.buffer === whole.buffer, ...piece])).toEqual([
       [true, 1, 2],
@@ -36,7 +36,7 @@ describe('bytes in pieces', () => {
     expect(cutPieces([Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)], 2, 2)).toEqual([Uint8Array.of(1, 2), Uint8Array.of(3)]);
   });
 
-  it('have a head of so many bytes', () => {
+  it('returns a prefix of the requested size', () => {
     fc.assert(
       fc.property(inPieces, fc.nat({ max: 400 }), (pieces, size) =>
         equalBytes(joined(headOf(pieces, size)), joined(pieces).subarray(0, size)),
@@ -44,10 +44,10 @@ describe('bytes in pieces', () => {
     );
   });
 
-  it('are read in runs of one length, the last of what is left, across their ends', () => {
+  it('yields fixed-size chunks across buffer boundaries, then the remainder', () => {
     fc.assert(
       fc.property(inPieces, anyLength, (pieces, runBytes) => {
-        // A run is written over by the next one.
+        // The next chunk overwrites this one.
         const runs = Array.from(runsOf(pieces, runBytes, new Uint8Array(runBytes)), (run) => run.slice());
         return (
           equalBytes(joined(runs), joined(pieces)) &&

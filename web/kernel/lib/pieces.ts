@@ -1,11 +1,11 @@
-// Bytes that lie in several buffers, one after the other. They stay as they came until someone needs them in one buffer.
+// A byte sequence held as a list of buffers, which avoids copying until contiguous bytes are needed.
 import { concatBytes } from './bytes.ts';
 
 export type Pieces = readonly Uint8Array[];
 
 export const lengthOf = (pieces: Pieces): number => pieces.reduce((sum, { length }) => sum + length, 0);
 
-/** The bytes in one buffer: the only piece itself, or else a copy. */
+/** The bytes in one buffer. Copies unless there is exactly one. */
 export const joined = (pieces: Pieces): Uint8Array => (pieces.length === 1 ? pieces[0]! : concatBytes(pieces));
 
 /** The first `size` bytes, as views. */
@@ -19,10 +19,7 @@ export function headOf(pieces: Pieces, size: number): Uint8Array[] {
   return head;
 }
 
-/**
- * The same bytes in at most `piecesMax` pieces, each of at most `bytesMax` bytes if that is possible. The pieces are views, unless there
- * are so many small ones that they have to be copied together.
- */
+/** Splits the bytes into at most `countMax` buffers, of at most `bytesMax` each if possible. They are views, unless there are so many small buffers that they have to be concatenated. */
 export function cutPieces(pieces: Pieces, bytesMax: number, piecesMax: number): Uint8Array[] {
   const views = pieces.flatMap((piece) => cut(piece, bytesMax));
   return views.length <= piecesMax ? views : cut(joined(pieces), Math.max(bytesMax, Math.ceil(lengthOf(pieces) / piecesMax)));
@@ -31,10 +28,7 @@ export function cutPieces(pieces: Pieces, bytesMax: number, piecesMax: number): 
 const cut = (bytes: Uint8Array, bytesMax: number): Uint8Array[] =>
   Array.from({ length: Math.ceil(bytes.length / bytesMax) }, (_, i) => bytes.subarray(i * bytesMax, (i + 1) * bytesMax));
 
-/**
- * Yields runs of `runBytes` bytes, and the rest at the end. A run is a view if it lies in one piece; otherwise it is copied into `room`,
- * which later runs overwrite.
- */
+/** Yields chunks of `chunkBytes` bytes, then the remainder. A chunk within one buffer is a view; any other is copied into `scratch`, which later chunks overwrite. */
 export function* runsOf(pieces: Pieces, runBytes: number, room: Uint8Array): Iterable<Uint8Array> {
   let left = lengthOf(pieces);
   let at = 0;

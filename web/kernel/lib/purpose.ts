@@ -1,4 +1,4 @@
-// The purpose that a job states.
+// Validates a job's `purpose` option.
 import { purposeCharsMax } from '../limits.ts';
 
 export const purposeLinkForm = /^https:\/\/[^\s"'<>]+$/;

@@ -54,7 +54,7 @@ describe('a range map', () => {
     expect([...map.entries()]).toEqual([{ first: 0, end: 6_000, value: 7 }]);
   });
 
-  it('visits every run of a change once, the empty ones too', () => {
+  it('visits every run of an update once, including empty ones', () => {
     const map = new RangeMap<string>();
     map.set(10, 20, 'a');
     const seen: unknown[] = [];

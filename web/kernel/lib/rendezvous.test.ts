@@ -4,11 +4,11 @@ import { hash53, orderByRendezvous, rankByRendezvous, rendezvousRank } from './r
 const names = Array.from({ length: 12 }, (_, i) => `member-${i}`);
 
 describe('rendezvous hashing', () => {
-  it('ranks alike whatever the order of the names', () => {
+  it('ranks independently of the input order', () => {
     expect(rankByRendezvous('job', names.toReversed())).toEqual(rankByRendezvous('job', names));
   });
 
-  it('moves nothing else when a name goes', () => {
+  it('does not reorder the others when a name is removed', () => {
     const before = rankByRendezvous('job', names);
     expect(
       rankByRendezvous(
@@ -18,7 +18,7 @@ describe('rendezvous hashing', () => {
     ).toEqual(before.toSpliced(3, 1));
   });
 
-  it('tells each name its place', () => {
+  it('computes the rank of each name', () => {
     const ranked = rankByRendezvous('job', names);
     expect(ranked.map((name) => rendezvousRank('job', name, names))).toEqual(ranked.map((_, i) => i));
   });
@@ -32,7 +32,7 @@ describe('rendezvous hashing', () => {
     for (const wins of first.values()) expect(Math.abs(wins - 1_000)).toBeLessThan(150);
   });
 
-  it('makes safe integers', () => {
+  it('hashes to safe integers', () => {
     for (let i = 0; i < 100; i++) expect(Number.isSafeInteger(hash53(`${i}`))).toBe(true);
   });
 });
@@ -41,14 +41,14 @@ describe('weighted rendezvous hashing', () => {
   const weight = (name: string) => (name === 'member-0' ? 3 : name === 'member-1' ? 0 : 1);
   const order = (key: string, nodes: readonly string[]) => orderByRendezvous(key, nodes, (name) => name, weight);
 
-  it('gives triple weight three times as many first places, and no weight none', () => {
+  it('ranks a triple weight first three times as often, and a zero weight never', () => {
     const firsts = Array.from({ length: 4_000 }, (_, i) => order(`key ${i}`, names)[0]!);
     const share = (name: string) => firsts.filter((first) => first === name).length / firsts.length;
     expect(Math.abs(share('member-0') - 3 / 13)).toBeLessThan(0.03);
     expect(share('member-1')).toBe(0);
   });
 
-  it('moves nothing else when a node goes', () => {
+  it('does not reorder the others when a node is removed', () => {
     expect(order('object', names.slice(1))).toEqual(order('object', names).filter((name) => name !== names[0]));
   });
 });

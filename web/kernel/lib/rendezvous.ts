@@ -1,5 +1,4 @@
-// Rendezvous (highest random weight) hashing: everyone who knows the same names ranks them in the same order, and when a name comes or
-// goes, the others keep theirs. The hash is not cryptographic: it spreads load, and no safety property depends on it.
+// Rendezvous (highest random weight) hashing: all peers that know the same names rank them in the same order, and adding or removing a name does not reorder the others. The hash is not cryptographic: it spreads load, and no safety property depends on it.
 
 /** A well-mixed 53-bit number computed from `text` (cyrb53). */
 export const hash53 = (text: string): number => hashAfter('')(text);
@@ -27,7 +26,7 @@ function hashAfter(key: string): (text: string) => number {
   };
 }
 
-/** `names` by falling weight for `key`. Equal weights are ordered by name, so that the result never depends on the order of the input. */
+/** `names` by descending weight for `key`. Ties are ordered by name, so that the result never depends on the order of the input. */
 export function rankByRendezvous<T extends string>(key: string, names: readonly T[]): T[] {
   const weightOf = hashAfter(`${key}|`);
   return names

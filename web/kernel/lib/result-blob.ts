@@ -39,12 +39,12 @@ const head = v.strictObject({
   logs: v.optional(v.array(v.strictObject({ index: v.pipe(v.number(), v.safeInteger(), v.minValue(0)), text: v.string() }))),
 });
 
-/** Older tabs refuse a head with new fields. So the files that were used are a log line, in JSON, of an item that no job has. */
+/** Older tabs refuse a header with new fields, so file usage is stored as a JSON log line with an item index that no job has. */
 const filesIndex = Number.MAX_SAFE_INTEGER;
 /** Likewise the receipts of earlier donors (protocol/stretch-receipts.ts). */
 const receiptsIndex = filesIndex - 1;
 
-/** A packed run of three: the head, tookMs as little-endian floats, and the packed values. */
+/** Three packed parts: the header, tookMs as little-endian floats, and the packed values. */
 export function encodeResultBlob(blob: ResultBlob, files: readonly FileUse[] = [], receipts = ''): Uint8Array<ArrayBuffer> {
   const logs = [...blob.logs];
   if (files.length > 0) logs.push({ index: filesIndex, text: JSON.stringify(files) });
@@ -72,10 +72,10 @@ export function decodeResultBlob(bytes: Uint8Array): ResultBlob | undefined {
   return { first, errors, logs, values, tookMs: new Float32Array(took.buffer) };
 }
 
-/** From the first bytes of a blob. Undefined if the head is not all in them. */
+/** Reads a reserved log line from the first bytes of a blob. Undefined if they do not contain the whole header. */
 function trailerIn(start: Uint8Array, at: number): string | undefined {
   try {
-    // The head stands behind the count and the three ends of the packed run.
+    // The header follows the count and the three end offsets.
     const headBytes = new DataView(start.buffer, start.byteOffset, start.byteLength).getUint32(4, true);
     const { logs = [] } = v.parse(head, decodeWire(start.subarray(16, 16 + headBytes)));
     return logs.findLast(({ index }) => index === at)?.text;

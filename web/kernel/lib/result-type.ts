@@ -1,12 +1,11 @@
-// What a part has used travels in the media type of its result object. The donor's event names the object by hash, so the signature covers
-// the reading; it can be had without the results; and older tabs, which refuse unknown fields in events, pass it on untouched.
+// Encodes a part's resource usage in the media type of its result object. The donor's event names the object by hash, so the signature covers the usage; it can be read without fetching the results; and older tabs, which refuse unknown fields in events, forward it untouched.
 import type { Resource, Used } from './used.ts';
 
 const plain = 'application/x-lull-results';
 const prefix = `${plain};u=`;
 /** The limit of an object's type. */
 const typeCharsMax = 100;
-/** In base 36, between dots, and empty if not measured. Then comes a 1 if the object has receipts; new fields go behind that. */
+/** Fields are in base 36, separated by dots, and empty if not measured. A 1 follows if the object has receipts; new fields go after that. */
 const order: readonly Resource[] = [
   'calls',
   'inputBytes',
@@ -31,7 +30,7 @@ export function resultType(used: Used | undefined, hasReceipts = false): string 
   return type.length <= typeCharsMax ? type : plain;
 }
 
-/** Undefined if the type carries no reading. */
+/** Undefined if the type carries no usage. */
 export function usedInType(type: string): Used | undefined {
   const fields = type.slice(prefix.length).split('.');
   if (!type.startsWith(prefix) || !fields.every((field) => /^[0-9a-z]{0,10}$/.test(field))) return undefined;

@@ -6,7 +6,7 @@ import { encodeValue } from './value-codec.ts';
 
 const roundedValue = (value: unknown, close = closeDefault) => rounded(unpack(pack([encodeValue(value)]))!, close).bytes;
 
-/** The same in a browser whose arithmetic ends in other last digits. */
+/** The same value from a browser whose arithmetic differs in the last digits. */
 function elsewhere(value: unknown): unknown {
   if (typeof value === 'number') return value * (1 + 2 ** -52);
   if (value instanceof Float64Array) return value.map((x) => x * (1 + 2 ** -52));
@@ -25,19 +25,19 @@ describe('rounded values', () => {
     map: new Map([['k', Math.E]]),
   };
 
-  it('are equal where only the last digits differ, wherever the numbers stand', () => {
+  it('are equal if only the last digits differ, at any depth', () => {
     expect(encodeValue(elsewhere(deep))).not.toEqual(encodeValue(deep));
     expect(roundedValue(elsewhere(deep))).toEqual(roundedValue(deep));
     expect(roundedValue(3.000_000_000_000_000_4)).toEqual(roundedValue(3));
   });
 
-  it('differ where a number differs by more, or anything else does', () => {
+  it('differ if a number differs by more, or anything else does', () => {
     expect(roundedValue({ ...deep, at: 3.000_01 })).not.toEqual(roundedValue(deep));
     expect(roundedValue({ ...deep, name: 'b' })).not.toEqual(roundedValue(deep));
     expect(roundedValue([1, 1.01], 0.1)).toEqual(roundedValue([1, 1], 0.1));
   });
 
-  it('keep what is no value as it is, and read everything that can be encoded', () => {
+  it('leave invalid bytes unchanged, and handle every encodable value', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         expect(() => rounded(unpack(pack([bytes]))!, closeDefault)).not.toThrow();

@@ -1,14 +1,12 @@
-// Encoded values (value-codec.ts) with all their numbers rounded, for comparing results of browsers that differ in the last digits. It only
-// walks over the bytes, and makes no values of them, because they come from foreign code.
+// Rounds all numbers in encoded values (value-codec.ts), to compare results from browsers that differ in the last digits. It walks the bytes without decoding them, because they come from untrusted code.
 //
-// Two numbers that are close are still rounded differently where a boundary lies between them. The smaller their difference is against
-// `close`, the rarer that is, and it costs only one more computation.
+// Two close numbers still round differently if a boundary lies between them. That is rarer the smaller their difference is relative to `close`, and costs only one more computation.
 import { slicePacked, type Packed } from './packed.ts';
 import { pythonExtension } from './python/encoded-value.ts';
 
 export const closeMin = 1e-15;
 export const closeMax = 0.1;
-/** For jobs without a `close` of their own: what this makes equal differs only in its last digits. */
+/** The tolerance for jobs without `close`: it ignores only the last digits. */
 export const closeDefault = 1e-9;
 
 const depthMax = 100;
@@ -19,7 +17,7 @@ const float32Kind = 6;
 const float64Kind = 7;
 const float64Tag = 0xcb;
 
-/** What cannot be read as a value stays as it is. */
+/** Bytes that are not a valid value are copied unchanged. */
 export function rounded(values: Packed, close: number): Packed {
   const rounder = new Rounder(close);
   const ends = new Uint32Array(values.ends.length);
@@ -60,7 +58,7 @@ class Rounder {
     if (depth > depthMax) throw new RangeError('nested too deeply');
     const tag = view.getUint8(at);
     const copy = (end: number): number => {
-      if (end > bytes.length) throw new RangeError('cut off');
+      if (end > bytes.length) throw new RangeError('truncated value');
       this.#copy(bytes.subarray(at, end));
       return end;
     };
@@ -139,7 +137,7 @@ class Rounder {
     }
   }
 
-  /** Whole numbers are written like others, because 3 may be 3.0000000000000004 elsewhere. */
+  /** Integers are written as floats too, because 3 may be 3.0000000000000004 on another donor. */
   #number(x: number, end: number): number {
     this.#room(9);
     this.#view.setUint8(this.size, float64Tag);
@@ -158,7 +156,7 @@ class Rounder {
       for (let at = from + 1; at + 8 <= this.size; at += 8) view.setFloat64(at, this.#round(view.getFloat64(at, true)), true);
   }
 
-  /** Keeps as many leading bits as `close` needs (Veltkamp's splitting). What is too large for that stays as it is. -0 becomes 0. */
+  /** Keeps as many leading bits as `close` needs (Veltkamp's splitting). Numbers that would overflow are unchanged. -0 becomes 0. */
   #round(x: number): number {
     const scaled = this.#factor * x;
     const kept = scaled - (scaled - x);

@@ -1,8 +1,7 @@
-/** What a job's code may be written for: each has an engine in `worker/engines`. */
+/** The runtimes that a job's code can target. Each has an engine in `worker/engines`. */
 export const runtimes = ['js', 'python', 'wasi'] as const;
 export type Runtime = (typeof runtimes)[number];
 
-/** Of a job that names none. */
 export const defaultRuntime = 'js' satisfies Runtime;
 
 /** What the executor and the sandbox need to know. The API's side is in `web/api/runtimes.ts`. */
@@ -11,7 +10,7 @@ interface RuntimeTraits {
   readonly isolated: boolean;
   /** Its code can wait for a shared file, so none has to be fetched before it starts. */
   readonly readsOnDemand: boolean;
-  /** Its engine takes long to start, and can do so before a job is known. */
+  /** Its engine is slow to start, and can be started before the job is known. */
   readonly prestarts: boolean;
 }
 

@@ -1,4 +1,4 @@
-// In a process of its own, for time zone and language are a process's: one of a donor in New York whose language is Turkish.
+// Runs in a child process, because time zone and locale are per process: New York and Turkish.
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { sameEverywhere } from './same-everywhere.ts';
@@ -54,7 +54,7 @@ const right: readonly (readonly [expression: string, value: unknown])[] = [
     "['NumberFormat', 'Collator', 'ListFormat', 'Segmenter'].map((name) => new Intl[name]().resolvedOptions().locale)",
     Array(4).fill('en-US'),
   ],
-  // The class is still what it was, for whoever builds on it.
+  // Subclassing and instanceof still work.
   ['new (class Day extends Date { next() { return this.getDate() + 1; } })(2024, 0, 5).next()', 6],
   [
     '[new Date() instanceof Date, new Date().constructor === Date, structuredClone(new Date()) instanceof Date, Date.length, Date.name]',
@@ -63,7 +63,7 @@ const right: readonly (readonly [expression: string, value: unknown])[] = [
   ['[Object.getPrototypeOf(Date) === Function.prototype, Math.abs(Date.now() - new Date()) < 1000]', [true, true]],
 ];
 
-it('gives dates, numbers and texts in UTC and American English on a machine that is set to something else', () => {
+it('formats dates, numbers and strings in UTC and American English, whatever the machine is set to', () => {
   const expressions = right.map(([expression]) => expression);
   const given = answers(expressions, { TZ: 'America/New_York', LC_ALL: 'tr_TR.UTF-8' });
   expect(Object.fromEntries(expressions.map((expression, i) => [expression, given[i]]))).toEqual(Object.fromEntries(right));

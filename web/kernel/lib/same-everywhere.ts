@@ -1,7 +1,6 @@
-// A job runs in UTC and in American English, whatever the donor's machine is set to: the same code and input give the same answer everywhere, and no
-// job learns where its donor lives.
+// Pins a global scope to UTC and American English, whatever the donor's settings, so that the same code and input give the same result everywhere and no job learns where its donor lives.
 
-/** What is changed of a global scope. */
+/** The globals that are patched. */
 interface Scope {
   readonly Date: DateConstructor;
   readonly Intl: typeof Intl;
@@ -11,10 +10,7 @@ interface Scope {
   readonly Temporal?: object;
 }
 
-/**
- * Gives Date, Intl, Temporal and all that follows them one time zone and one language. Refers to nothing outside of itself: a page that embeds Lull sends
- * the text of this function to the Worker of its reduce step.
- */
+/** Pins the time zone and locale of Date, Intl, Temporal and everything that depends on them. Must be self-contained: an embedding page sends this function's source to the Worker of its reduce step. */
 export function sameEverywhere(scope: Scope): void {
   type Locales = string | readonly string[] | undefined;
   type Options = Readonly<Record<string, unknown>> | undefined;
@@ -26,7 +22,7 @@ export function sameEverywhere(scope: Scope): void {
     Object.defineProperty(owner, name, { value, writable: true, enumerable: false, configurable: true });
   const valuesOf = (owner: object) =>
     Object.getOwnPropertyNames(owner).map((name) => [name, Reflect.getOwnPropertyDescriptor(owner, name)?.value as unknown] as const);
-  /** The method is called with what `settled` makes of its arguments. */
+  /** Wraps a method so that its arguments pass through `settled`. */
   const settle = (owner: object, name: string, settled: (...given: never[]) => unknown[]) => {
     const method = Reflect.get(owner, name) as Method | undefined;
     if (method === undefined) return;
@@ -34,14 +30,14 @@ export function sameEverywhere(scope: Scope): void {
       return Reflect.apply(method, this, settled(...given));
     });
   };
-  /** `made` has the old class's prototype, so that what the browser makes itself is an instance of it too. */
+  /** `made` shares the old class's prototype, so that objects created by the browser are instances of it too. */
   const replace = (owner: object, name: string, old: { readonly prototype: object }, made: object) => {
     Object.defineProperties(made, Object.getOwnPropertyDescriptors(old));
     put(old.prototype, 'constructor', made);
     put(owner, name, made);
   };
 
-  // Languages: in place of one that the browser does not know it would take the donor's.
+  // Locales: for an unsupported one the browser would fall back to the donor's.
   let knownLast: string | undefined;
   const known = (locales: Locales, service = collator): Locales => {
     if (locales === undefined) return language;
@@ -68,7 +64,7 @@ export function sameEverywhere(scope: Scope): void {
   for (const name of ['toLocaleUpperCase', 'toLocaleLowerCase'])
     settle(scope.String.prototype, name, (locales: Locales) => [known(locales)]);
 
-  // Dates: what reads and writes local time is what does so in UTC.
+  // Dates: replace the local-time accessors by their UTC counterparts.
   const OldDate = scope.Date;
   const dates = OldDate.prototype;
   const { getTime, getUTCFullYear, setUTCFullYear, toUTCString } = dates;
@@ -104,7 +100,7 @@ export function sameEverywhere(scope: Scope): void {
   };
   for (const [name, method] of Object.entries(methods)) put(dates, name, method);
 
-  // Making a formatter takes a hundred times as long as using it, so those without options are kept.
+  // Creating a formatter takes a hundred times as long as using it, so those without options are cached.
   const day = { year: 'numeric', month: 'numeric', day: 'numeric' } as const;
   const time = { hour: 'numeric', minute: 'numeric', second: 'numeric' } as const;
   for (const [name, parts] of [
@@ -124,14 +120,14 @@ export function sameEverywhere(scope: Scope): void {
     });
   }
 
-  /** A text that names no zone is local time, and that is UTC. What stands in brackets is no part of it. */
+  /** A string without a zone is local time, which here is UTC. Text in parentheses is ignored. */
   const parse = (given: string): number => {
     const text = given.replaceAll(/\([^()]*\)/g, ' ').trim();
     const namesZone = /(?:\b|\d)(?:z|utc?|gmt|[ecmp][sd]t)\b|:[\d.,]+(?:\s?[ap]m)?[+-]\d|:\d.*\s[+-]\d/i;
     const isDay = /^(?:[+-]\d\d)?\d{4}(?:-\d\d){0,2}$/;
     return OldDate.parse(namesZone.test(text) || isDay.test(text) ? text : `${text}${/\dT\d/i.test(text) ? 'Z' : ' UTC'}`);
   };
-  /** As `new Date(value)` takes it. */
+  /** Coerces the argument as `new Date(value)` does. */
   const timeIn = (value: unknown): unknown => {
     if (typeof value === 'string') return parse(value);
     if (typeof value !== 'object' || value === null) return value;

@@ -1,5 +1,4 @@
-// The hash by which somebody shows that they have computed a part, before anybody sees the answer. It is bound to the person and salted, so
-// that it cannot be copied or guessed.
+// A seal is a commitment: the hash by which a donor proves to have computed a part before any result is revealed. It is salted and bound to the donor, so that it cannot be copied or guessed.
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexOf } from './bytes.ts';
 import type { IdentityId, JobId } from './ids.ts';
@@ -11,10 +10,7 @@ export interface Sealable {
   readonly resultHash: string;
 }
 
-/**
- * What somebody signs to get the salt of a part. So a tab that was closed before it named its answer seals the same one again, while two
- * different seals of one person show that they wanted to choose later.
- */
+/** A donor signs this to derive a part's salt. A tab that closed before revealing its result therefore produces the same seal again, while two different seals from one donor show an attempt to choose later. */
 export const saltStatement = (job: JobId, { range, round }: Pick<Sealable, 'range' | 'round'>): Uint8Array =>
   encodeWire(['lull salt v1', job, [...range], round]);
 

@@ -1,4 +1,4 @@
-// Where code finds a shared file: a path below its working folder, the same on every machine.
+// Validates the path of a shared file: relative to the working folder, and the same on every machine.
 
 const charsMax = 250;
 

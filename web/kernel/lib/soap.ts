@@ -1,4 +1,4 @@
-// SOAP 1.2 envelopes as text, and any such text as plain elements. What Lull writes is ASCII, so that every parser reads the same.
+// Writes and parses SOAP 1.2 envelopes. Output is pure ASCII, so that every parser reads it the same way.
 import { SaxesParser } from 'saxes';
 
 export const soapNamespace = 'http://www.w3.org/2003/05/soap-envelope';
@@ -10,28 +10,28 @@ export interface XmlElement {
   readonly namespace: string;
   readonly attributes: Readonly<Record<string, string>>;
   readonly children: readonly XmlElement[];
-  /** All of it that stands directly in the element. */
+  /** The element's own text, without that of its children. */
   readonly text: string;
 }
 
-/** For text and for attributes in double quotes: also what parsers would change, such as the end of a line. */
+/** Escapes text and double-quoted attributes, including characters that parsers would normalise, such as line ends. */
 export const escaped = (text: string): string => text.replaceAll(/[<>&"]|[^ -~]/gu, (letter) => `&#${letter.codePointAt(0)};`);
 
 export const envelope = (header: string, body: string): string =>
   `<?xml version="1.0"?><env:Envelope xmlns:env="${soapNamespace}">${header === '' ? '' : `<env:Header>${header}</env:Header>`}<env:Body>${body}</env:Body></env:Envelope>`;
 
-/** `isOurs`: whoever reads it could not have helped it. `code` is one word, in the namespace of what is spoken. */
+/** `isReceiverFault`: the sender is not to blame. `code` is a subcode in `namespace`. */
 export const soapFault = (isOurs: boolean, namespace: string, code: string, message: string): string =>
   `<env:Fault><env:Code><env:Value>env:${isOurs ? 'Receiver' : 'Sender'}</env:Value><env:Subcode><env:Value xmlns:l="${namespace}">l:${code}</env:Value></env:Subcode></env:Code><env:Reason><env:Text xml:lang="en">${escaped(message)}</env:Text></env:Reason></env:Fault>`;
 
 /** `namespace` is that of the document's root. */
 export class VersionMismatchError extends Error {
   constructor(readonly namespace: string) {
-    super('This is no SOAP 1.2 envelope.');
+    super('The document is not a SOAP 1.2 envelope.');
   }
 }
 
-/** The blocks of the header and of the body. @throws Error with a sentence for what is no SOAP 1.2 */
+/** The header and body blocks. @throws Error with a message for the user if the text is not a SOAP 1.2 envelope */
 export function readEnvelope(text: string): { readonly header: readonly XmlElement[]; readonly body: readonly XmlElement[] } {
   const root = readXml(text);
   if (root.name !== 'Envelope' || root.namespace !== soapNamespace) throw new VersionMismatchError(root.namespace);
@@ -54,13 +54,13 @@ function readXml(text: string): XmlElement {
   const around: Open[] = [{ name: '', namespace: '', attributes: {}, children: [], text: '' }];
   const parser = new SaxesParser<{ xmlns: true }>({ xmlns: true });
   parser.on('error', (error) => {
-    throw new Error(`This is no XML: ${error.message.replace(/^[\d:]+\s*/, '')}`);
+    throw new Error(`Invalid XML: ${error.message.replace(/^[\d:]+\s*/, '')}`);
   });
   parser.on('doctype', () => {
-    throw new Error('SOAP has no document type.');
+    throw new Error('A SOAP message must not contain a DOCTYPE.');
   });
   parser.on('opentag', ({ local, uri, attributes }) => {
-    if (around.length > depthMax) throw new Error('This is nested too deeply.');
+    if (around.length > depthMax) throw new Error('The XML is nested too deeply.');
     const found = Object.fromEntries(Object.values(attributes).map((one) => [one.local, one.value]));
     const element: Open = { name: local, namespace: uri, attributes: found, children: [], text: '' };
     around.at(-1)!.children.push(element);

@@ -1,4 +1,4 @@
-// Two groups may be linked by several bridges. One of them speaks for both groups; the others are spares.
+// Two groups may be linked by several bridges. This picks the active one; the others are spares.
 import type { PeerId } from './ids.ts';
 
 interface Pair {

@@ -1,7 +1,7 @@
 /** One cell of an input table. */
 export interface TableCell {
   readonly column: string;
-  /** What the code gets; null for a missing value. */
+  /** The value passed to the code; null if missing. */
   readonly value: string | number | boolean | null;
   /** As written in the table. */
   readonly text: string;

@@ -1,7 +1,7 @@
 // Helpers for concurrent tasks.
 import { FaultError } from './outcome.ts';
 
-/** The work that is under way for `key`, or else a new one: all who ask in the meantime share it. */
+/** Deduplicates concurrent calls: returns the running task for `key`, or starts one. */
 export function once<K, T>(running: Map<K, Promise<T>>, key: K, start: () => Promise<T>): Promise<T> {
   const known = running.get(key);
   if (known !== undefined) return known;

@@ -1,8 +1,6 @@
-// Like a private network, a team is defined by a key. Whoever has its link can contribute in its name: each computed event then carries the
-// team's mark for that identity. Without the key, nobody can make such a mark or tell it from a random one. So a team's totals rest on what
-// its members signed, while strangers cannot see who is in the team or who belongs together.
+// Team links and marks. Like a private network, a team is defined by a key. A donor with its link contributes in its name: each computed event carries the team's mark for that identity. Without the key, a mark can be neither forged nor told from a random one. So a team's totals rest on what its members signed, while outsiders cannot see who is in the team or who belongs together.
 import { hexOf } from './bytes.ts';
-import { hmacSha256, type Sha256 } from './hmac.ts';
+import { hmacSha256 } from './hmac.ts';
 import { networkKeyBytes, networkTitleCharsMax, titleInLink } from './invite.ts';
 import { encodeWire } from './wire-codec.ts';
 
@@ -12,21 +10,21 @@ export const teamTitleCharsMax = networkTitleCharsMax;
 export interface Team {
   /** Hex, `teamKeyBytes` bytes long. */
   readonly key: string;
-  /** The name that its maker, or this person, gave it; may be empty. */
+  /** Chosen by its creator or by this user; may be empty. */
   readonly name: string;
   /** The network in which the team contributes: 'public', or the id of a private one. */
   readonly network: string;
 }
 
 /** The mark that events of `identity` carry: 32 hex digits. */
-export async function teamMarkOf(sha256: Sha256, key: Uint8Array, identity: string): Promise<string> {
-  return hexOf(await hmacSha256(sha256, key, encodeWire(['lull team v1', identity]))).slice(0, 32);
+export function teamMarkOf(key: Uint8Array, identity: string): string {
+  return hexOf(hmacSha256(key, encodeWire(['lull team v1', identity]))).slice(0, 32);
 }
 
 const head = '#team=';
 const form = new RegExp(`^#team=([0-9a-fA-F]{${2 * teamKeyBytes}})&in=(public|[0-9a-fA-F]{64})(?![0-9a-zA-Z])(?:&name=([^&]*))?`);
 
-/** `#team=<key>&in=<network>&name=<the name its maker chose>`. It is a fragment, which browsers never send. */
+/** `#team=<key>&in=<network>&name=<team name>`. It is a fragment, which browsers never send. */
 export const teamFragment = ({ key, name, network }: Team): string =>
   `${head}${key}&in=${network}${name === '' ? '' : `&name=${encodeURIComponent(name)}`}`;
 

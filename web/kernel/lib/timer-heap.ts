@@ -1,8 +1,8 @@
-// The timers of a clock, the next one first: a binary heap, by time and then by the order in which they were set.
+// A binary min-heap of timers, ordered by due time and then by creation.
 export interface Timer {
   readonly at: number;
   readonly order: number;
-  /** undefined once it ran or was cancelled. It leaves the heap when its time comes. */
+  /** Undefined once it has run or was cancelled. A cancelled timer stays in the heap until it is due. */
   run: (() => void) | undefined;
 }
 
@@ -18,7 +18,7 @@ export function pushTimer(heap: Timer[], timer: Timer): void {
   }
 }
 
-/** Takes out the first, `heap[0]`. */
+/** Removes `heap[0]`. */
 export function popTimer(heap: Timer[]): void {
   const last = heap.pop()!;
   if (heap.length === 0) return;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { TokenBucket } from './token-bucket.ts';
 
 describe('a token bucket', () => {
-  it('gives its burst, then its rate, and never more than its burst', () => {
+  it('allows a burst, then refills at its rate up to the burst', () => {
     let now = 0;
     const bucket = new TokenBucket({ burst: 3, perSecond: 2 }, () => now);
     expect([bucket.take(2), bucket.take(2), bucket.take(1)]).toEqual([true, false, true]);
@@ -14,7 +14,7 @@ describe('a token bucket', () => {
     expect([bucket.take(4), bucket.take(3)]).toEqual([false, true]);
   });
 
-  it('can be booked ahead: each waits for its own tokens and those booked before', () => {
+  it('delays each reservation until its own and all earlier tokens are available', () => {
     let now = 0;
     const bucket = new TokenBucket({ burst: 2, perSecond: 10 }, () => now);
     expect([bucket.book(2), bucket.book(), bucket.book(2)]).toEqual([0, 100, 300]);

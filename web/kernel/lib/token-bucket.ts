@@ -27,7 +27,7 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes `count` tokens, there or not. @returns in how many ms they will be there: those who wait so long go in the order in which they came */
+  /** Takes `count` tokens, going into debt if necessary. Returns the ms until they are available; callers that wait that long proceed in FIFO order. */
   book(count = 1): number {
     this.#fill();
     this.#tokens -= count;
@@ -41,7 +41,7 @@ export class TokenBucket {
   }
 }
 
-/** One bucket for each key, such as an address. Of too many the oldest is forgotten, and begins anew. */
+/** One bucket per key, such as an address. If there are too many, the oldest is evicted and starts full again. */
 export class TokenBuckets {
   readonly #perKey = new Map<string, TokenBucket>();
 

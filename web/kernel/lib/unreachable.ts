@@ -2,8 +2,3 @@
 export function unreachable(value: never): never {
   throw new Error(`unreachable: ${JSON.stringify(value)}`);
 }
-
-/** Asserts what our own code guarantees. Never use it for data from outside, which has to be handled instead. */
-export function assert(condition: unknown, what: string): asserts condition {
-  if (!condition) throw new Error(`assertion failed: ${what}`);
-}

@@ -1,5 +1,4 @@
-// Only data can be sent, that is, values whose content can be read from outside. Anything else would arrive as an empty object, so it is
-// refused with an explanation.
+// Explains why a value cannot be serialised. Only plain data can be sent; anything else would arrive as an empty object, so it is rejected.
 
 const levelsMax = 100;
 const tooDeep = `something nested more than ${levelsMax} levels deep, or that contains itself`;
@@ -16,16 +15,16 @@ const instead: readonly (readonly [kind: RegExp, name: string, hint: string])[] 
   [/^Error$/, 'error', 'send its message'],
   [/^(?:Number|String|Boolean|BigInt)$/, '', 'make it a plain one with its valueOf()'],
 ];
-/** Kinds that are sent whole, whatever properties they have. */
+/** Kinds that the codec supports, whatever properties they have. */
 const carried = /^(?:Date|Map|Set|ArrayBuffer|Blob|File|ImageData)$/;
 
-/** Says what the value is if it cannot be sent; undefined for data. Does not look at what is inside. */
+/** Describes the value if it cannot be sent; undefined for data. Does not recurse. */
 export function refusalOf(value: unknown): string | undefined {
   if (value === null || (typeof value !== 'object' && typeof value !== 'function' && typeof value !== 'symbol')) return undefined;
   if (Array.isArray(value) || (ArrayBuffer.isView(value) && 'length' in value)) return undefined;
   const kind = Object.prototype.toString.call(value).slice(8, -1);
   if (kind !== 'Object' && opaque.test(kind)) return named(kind);
-  // The decoder refuses such a key from anyone, because a reader might merge it into another object.
+  // The decoder rejects this key, to prevent prototype pollution.
   if (Object.hasOwn(value as object, '__proto__')) return 'an object with a key called __proto__';
   for (const key in value as object) if (Object.hasOwn(value as object, key)) return undefined;
   if (carried.test(kind)) return undefined;
@@ -42,7 +41,7 @@ function named(kind: string): string {
 }
 const article = (name: string) => `${/^[aeio]/i.test(name) ? 'an' : 'a'} ${name}`;
 
-/** Says what in the value cannot be sent and where it is, such as "an iterator at .rows[3]"; undefined if all of it can be sent. */
+/** Describes the first unsendable part and its path, such as "an iterator at .rows[3]"; undefined if the whole value can be sent. */
 export function unsendable(value: unknown, place = '', levels = 1): string | undefined {
   if (levels > levelsMax) return tooDeep;
   const refusal = refusalOf(value);

@@ -21,7 +21,7 @@ export type Used = { [R in Resource]?: number | undefined };
 
 const isPeak = (resource: Resource): boolean => resource === 'memoryPeakBytes' || resource === 'users';
 
-/** Both together: the higher of two peaks, and the sum of everything else. `share` is how much of `more` counts. */
+/** Combines two usages: the maximum of peaks, and the sum of everything else. `more` is weighted by `share`. */
 export function addUsed(used: Used, more: Used, share = 1): Used {
   const sum = { ...used };
   for (const resource of resources) {
@@ -31,7 +31,7 @@ export function addUsed(used: Used, more: Used, share = 1): Used {
   return sum;
 }
 
-/** Whole numbers add up to the same sum in any order. */
+/** Integers add up to the same sum in any order. */
 export const roundUsed = (used: Used): Used =>
   Object.fromEntries(resources.flatMap((resource) => (used[resource] === undefined ? [] : [[resource, Math.round(used[resource])]])));
 

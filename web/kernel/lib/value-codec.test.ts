@@ -4,7 +4,7 @@ import { decodeValue, encodeValue, encodeWithFiles } from './value-codec.ts';
 
 const sent = (value: unknown) => decodeValue(encodeValue(value));
 
-it('carries what JSON has no word for', () => {
+it('round-trips types that JSON lacks', () => {
   const value = {
     n: 2n ** 80n,
     none: [Number.NaN, -Infinity],
@@ -15,27 +15,27 @@ it('carries what JSON has no word for', () => {
   expect(sent(undefined)).toBeUndefined();
 });
 
-it('leaves out properties that are undefined, so that defaults apply to them where the value arrives', () => {
+it('omits undefined properties, so that defaults apply after decoding', () => {
   const scaled = ({ x, by = 2 }: { x: number; by?: number | undefined }) => x * by;
   expect(scaled(sent({ x: 3, by: undefined }) as { x: number })).toBe(6);
   expect(sent({ a: undefined, b: null })).toEqual({ b: null });
   expect(sent(new Map([['a', { b: undefined, c: 1 }]]))).toEqual(new Map([['a', { c: 1 }]]));
 });
 
-it('carries dates, and makes none of what is no date', () => {
+it('round-trips dates, including invalid ones', () => {
   const dates = [new Date(0), new Date(-1), new Date(8.64e15), new Date('2026-12-18T15:42:06.123Z')];
   expect(sent(dates)).toEqual(dates);
   expect((sent(new Date('soon')) as Date).getTime()).toBeNaN();
 });
 
-it('carries what numbers and texts have at their edges', () => {
+it('round-trips edge cases of numbers and strings', () => {
   expect(Object.is(sent(-0), -0)).toBe(true);
   const long = 'x'.repeat(300);
   const texts = ['\uFEFFa', `\uFEFF${long}`, `\uFEFF\uFEFF${long}`, long, `${long}\uFEFF`];
   expect(sent(texts)).toEqual(texts);
 });
 
-it('carries files, once they have been read', async () => {
+it('round-trips files once they have been read', async () => {
   const file = new File(['ant\n'], 'insects.txt', { type: 'text/plain', lastModified: 12 });
   expect(() => encodeValue([file])).toThrow('a file that has not been read');
   const [photo, rest] = decodeValue(await encodeWithFiles([file, new Map([['b', new Blob(['bee'])]])], 100)) as [File, Map<string, Blob>];
@@ -46,7 +46,7 @@ it('carries files, once they have been read', async () => {
   await expect(encodeWithFiles(new Blob(['x'.repeat(101)]), 100)).rejects.toThrow('files of 101 bytes');
 });
 
-it('carries objects of classes by their own properties', () => {
+it('encodes class instances by their own properties', () => {
   class Point {
     constructor(readonly x: number) {}
   }
@@ -84,7 +84,7 @@ it.each([
   expect(() => encodeValue(value)).toThrow(why);
 });
 
-it('is read by tabs of the release before: what they know as it was, and the rest is refused item by item', async () => {
+it('older tabs decode the types they know, and reject the others item by item', async () => {
   const before = new ExtensionCodec();
   const refuse = () => {
     throw new RangeError('unknown extension');

@@ -55,7 +55,7 @@ codec.register({
   encode: (value) => (typeof value === 'bigint' ? inner(value.toString()) : null),
   decode: (data) => {
     // The time to parse a bigint grows with the square of its digits.
-    if (data.length > bigintDigitsMax) throw new RangeError('a bigint of too many digits');
+    if (data.length > bigintDigitsMax) throw new RangeError('a bigint with too many digits');
     return BigInt(String(outer(data)));
   },
 });
@@ -89,8 +89,7 @@ codec.register({
   },
   decode: (data) => data.slice().buffer,
 });
-// Types that were added later share this number. A tab that does not know one of them refuses the item, as older tabs refuse the whole
-// number.
+// Newer types share this extension number. A tab that does not know one of them rejects the item, as older tabs reject the whole extension.
 codec.register({
   type: 7,
   encode: (value) => {
@@ -214,7 +213,7 @@ export async function encodeWithFiles(value: unknown, filesBytesMax: number): Pr
   if (unread.length === 0) return bytes;
   const files = unread;
   const size = files.reduce((sum, file) => sum + file.size, 0);
-  if (size > filesBytesMax) throw new RangeError(`files of ${size} bytes, and it may have ${filesBytesMax}`);
+  if (size > filesBytesMax) throw new RangeError(`files totalling ${size} bytes, but the limit is ${filesBytesMax}`);
   await readFiles(files);
   return encodeValue(value);
 }

@@ -1,5 +1,4 @@
-// Whether a file is a program that donors can run: a WebAssembly module with a `main`, built for WASI preview 1. Reads only the module's own lists, because a page may not
-// compile. `sdk/program-check.ts` asks before anything is uploaded, the engine (worker/engines/wasi.ts) before the first item.
+// Checks that a file is a program that donors can run: a WebAssembly module with a `main`, built for WASI preview 1. It parses only the import and export sections, because a page may not compile. `sdk/program-check.ts` checks before uploading, the engine (worker/engines/wasi.ts) before the first item.
 import { machineModule, stoppableSection } from './stoppable.ts';
 
 /** What programs may import: all of WASI preview 1. */
@@ -60,34 +59,34 @@ const functionKind = 0;
 const memoryKind = 2;
 const wanted = 'Build it for WASI preview 1: clang with wasi-libc, Rust for wasm32-wasip1, or Go with GOOS=wasip1.';
 
-/** By `module.name` of an import that nobody serves. The first that fits is what the program was built with. */
+/** Recognises the toolchain from the `module.name` of an unsupported import. The first match wins. */
 const builds: readonly (readonly [RegExp, string])[] = [
-  [/^(?:wasix_.*|wasi_snapshot_preview1)\.sock_/, 'needs the network, and there is none where it would run.'],
-  [/^wasi_unstable\./, 'is built for a WASI older than preview 1. Build it again with a current compiler.'],
+  [/^(?:wasix_.*|wasi_snapshot_preview1)\.sock_/, 'needs the network, which is not available in the sandbox.'],
+  [/^wasi_unstable\./, 'is built for a WASI older than preview 1. Rebuild it with a current compiler.'],
   [
     /^(?:wbg|__wbindgen_.*|.*_bg\.js)\./,
-    'is built with wasm-bindgen, for a page. Build it as a program: cargo build --target wasm32-wasip1.',
+    'is built with wasm-bindgen, for a web page. Build it as a program: cargo build --target wasm32-wasip1.',
   ],
-  [/^(?:gojs|go)\./, 'is built with GOOS=js, for a page. Build it with GOOS=wasip1 GOARCH=wasm.'],
-  [/^env\.abort$/, 'is built for a page. Build it with --use abort= and for WASI: AssemblyScript then asks for nothing else.'],
+  [/^(?:gojs|go)\./, 'is built with GOOS=js, for a web page. Build it with GOOS=wasip1 GOARCH=wasm.'],
+  [/^env\.abort$/, 'is built with AssemblyScript, for a web page. Build it for WASI, with --use abort=.'],
   [
     /^(?:a|env)\.(?:[a-zA-Z$_]{1,2}|_?emscripten_.*|__syscall_.*|__cxa_.*|invoke_.*|_abort_js|_?_?asyncjs.*)$/,
-    `is built with Emscripten, for a page. ${wanted}`,
+    `is built with Emscripten, for a web page. ${wanted}`,
   ],
 ];
 
-/** What is wrong with the program, in a sentence that goes on after its name; undefined if donors can run it. */
+/** An error message that follows the program's name; undefined if donors can run it. */
 export function programProblem(bytes: Uint8Array): string | undefined {
   const read = new Reader(bytes);
   if (read.u32() !== 0x6d_73_61_00)
-    return `is no WebAssembly module. Programs for Linux, macOS or Windows do not run in a browser. ${wanted}`;
+    return `is not a WebAssembly module. Programs for Linux, macOS or Windows do not run in a browser. ${wanted}`;
   const version = read.u32();
-  if (version === 0x1_00_0d) return `is a component (WASI preview 2), and only plain modules run here. ${wanted}`;
+  if (version === 0x1_00_0d) return `is a component (WASI preview 2), but only core modules are supported. ${wanted}`;
   const exported = new Set<string>();
   while (read.at < bytes.length) {
     const section = read.byte();
     const end = read.leb() + read.at;
-    if (!(end <= bytes.length)) return 'is cut off: the file is not complete.';
+    if (!(end <= bytes.length)) return 'is truncated: the file is incomplete.';
     if (section === 2) {
       const problem = importsIn(read)
         .map(problemOf)
@@ -98,10 +97,12 @@ export function programProblem(bytes: Uint8Array): string | undefined {
     read.at = end;
   }
   if (!exported.has('_start')) return 'is a library: it has no main function to start. Build it as a program.';
-  return exported.has('memory') ? undefined : 'keeps its memory to itself. Build it so that it exports "memory", as compilers do.';
+  return exported.has('memory')
+    ? undefined
+    : 'does not export its memory. Build it so that it exports "memory", as compilers do by default.';
 }
 
-/** Whether its threads share a memory: pages have none that could be shared, so such a program runs only once it can be stopped (stoppable.ts). */
+/** Whether it uses threads with shared memory. Pages have no shared memory, so such a program runs only in stoppable form (lib/stoppable.ts). */
 export function isThreaded(bytes: Uint8Array): boolean {
   const read = new Reader(bytes, 8);
   while (read.at < bytes.length) {
@@ -113,7 +114,7 @@ export function isThreaded(bytes: Uint8Array): boolean {
   return false;
 }
 
-/** Whether it has been made stoppable already. */
+/** Whether it is already in stoppable form. */
 export function isStoppable(bytes: Uint8Array): boolean {
   const read = new Reader(bytes, 8);
   while (read.at < bytes.length) {
@@ -125,19 +126,19 @@ export function isStoppable(bytes: Uint8Array): boolean {
   return false;
 }
 
-/** Goes on after the program's name. */
+/** An error message that follows the program's name. */
 export const threadsNeedStops =
-  'is built with threads, which run only in the form that can be stopped: it is made when the job is submitted, unless checkpoints is false.';
+  'is built with threads, so it must be made stoppable. That happens when the job is submitted, unless "checkpoints" is false.';
 
 interface Import {
-  /** With its module. */
+  /** `module.name`. */
   readonly name: string;
   readonly kind: number;
   /** A memory that threads share. */
   readonly shared: boolean;
 }
 
-/** Up to the first that no program for WASI has. */
+/** Stops after the first import of a kind that no WASI program has. */
 function importsIn(read: Reader): Import[] {
   const imports: Import[] = [];
   for (let left = read.leb(); left > 0; left--) {
@@ -156,7 +157,7 @@ function importsIn(read: Reader): Import[] {
 function problemOf({ name, kind, shared }: Import): string | undefined {
   if (shared || (kind === functionKind && (served.has(name) || name.startsWith(`${machineModule}.`)))) return undefined;
   const [, problem] = builds.find(([form]) => form.test(name)) ?? [];
-  return problem ?? `asks for "${name.slice(0, 80)}", which is not there where it would run. ${wanted}`;
+  return problem ?? `imports "${name.slice(0, 80)}", which the sandbox does not provide. ${wanted}`;
 }
 
 function exportedName(read: Reader): string {
@@ -166,7 +167,7 @@ function exportedName(read: Reader): string {
   return name;
 }
 
-/** Beyond the end everything is 0. */
+/** Reads past the end return 0. */
 class Reader {
   constructor(
     private readonly bytes: Uint8Array,
@@ -178,7 +179,7 @@ class Reader {
   u32(): number {
     return this.byte() + this.byte() * 2 ** 8 + this.byte() * 2 ** 16 + this.byte() * 2 ** 24;
   }
-  /** An unsigned number of variable length. */
+  /** Unsigned LEB128. */
   leb(): number {
     let value = 0;
     for (let factor = 1; factor < 2 ** 35; factor *= 128) {
@@ -188,7 +189,7 @@ class Reader {
     }
     return value;
   }
-  /** Names that matter are plain letters. */
+  /** All relevant names are ASCII. */
   text(): string {
     const length = Math.min(this.leb(), 1_000_000);
     const from = this.at;

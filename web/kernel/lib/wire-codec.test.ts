@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeWire, encodeWire } from './wire-codec.ts';
 
 const reference = { encode: new Encoder({ ignoreUndefined: true }), decode: new Decoder() };
-/** JSON-like values with bytes, whole numbers of every width, and text of every kind. */
+/** JSON-like values with bytes, integers of every width, and text of every kind. */
 const { tree } = fc.letrec<{ tree: unknown }>((tie) => ({
   tree: fc.oneof(
     { maxDepth: 4 },
@@ -26,7 +26,7 @@ const { tree } = fc.letrec<{ tree: unknown }>((tie) => ({
 }));
 
 describe('the wire codec', () => {
-  it('writes what any MessagePack library writes, and reads it back', () => {
+  it('writes standard MessagePack, and reads it back', () => {
     fc.assert(
       fc.property(tree, (value) => {
         const bytes = encodeWire(value);
@@ -37,7 +37,7 @@ describe('the wire codec', () => {
     );
   });
 
-  it('writes sizes at their limits', () => {
+  it('encodes sizes at the format boundaries', () => {
     for (const size of [0, 15, 16, 31, 32, 255, 256, 65_535, 65_536, 100_000]) {
       for (const value of ['a'.repeat(size), 'é'.repeat(size), new Uint8Array(size), Array.from({ length: size }, () => 1)]) {
         const bytes = encodeWire(value);
@@ -47,13 +47,13 @@ describe('the wire codec', () => {
     }
   });
 
-  it('leaves out what is undefined, and refuses what is no data', () => {
+  it('omits undefined, and rejects values that are not data', () => {
     expect(encodeWire({ a: undefined, b: 1 })).toEqual(encodeWire({ b: 1 }));
     expect(() => encodeWire({ a: () => 1 })).toThrow('Unrecognized object');
     expect(() => encodeWire(1n)).toThrow('Unrecognized object');
   });
 
-  it('bounds how deep things nest, both ways', () => {
+  it('limits nesting depth when encoding and decoding', () => {
     const nested = (depth: number) => {
       let value: unknown = 1;
       for (let i = 0; i < depth; i++) value = [value];
@@ -64,7 +64,7 @@ describe('the wire codec', () => {
     expect(decodeWire(Uint8Array.from([...Array.from({ length: 100_000 }, () => 0x91), 1]))).toBeUndefined();
   });
 
-  it('answers undefined for whatever else comes, and never throws', () => {
+  it('returns undefined for invalid input, and never throws', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeWire(bytes);
@@ -86,7 +86,7 @@ describe('the wire codec', () => {
     expect(decodeWire(Uint8Array.from([0x81, 0xa9, ...Buffer.from('__proto__'), 1]))).toBeUndefined();
   });
 
-  it('hands out bytes of their own', () => {
+  it('returns copies of byte strings', () => {
     const bytes = encodeWire([Uint8Array.of(1, 2, 3)]);
     const [run] = decodeWire(bytes) as [Uint8Array];
     bytes.fill(9);

@@ -1,5 +1,4 @@
-// Who may submit jobs and host apps on a site. The operator signs it and tabs pass it on, as they do the deny list. It is a list of its
-// own because older tabs refuse a deny list with fields they do not know.
+// The access list: who may submit jobs and host apps on a site. The operator signs it and tabs gossip it, like the deny list. It is separate because older tabs refuse a deny list with unknown fields.
 import * as v from 'valibot';
 import { denyEntriesMax } from '../limits.ts';
 import { amount, identityIdSchema, listOf, positive, text } from './schemas.ts';
@@ -15,9 +14,9 @@ export const accessListSchema = v.strictObject({
   v: v.literal(1),
   version: positive,
   signedAt: amount,
-  /** What needs a credential. Everybody may do the rest. */
+  /** The rights that need a credential. All others are open to everyone. */
   restricted: rightsSchema,
-  /** How to get a credential, in the operator's words. It ends each refusal. */
+  /** The operator's instructions for getting a credential, appended to each refusal. */
   contact: text(contactCharsMax),
   credentials: listOf(v.strictObject({ identity: identityIdSchema, may: rightsSchema }), denyEntriesMax),
 });
@@ -29,7 +28,7 @@ export interface Access {
   readonly access: AccessList | null;
 }
 
-/** Why this person lacks the right, as a sentence; undefined if they have it. With `owner`, it is worded for any reader. */
+/** Why this identity lacks the right; undefined if it has it. With 'owner', the message is in the third person. */
 export function whyNotAllowed(
   { operator, access }: Access,
   identity: string,

@@ -1,4 +1,4 @@
-// A program that several people keep alive: what its owner has signed, and what its members and callers tell each other.
+// Schemas for apps, which are programs replicated by several keepers: the owner's signed manifest, calls, and Raft messages.
 import * as v from 'valibot';
 import { peerId, type PeerId } from '../lib/ids.ts';
 import { encodeWire } from '../lib/wire-codec.ts';
@@ -10,9 +10,9 @@ import { usedSchema } from './usage.ts';
 
 export const appMembersMax = 7;
 export const appManifestBytesMax = 64 * 1024;
-/** Of one call, and of the calls that one caller sends together. */
+/** The limit for one call, and for one caller's batch of calls. */
 export const callBytesMax = 128 * 1024;
-/** Each answer is a buffer of one message. */
+/** Each response is one buffer of a message. */
 export const callsTogetherMax = buffersPerMessageMax;
 export const answerBytesMax = 1024 * 1024;
 export const callMsMax = 60_000;
@@ -21,7 +21,7 @@ export const appArgsBytesMax = 16 * 1024;
 export const appCallersMax = 200;
 export const callerNameCharsMax = 60;
 
-/** `key` is a person's identity, or the public key of a credential. */
+/** `key` is a user's identity, or the public key of a credential. */
 export const appCallerSchema = v.strictObject({ name: v.pipe(text(callerNameCharsMax), v.minLength(1)), key: identityIdSchema });
 
 export const appManifestSchema = v.strictObject({
@@ -37,7 +37,7 @@ export const appManifestSchema = v.strictObject({
   code: objectIdSchema,
   codeHash: hashSchema,
   shared: v.optional(listOf(sharedFileSchema, sharedFilesMax)),
-  /** How many people are to keep it. */
+  /** The target number of keepers. */
   replicas: v.pipe(positive, v.maxValue(appMembersMax)),
   /** How long one call may take. */
   callMs: v.pipe(positive, v.maxValue(callMsMax)),
@@ -59,17 +59,17 @@ export const revisionSchema = v.strictObject({ manifest: bytes(appManifestBytesM
 export type Revision = v.InferOutput<typeof revisionSchema>;
 export const revisionStatement = (app: AppId, manifest: Uint8Array): Uint8Array => encodeWire(['lull app revision v1', app, manifest]);
 
-/** A credential's signature over one caller's identity. The secret stays with the caller, so whoever sees a pass cannot use it. */
+/** A credential's signature over one caller's identity. The secret stays with the caller, so an intercepted pass is useless. */
 export const passSchema = v.strictObject({ key: identityIdSchema, signature: bytes(64) });
 export type Pass = v.InferOutput<typeof passSchema>;
 export const passStatement = (app: AppId, identity: string): Uint8Array => encodeWire(['lull app pass v1', app, identity]);
 
-/** Where its log begins. The owner begins another one where the members of the last are gone for good; the highest number counts. */
+/** The initial configuration of an app's log. The owner starts a new history if the members of the last are permanently gone; the highest number wins. */
 export const historySchema = v.strictObject({
   number: positive,
-  /** All of different people. Empty: the owner has ended the app. A restart from a log names that log's `successorOf`. */
+  /** Each has a different identity. Empty: the owner has ended the app. A restart from a log names that log's `successorOf`. */
   members: listOf(peerIdSchema, appMembersMax),
-  /** The saved state that it goes on from. */
+  /** The snapshot that it starts from. */
   state: v.nullable(objectIdSchema),
 });
 export type History = v.InferOutput<typeof historySchema>;
@@ -92,10 +92,7 @@ export const appStatement = (app: AppId): Uint8Array => encodeWire(['lull app v1
 export const historyStatement = (app: AppId, { number, members, state }: History): Uint8Array =>
   encodeWire(['lull app history v1', app, number, members, state]);
 
-/**
- * A nonce that begins with this says that every keeper holds a certificate. Older tabs refuse unknown fields, and must still be able to call the
- * app; TLS 1.3 signals through its random for the same reason.
- */
+/** A nonce with this prefix signals that every keeper holds a certificate. Older tabs refuse unknown fields, and must still be able to call the app; TLS 1.3 signals through its random for the same reason. */
 export const certifiedNoncePrefix = '6365727469666965';
 export const certificateLinksMax = 1_024;
 
@@ -106,10 +103,10 @@ export const certificateSchema = v.strictObject({
   links: listOf(v.strictObject({ issuer: identityIdSchema, signature: bytes(64) }), certificateLinksMax),
 });
 export type Certificate = v.InferOutput<typeof certificateSchema>;
-/** `keeper` is an identity or one of its peers: both begin alike. */
+/** `keeper` is an identity or one of its peer ids, which share their prefix. */
 export const keeperStatement = (app: AppId, keeper: string): Uint8Array => encodeWire(['lull app keeper v1', app, keeper.slice(0, 32)]);
 
-/** What one caller has sent together. The numbers of a caller grow; it sends the next ones when these are answered. */
+/** One caller's batch of calls. Its numbers increase, and it sends the next batch only after the response to this one. */
 export const callsSchema = v.strictObject({
   caller: peerIdSchema,
   identity: identityIdSchema,
@@ -122,7 +119,7 @@ export type Calls = v.InferOutput<typeof callsSchema>;
 export const callsStatement = (app: AppId, { caller, number, calls }: Omit<Calls, 'signature'>): Uint8Array =>
   encodeWire(['lull app calls v1', app, caller, number, calls]);
 
-/** What the members do in the same order. */
+/** A command in the replicated log. */
 export const turnSchema = v.variant('kind', [
   /** `at` and `chance` are the clock and the random numbers that the program sees. */
   v.strictObject({
@@ -130,13 +127,13 @@ export const turnSchema = v.variant('kind', [
     calls: callsSchema,
     at: amount,
     chance: hashSchema,
-    /** Calls that have taken the primary's sandbox down, and how: nobody does them. */
+    /** Calls that crashed the primary's sandbox, with the error. No replica runs them. */
     failed: listOf(v.strictObject({ call: natural, message: text(1_000) }), callsTogetherMax),
-    /** What they have used on the primary. */
+    /** Their resource usage on the primary. */
     metered: v.optional(v.strictObject({ giver: identityIdSchema, used: usedSchema })),
   }),
   v.strictObject({ kind: v.literal('revised'), revision: revisionSchema, at: amount, chance: hashSchema }),
-  /** `state` has all that the entries up to `index` have made. */
+  /** `state` is a snapshot of the entries up to `index`. */
   v.strictObject({ kind: v.literal('saved'), index: natural, state: objectIdSchema }),
 ]);
 export type Turn = v.InferOutput<typeof turnSchema>;
@@ -158,14 +155,14 @@ export const logMessageSchema = v.variant('t', [
   v.strictObject({ t: v.literal('lead'), term }),
 ]);
 
-/** What a program answers to one call. */
+/** An app's response to one call. */
 export interface AppAnswer {
   readonly ok: boolean;
-  /** An encoded value; where it is not ok, what went wrong. */
+  /** An encoded value, or the error if `ok` is false. */
   readonly data: Uint8Array;
 }
 
-/** The clock and the seed of the random numbers that a program sees. The primary chooses them for all. */
+/** The clock and the random seed that a program sees. The primary chooses them for all replicas. */
 export interface Moment {
   readonly at: number;
   readonly chance: string;
@@ -185,7 +182,7 @@ export type Variables = v.InferOutput<typeof variablesSchema>;
 
 /** One item of an app's sandbox, as an encoded value. */
 export type AppItem =
-  /** `place` tells the calls of one moment apart. `isNew`: it is not in the log yet, so it can still be refused. */
+  /** `place` distinguishes calls with the same clock and seed. `isNew`: it is not in the log yet, so it can still be refused. */
   | (Moment & {
       readonly kind: 'call';
       readonly call: Uint8Array;
@@ -196,6 +193,6 @@ export type AppItem =
   | { readonly kind: 'save' }
   | { readonly kind: 'variables' }
   | { readonly kind: 'restore'; readonly state: Uint8Array }
-  /** An upgrade: the old version's answer to 'retire' is the state that the new one inherits; null if nobody has called yet. */
+  /** An upgrade: the old version's response to 'retire' is the state that the new one inherits; null if there has been no call yet. */
   | (Moment & { readonly kind: 'retire' })
   | (Moment & { readonly kind: 'inherit'; readonly state: Uint8Array | null });

@@ -9,7 +9,7 @@ export const censusGroupsMax = 512;
 const countMax = 9_999;
 const count = v.pipe(natural, v.maxValue(countMax));
 
-/** `cores` are those offered, and `jobs` the running jobs that are at home in the group. */
+/** `cores` are those offered, and `jobs` the running jobs whose home is the group. */
 export const groupStatsSchema = v.object({ donors: v.pipe(natural, v.maxValue(groupMembersMax)), cores: count, busy: count, jobs: count });
 export type GroupStats = v.InferOutput<typeof groupStatsSchema>;
 

@@ -1,4 +1,4 @@
-// Where the state of an unfinished item is: signed by whoever computed it, and replaced by the next one. It says nothing of what a state is.
+// A checkpoint points to the saved state of an unfinished item. It is signed by the donor who computed it, and replaced by the next one. The state itself is opaque.
 import * as v from 'valibot';
 import { encodeWire } from '../lib/wire-codec.ts';
 import type { ObjectId } from '../lib/ids.ts';
@@ -6,20 +6,20 @@ import { statePiecesMax } from '../limits.ts';
 import { laneSchema } from './lane.ts';
 import { bytes, identityIdSchema, jobIdSchema, listOf, natural, objectIdSchema } from './schemas.ts';
 
-/** Of the object that holds a state. Members drop no other object when a checkpoint is replaced. */
+/** The media type of a state object. Members drop no other type when a checkpoint is replaced. */
 export const checkpointType = 'application/x-lull-checkpoint';
 
 const fields = {
   job: jobIdSchema,
   item: natural,
   round: natural,
-  /** How many milliseconds the item has been computed for, by everybody together. */
+  /** The item's total compute time in ms, across all donors. */
   step: natural,
-  /** A whole state, or only what has changed since `before`. */
+  /** A full state, or a delta on top of `before`. */
   object: objectIdSchema,
-  /** A whole state, and what has changed since, in order. Only for programs that can be stopped: tabs that do not know them refuse it. */
+  /** A full state followed by deltas, in order. Only for stoppable programs: tabs that do not support them refuse it. */
   before: v.optional(v.pipe(listOf(objectIdSchema, statePiecesMax), v.minLength(1))),
-  /** Only in jobs checked by intervals: the step at which its author took over somebody else's state; 0 if they began the item. */
+  /** Only in jobs checked by intervals: the step at which its author resumed another donor's state; 0 if they started the item. */
   since: v.optional(natural),
   /** Only in jobs with lanes. */
   lane: v.optional(laneSchema),
@@ -29,7 +29,7 @@ export type Checkpoint = v.InferOutput<typeof checkpointSchema>;
 export const newCheckpointSchema = v.strictObject(fields);
 export type NewCheckpoint = v.InferOutput<typeof newCheckpointSchema>;
 
-/** Who has computed an item, and for how long, from where the stretches have ended. */
+/** Who computed an item and for how long, given the last checkpoint of each donor's run. */
 export function stretchesOf<One extends Pick<Checkpoint, 'step' | 'by'>>(
   ends: readonly One[],
 ): { readonly by: One['by']; readonly ms: number }[] {
@@ -62,5 +62,5 @@ export const checkpointStatement = ({
 /** Two donors who begin at the same time may choose the same number. */
 export const laneKeyOf = ({ lane }: Pick<Checkpoint, 'lane'>): string => (lane === undefined ? '' : `${lane.number} ${lane.authors[0]}`);
 
-/** All that the item's state is made of, in order. */
+/** All objects that make up the item's state, in order. */
 export const objectsOf = ({ before, object }: Pick<Checkpoint, 'before' | 'object'>): ObjectId[] => [...(before ?? []), object];

@@ -1,5 +1,4 @@
-// Which code the operator has approved, and the lowest version at which an app may take calls. It is a signed list of its own because older
-// tabs refuse the other two lists if they have unknown fields.
+// The code policy: which code the operator has approved, and the minimum version at which an app may accept calls. It is a separate signed list because older tabs refuse the other two if they have unknown fields.
 import * as v from 'valibot';
 import { modulePathsOf, type Layer } from '../lib/layer.ts';
 import { denyEntriesMax } from '../limits.ts';

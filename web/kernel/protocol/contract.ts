@@ -1,8 +1,8 @@
-// How the contract of a service is written: for each resource and verb, the schemas of request and reply, and who may call.
+// Types and helpers for declaring a service's contract: for each resource and verb, the request and reply schemas, and who may call.
 import type * as v from 'valibot';
 import type { Verb } from './message.ts';
 
-/** 'local': only this tab. 'member': any member of the group that has proven who it is. */
+/** 'local': only this tab. 'member': any authenticated member of the group. */
 export type Access = 'local' | 'member';
 
 export interface Operation<Request = unknown, Response = unknown> {

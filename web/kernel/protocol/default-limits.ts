@@ -1,4 +1,4 @@
-// The limits of a donor who has chosen none.
+// The default donor limits.
 import type { Limits } from './contracts/resources.ts';
 
 const memoryUnknownMiB = 4_096;

@@ -1,5 +1,4 @@
-// What the operator of a site has denied, and what donors report to the operator. A list is signed with the operator's key, so any tab may
-// pass it on. A report is signed by whoever makes it.
+// The operator's deny list, and donors' abuse reports. A list is signed with the operator's key, so any tab may forward it. A report is signed by its reporter.
 import * as v from 'valibot';
 import { bytesOfHex, hexOf } from '../lib/bytes.ts';
 import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
@@ -13,7 +12,7 @@ export const denyEntrySchema = v.strictObject({
   what: v.picklist(deniedKinds),
   /** The id of a job, the hash of its code as in the receipts, or an identity. */
   id: hashSchema,
-  /** In the operator's own words. Those concerned can read them. */
+  /** Written by the operator, and shown to those affected. */
   reason: v.pipe(text(200), v.minLength(1)),
 });
 export type DenyEntry = v.InferOutput<typeof denyEntrySchema>;
@@ -34,13 +33,13 @@ export type SignedDenyList = v.InferOutput<typeof signedDenyListSchema>;
 /** What the operator's key signs. */
 export const denyListStatement = (list: Uint8Array) => encodeWire(['lull deny list v1', list]);
 
-/** Undefined if the bytes are no deny list. */
+/** Undefined if the bytes are not a valid deny list. */
 export function readDenyList(list: Uint8Array): DenyList | undefined {
   const parsed = v.safeParse(denyListSchema, decodeWire(list));
   return parsed.success ? parsed.output : undefined;
 }
 
-/** Why a donor reports a job, in the words of the form. */
+/** The labels of the report form. */
 export const reportReasons = {
   attacks: 'It attacks other machines, or cracks passwords',
   mines: 'It makes money with my machine',
@@ -75,7 +74,7 @@ export type SignedReport = v.InferOutput<typeof signedReportSchema>;
 /** What the reporter's key signs. */
 export const reportStatement = (report: Uint8Array) => encodeWire(['lull report v1', report]);
 
-/** Undefined if the bytes are no report. */
+/** Undefined if the bytes are not a valid report. */
 export function readReport(report: Uint8Array): Report | undefined {
   const parsed = v.safeParse(reportSchema, decodeWire(report));
   return parsed.success ? parsed.output : undefined;
@@ -116,7 +115,7 @@ interface Work {
   readonly submitter: string;
 }
 
-/** The entries of the deny list. */
+/** Looks up jobs, apps and identities in the deny list. */
 export class Denied {
   readonly #reasons: ReadonlyMap<string, string>;
 
@@ -124,7 +123,7 @@ export class Denied {
     this.#reasons = new Map(entries.map(({ what, id, reason }) => [`${what} ${id}`, reason]));
   }
 
-  /** Why this job is denied, as a sentence for whoever reads its page; undefined if it is not. */
+  /** The message for a denied job; undefined if it is not denied. */
   whyJob(job: Work): string | undefined {
     return this.#listed(job, 'job');
   }
@@ -135,7 +134,7 @@ export class Denied {
   }
 
   whyIdentity(identity: string): string | undefined {
-    return this.#said('identity', identity, 'everything of whoever submitted it');
+    return this.#said('identity', identity, 'all work from this submitter');
   }
 
   #listed({ id, codeHash, submitter }: Work, noun: string): string | undefined {

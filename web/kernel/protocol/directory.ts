@@ -1,4 +1,4 @@
-// What a tab and the signaling server's group directory say to each other, in JSON text frames on one WebSocket:
+// The protocol between a tab and the signaling server's group directory: JSON text frames on one WebSocket.
 //
 //   server: challenge ->          <- join :client
 //   server: welcome ->            (then joined, left, moved, neighbours, beat as they happen)
@@ -11,11 +11,9 @@ import { answersForMax, contactsMax, neighboursMax } from './contracts/groups.ts
 import { groupIdSchema, identityIdSchema, listOf, peerIdSchema, storeIdSchema, text } from './schemas.ts';
 
 export const directoryVersion = 1;
-/** A client's frames are short: its join, then only the tracker's requests (tracker.ts). */
-export const directoryJoinBytesMax = 4 * 1024;
 /** The longest frame that the server sends: the welcome into a full group. */
 export const directoryFrameCharsMax = 64 * 1024;
-/** The server sends something at least this often. A client that hears nothing for three times as long has lost it. */
+/** The server's heartbeat interval. A client that receives nothing for three intervals reconnects. */
 export const directoryBeatEveryMs = 10_000;
 export const networkNameCharsMax = 128;
 
@@ -31,7 +29,7 @@ export const directoryJoinSchema = v.strictObject({
   peer: peerIdSchema,
   identity: identityIdSchema,
   store: v.nullable(storeIdSchema),
-  /** The group that the peer is or was in. The directory puts it there again, and makes the group anew if it has forgotten it. */
+  /** The peer's current or previous group. The directory assigns it there again, and recreates the group if necessary. */
   lastGroup: v.nullable(groupIdSchema),
   /** By `identity`, with Ed25519 over `joinProofBytes`, in hex. */
   signature: hexOfBytes(64, 'signature'),
@@ -42,13 +40,13 @@ export type DirectoryJoinMessage = v.InferOutput<typeof directoryJoinSchema>;
 export const directoryMembersMax = 2 * groupPeersMax;
 
 const neighbourhoodFields = {
-  /** Groups that were merged into this one, which now answers for them. */
+  /** Groups that were merged into this one, which now represents them. */
   absorbed: listOf(groupIdSchema, answersForMax - 1),
   /** Neighbouring groups and whom to dial in each, in bridge order (lib/group-rings.ts). */
   neighbours: listOf(v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }), neighboursMax),
 };
 
-/** Why the server refuses. 'overloaded', 'taken' and 'too-late' may pass without anybody doing anything. */
+/** Why the server refuses a join. 'overloaded', 'taken' and 'too-late' may be temporary. */
 export const directoryRefusals = ['version', 'malformed', 'forged', 'taken', 'overloaded', 'too-late'] as const;
 export type DirectoryRefusal = (typeof directoryRefusals)[number];
 
@@ -73,7 +71,7 @@ export const directoryFrameSchema = v.variant('type', [
     members: listOf(directoryEntrySchema, directoryMembersMax),
     ...neighbourhoodFields,
   }),
-  /** Replaces what was said about them before. */
+  /** Replaces the previous neighbourhood. */
   v.strictObject({ type: v.literal('neighbours'), ...neighbourhoodFields }),
   v.strictObject({ type: v.literal('joined'), peer: peerIdSchema, store: v.nullable(storeIdSchema) }),
   v.strictObject({ type: v.literal('left'), peer: peerIdSchema }),
@@ -82,12 +80,12 @@ export const directoryFrameSchema = v.variant('type', [
 ]);
 export type DirectoryFrame = v.InferOutput<typeof directoryFrameSchema>;
 
-/** What the joining identity signs. The nonce keeps it from being used again, and the tag from being taken for something else. */
+/** What the joining identity signs. The nonce prevents replay, and the tag provides domain separation. */
 export function joinProofBytes(nonce: string, join: { network: string; peer: PeerId; store: StoreId | null }): Uint8Array<ArrayBuffer> {
   return encodeWire(['lull directory join v1', nonce, join.network, join.peer, join.store]);
 }
 
-/** What an identity signs so that the PeerServer lets it, and nobody else, be reached as `peer`. */
+/** What an identity signs to prove to the PeerServer that it owns the id `peer`. */
 export function introductionProofBytes(peer: PeerId): Uint8Array<ArrayBuffer> {
   return encodeWire(['lull introduction v1', peer]);
 }
@@ -97,7 +95,7 @@ const introductionTokenForm = /^([0-9a-f]{64})\.([0-9a-f]{128})$/;
 /** The `token` for PeerJS: who signs, and the signature over `introductionProofBytes` in hex. */
 export const introductionToken = (identity: IdentityId, signatureHex: string) => `${identity}.${signatureHex}`;
 
-/** The two halves of a token; undefined if it is another kind (PeerJS makes up its own if it is not given one). */
+/** Undefined for any other token (PeerJS generates a random one by default). */
 export function parseIntroductionToken(token: string): { identity: IdentityId; signatureHex: string } | undefined {
   const match = introductionTokenForm.exec(token);
   return match === null ? undefined : { identity: match[1] as IdentityId, signatureHex: match[2]! };

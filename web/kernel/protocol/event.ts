@@ -1,15 +1,6 @@
 // The events of a job's ledger (rules 5, 6, 9, 10): signed, complete in themselves, and foldable in any order.
 import * as v from 'valibot';
-import {
-  actorsPerJobMax,
-  auditExcludedMax,
-  eventBytesMax,
-  eventsAheadMax,
-  itemAttemptsMax,
-  priorityMax,
-  recordItemsMax,
-  settingsPerJobMax,
-} from '../limits.ts';
+import { actorsPerJobMax, auditExcludedMax, eventBytesMax, eventsAheadMax, priorityMax, settingsPerJobMax } from '../limits.ts';
 import {
   amount,
   bytes,
@@ -41,7 +32,7 @@ const lentRangesMax = 64;
 export const acceptedSpansMax = 512;
 
 export const sealSaltBytes = 16;
-/** How many hashes of others an answer may name. */
+/** How many seals a revealed result may name. */
 export const sealsNamedMax = 16;
 
 export const problemCharsMax = 300;
@@ -84,15 +75,15 @@ export const eventBodySchema = v.variant('kind', [
      */
     resultHash: hashSchema,
     tookMs: amount,
-    /** The team in whose name it was given. Only those who have the team's link can tell which team it is. It decides nothing. */
+    /** The team credited with the work. Only holders of the team's link can tell which team it is. It does not affect the fold. */
     team: v.optional(teamMarkSchema),
     /** Like `resultHash`, of values whose numbers are rounded (lib/rounded.ts). Only in jobs with `redundancy`, as is the next one. */
     near: v.optional(hashSchema),
-    /** Opens the author's own `sealed` event. `seals`: those that the author knew when it named its answer, its own among them. */
+    /** Reveals the author's own `sealed` event. `seals`: those that the author knew when it revealed its result, including its own. */
     opens: v.optional(v.strictObject({ salt: bytes(sealSaltBytes), seals: listOf(eventIdSchema, sealsNamedMax) })),
-    /** With 'intervals': the author went on from states of somebody else, and has checked only samples of them. */
+    /** With 'intervals': the author resumed from another donor's states, and has checked only samples of them. */
     resumed: v.optional(v.literal(true)),
-    /** Present if the author went on from checkpoints of others. */
+    /** Present if the author resumed from other donors' checkpoints. */
     lane: v.optional(laneSchema),
     /**
      * Makes it a delivery (rule 13): `result` is a bundle whose signed events decide `range`, except for `gaps`. `unsteady`: the failed
@@ -102,13 +93,11 @@ export const eventBodySchema = v.variant('kind', [
       v.strictObject({ lease: eventIdSchema, gaps: gapsSchema, groups: deliverySchema.entries.groups, unsteady: v.optional(gapsSchema) }),
     ),
   }),
-  /**
-   * The author has computed these items, and keeps the answer until enough others have as well. So nobody can copy it. `seal`: lib/seal.ts.
-   */
+  /** The author has computed these items, and withholds the result until enough others have too, so that it cannot be copied. `seal`: lib/seal.ts. */
   v.strictObject({ kind: v.literal('sealed'), ...aboutPart, seal: hashSchema }),
-  /** The answers to this part reach no quorum, and the author sees no further donor who could break the tie. */
+  /** The results for this part reach no quorum, and the author sees no other donor who could break the tie. */
   v.strictObject({ kind: v.literal('tied'), ...aboutPart }),
-  /** Only by the submitter, whose answer a quorum has contradicted: what its machine got the second time. The fields are those of `computed`. */
+  /** Only by the submitter, whose result a quorum has contradicted: its result from a second run. The fields are those of `computed`. */
   v.strictObject({
     kind: v.literal('recomputed'),
     ...aboutPart,
@@ -116,7 +105,7 @@ export const eventBodySchema = v.variant('kind', [
     resultHash: hashSchema,
     near: v.optional(hashSchema),
   }),
-  /** What the job's comparator says of the author's own answer and the one with `resultHash`. `problem`: it failed to say anything. */
+  /** The comparator's verdict on the author's own result and the one with `resultHash`. `problem`: the comparator failed. */
   v.strictObject({
     kind: v.literal('compared'),
     ...aboutPart,
@@ -135,11 +124,9 @@ export const eventBodySchema = v.variant('kind', [
     same: v.boolean(),
     tookMs: amount,
   }),
-  /**
-   * The code could not be loaded here. `itemAttemptsMax` of these fail the job, but each stranger counts for at most one less than that.
-   */
+  /** The code could not be loaded here. `itemAttemptsMax` of these fail the job, but each other identity counts for at most one less than that. */
   v.strictObject({ kind: v.literal('unloadable'), message: text(2_000) }),
-  /** A donor came back to the machine while this item was running, after this long. */
+  /** The donor's user returned to the machine after this item had run for `ranMs`. */
   v.strictObject({ kind: v.literal('interrupted'), item: natural, round: natural, ranMs: amount }),
   /** The submitter has accepted these results, so they never change again. `unsteady`: as failures, whatever the event says. */
   v.strictObject({
@@ -171,17 +158,14 @@ export const eventBodySchema = v.variant('kind', [
     /** The group that is the job's home from now on, instead of the one in the manifest. */
     home: v.optional(groupIdSchema),
     priority: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(-priorityMax), v.maxValue(priorityMax))),
-    /**
-     * Opens this round for items: they are run again, whatever results they had (to retry or check them). The number is higher than any
-     * before and otherwise random, so that nobody can write results for a round before it is opened.
-     */
+    /** Opens this round for items: they are run again, whatever results they had (to retry or check them). The number is higher than any before and otherwise random, so that results for a round cannot be written before it is opened. */
     round: v.optional(v.strictObject({ round: positive, ranges: listOf(rangeSchema, failedRangesMax) })),
-    /** More input for an open job, behind the append `after` (null: the manifest's own input). `first` is its first item. */
+    /** More input for an open job, following the append `after` (null: the manifest's own input). `first` is its first item. */
     append: v.optional(v.strictObject({ after: v.nullable(eventIdSchema), first: natural, input: jobInputSchema })),
-    /** What stands between the job's programs and their machine from now on, also of items that run. Only for a job that has such a list. */
+    /** Replaces the job's layers, also for running items. Only for a job that was submitted with `layers`. */
     layers: v.optional(listOf(layerSchema, layersMax)),
     audit: v.optional(auditStateSchema),
-    /** The job takes no more input behind the append `after`. */
+    /** The job accepts no more input after the append `after`. */
     close: v.optional(v.strictObject({ after: v.nullable(eventIdSchema) })),
   }),
 ]);
@@ -210,6 +194,3 @@ export const clockSchema = v.pipe(
   v.check((clock) => Object.keys(clock).length <= actorsPerJobMax, 'too many actors'),
 );
 export type VectorClock = v.InferOutput<typeof clockSchema>;
-
-export const attemptsMax = itemAttemptsMax;
-export const itemsPerEventMax = recordItemsMax;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { constraintsOf, constraintSentence, exclusionThere } from './exclusions.ts';
 import { reasonCodes, reasonOfMany, reasonThere } from './reasons.ts';
 
-test('members are counted by what keeps the job from them, the most first; what people call the same is one', () => {
+test('counts members by reason, largest first, and merges reasons with the same label', () => {
   const codes = ['in-use', '', 'memory-low', 'in-use-elsewhere', 'job-memory', 'in-use', 'not-chosen'];
   expect(constraintsOf(codes)).toEqual([
     { members: 3, words: 'in use by their owner' },
@@ -14,12 +14,12 @@ test('members are counted by what keeps the job from them, the most first; what 
   );
 });
 
-test('one member is one member, and nobody is nothing', () => {
+test('uses the singular for one member, and an empty string for none', () => {
   expect(constraintSentence(constraintsOf(['not-donating']))).toBe('1 member: not donating.');
   expect(constraintSentence(constraintsOf(['', '']))).toBe('');
 });
 
-test('what holds all work back there is said as of any member, and a reason of a newer site is still counted', () => {
+test('machine-wide reasons use their remote message, and unknown codes are still counted', () => {
   for (const code of reasonCodes) {
     expect(exclusionThere(code)).toBe(reasonThere(code));
     expect(reasonOfMany(code)).toMatch(/^[a-z]/);

@@ -1,31 +1,33 @@
-// Why a member runs nothing of a job: either what holds back all its work (reasons.ts), or a reason from this list, which is about the job.
-// Only its code is sent, and whoever shows it has the words. A donor's own choice is sent as one code, whatever the choice was.
+// Why a member is not working on a job: either a machine-wide reason (protocol/reasons.ts), or a job-specific one from this list. Only the code is sent, and the receiver supplies the message. All of a donor's job filters share one code.
 import { reasonOfMany, reasonThere } from './reasons.ts';
 
 const said = {
-  'job-memory': { there: 'Its person allows less memory than the job asks for.', many: 'not enough memory' },
-  'other-math': { there: 'The job is for one engine only, and its browser computes other last digits.', many: 'another browser engine' },
-  'not-chosen': { there: 'Its person chose not to run such jobs.', many: 'their owner chose not to run it' },
-  unloadable: { there: 'The code of the job cannot be loaded there.', many: 'cannot load its code' },
+  'job-memory': { there: 'This donor allows less memory than the job needs.', many: 'not enough memory' },
+  'other-math': {
+    there: 'The job is limited to one browser engine, and this donor’s browser rounds differently.',
+    many: 'another browser engine',
+  },
+  'not-chosen': { there: 'This donor’s settings exclude the job.', many: 'their owner chose not to run it' },
+  unloadable: { there: 'This donor cannot load the job’s code.', many: 'cannot load the code' },
   'no-engine': {
-    there: 'Its page has nothing that runs such code: it may be older than the site, and then reloading it helps.',
-    many: 'have nothing that runs such code',
+    there: 'This donor’s tab lacks the job’s runtime. If the tab is outdated, reloading it helps.',
+    many: 'missing the runtime',
   },
   'no-data': {
-    there: 'It cannot get data of the job from those who are here: whoever has it may have to come back.',
-    many: 'unable to get its data from those who are here',
+    there: 'This donor cannot fetch the job’s data from any online peer. A peer that holds it may have to come back.',
+    many: 'unable to fetch the data from online peers',
   },
-  'no-storage': { there: 'It has results of the job that no store has room for.', many: 'waiting for storage for its results' },
-  broken: { there: 'A part of the job went wrong there: it tries again in a while.', many: 'tried it in vain just now' },
-  'ledger-full': { there: 'Its share of the ledger is full, so it cannot record results.', many: 'no room in the ledger' },
-  'other-jobs': { there: 'It works on other jobs.', many: 'at work on other jobs' },
-  'none-free': { there: 'No part of the job is free for it.', many: 'idle, and no part is free' },
-  'about-to': { there: 'It is about to take a part.', many: 'about to take a part' },
-  'nothing-wanted': { there: 'The job asks for nothing now.', many: 'idle, and nothing is asked for' },
-  'not-known': { there: 'It has not heard of the job yet.', many: 'not aware of the job yet' },
-  outdated: { there: 'Its tab runs an older version of Lull and must be reloaded.', many: 'an older version of Lull' },
-  starting: { there: 'It has just been opened.', many: 'just opened' },
-  silent: { there: 'It has not answered.', many: 'not answering' },
+  'no-storage': { there: 'This donor has results that no store has space for.', many: 'waiting for storage for results' },
+  broken: { there: 'A part of the job failed on this donor, which will retry shortly.', many: 'backing off after a failure' },
+  'ledger-full': { there: 'This donor’s share of the ledger is full, so it cannot record results.', many: 'no room in the ledger' },
+  'other-jobs': { there: 'This donor is working on other jobs.', many: 'working on other jobs' },
+  'none-free': { there: 'No part of the job is available to this donor.', many: 'idle, with no part available' },
+  'about-to': { there: 'This donor is about to claim a part.', many: 'about to claim a part' },
+  'nothing-wanted': { there: 'The job has no pending work.', many: 'idle, with no work pending' },
+  'not-known': { there: 'This member has not received the job yet.', many: 'not aware of the job yet' },
+  outdated: { there: 'This member’s tab runs an older version of Lull and must be reloaded.', many: 'an older version of Lull' },
+  starting: { there: 'This member’s tab has just been opened.', many: 'just opened' },
+  silent: { there: 'This member has not responded.', many: 'not responding' },
 } as const;
 
 export type ExclusionCode = keyof typeof said;
@@ -37,12 +39,12 @@ export const noDonorRunningReason = 'No donor is running the job.';
 export const noDonorReason = 'Waiting for a donor to join.';
 export const noIdleDonorReason = 'Waiting for an idle donor: all machines are in use or paused.';
 
-/** Whether a job's reason says that nobody is running it. Others are remarks on a job that goes on. */
+/** Whether a job's reason means that no donor is running it. Other reasons are notes on a job that is progressing. */
 export const isStallReason = (reason: string): boolean => reason.startsWith('Waiting for ') || reason.startsWith(noDonorRunningReason);
 
 const isOurs = (code: string): code is ExclusionCode => Object.hasOwn(said, code);
 
-/** About another member; '' if nothing keeps the job from it. */
+/** The message about another member; '' if it is not excluded. */
 export const exclusionThere = (code: string): string => (isOurs(code) ? said[code].there : reasonThere(code));
 
 const ofMany = (code: string): string => (isOurs(code) ? said[code].many : reasonOfMany(code));
@@ -50,14 +52,11 @@ const ofMany = (code: string): string => (isOurs(code) ? said[code].many : reaso
 /** How many members have the same reason. */
 export interface Constraint {
   readonly members: number;
-  /** What follows the number. */
+  /** The label that follows the count. */
   readonly words: string;
 }
 
-/**
- * How many members each reason keeps away, the largest number first, then by the words. Reasons with the same words are counted together,
- * and '' is left out.
- */
+/** Counts members by reason, sorted by descending count and then by label. Reasons with the same label are counted together, and '' is ignored. */
 export function constraintsOf(codes: readonly string[]): Constraint[] {
   const counts = new Map<string, number>();
   for (const code of codes) if (code !== '') counts.set(ofMany(code), (counts.get(ofMany(code)) ?? 0) + 1);

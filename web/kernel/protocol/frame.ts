@@ -1,4 +1,4 @@
-// What is sent over a proven link. Control frames are encoded by the link's binding; chunks of buffers have a format of their own.
+// The frames sent over an authenticated link. Control frames are encoded by the link's binding; chunks of buffers have their own format.
 import * as v from 'valibot';
 import { buffersPerMessageMax, callTimeoutMsMax, groupPeersMax, bodyBytesMax } from '../limits.ts';
 import { encodeWire } from '../lib/wire-codec.ts';
@@ -50,16 +50,16 @@ export type RequestFrame = v.InferOutput<typeof requestFrameSchema>;
 
 export const answerFrameSchema = v.strictObject({ t: v.literal('answer'), re: positive, body: v.optional(v.unknown()), ...attached });
 export const faultFrameSchema = v.strictObject({ t: v.literal('fault'), re: positive, code: v.picklist(faultCodes), message: v.string() });
-/** The asker has given up, and no longer waits for the answer to `re`. */
+/** The caller no longer waits for the reply to `re`. */
 export const cancelFrameSchema = v.strictObject({ t: v.literal('cancel'), re: positive });
 
-/** What two peers say to each other, over their own link or through a common neighbour. */
+/** The frames of a call between two peers, over their own link or through a common neighbour. */
 export const callFrameSchema = v.variant('t', [requestFrameSchema, answerFrameSchema, faultFrameSchema, cancelFrameSchema]);
 export type CallFrame = v.InferOutput<typeof callFrameSchema>;
 
 export const neighboursMax = groupPeersMax * 4;
 
-/** The receiver's answer to an announced transfer: go on after the eager part, or stop, because it was refused or is no longer wanted. */
+/** The receiver's reply to an announced transfer: continue after the eager part, or stop, because it was refused or cancelled. */
 export const admitFrameSchema = v.strictObject({ t: v.literal('admit'), transfer: positive, go: v.boolean() });
 /** The sender has given up a transfer that it had announced. */
 export const abortFrameSchema = v.strictObject({ t: v.literal('abort'), transfer: positive });
@@ -131,7 +131,7 @@ export interface Chunk {
   readonly payload: Uint8Array;
 }
 
-/** Writes the chunk into `room`, if given, which must be large enough. The result is then a view of it. */
+/** Writes the chunk into `scratch`, if given, which must be large enough. The result is then a view of it. */
 export function encodeChunk(chunk: Chunk, room = new Uint8Array(chunkHeaderBytes + chunk.payload.length)): Uint8Array {
   const whole = room.subarray(0, chunkHeaderBytes + chunk.payload.length);
   const view = new DataView(whole.buffer, whole.byteOffset, chunkHeaderBytes);
@@ -143,7 +143,7 @@ export function encodeChunk(chunk: Chunk, room = new Uint8Array(chunkHeaderBytes
   return whole;
 }
 
-/** Undefined if the bytes are no chunk. The payload is a view. */
+/** Undefined if the bytes are not a valid chunk. The payload is a view. */
 export function decodeChunk(whole: Uint8Array): Chunk | undefined {
   if (whole.length <= chunkHeaderBytes) return undefined;
   const view = new DataView(whole.buffer, whole.byteOffset, whole.byteLength);
@@ -152,9 +152,6 @@ export function decodeChunk(whole: Uint8Array): Chunk | undefined {
   return { transfer, buffer: view.getUint16(4, true), offset: view.getUint32(8, true), payload: whole.subarray(chunkHeaderBytes) };
 }
 
-/**
- * A message on the control channel: one byte, then bytes of the frame. A frame that is too large for the channel is sent in pieces, one
- * directly after the other.
- */
+/** The first byte of a message on the control channel, followed by bytes of the frame. A frame that is too large for the channel is sent in consecutive fragments. */
 export const pieceMore = 1;
 export const pieceLast = 0;

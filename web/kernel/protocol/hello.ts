@@ -1,11 +1,10 @@
-// The first message that each side of a new link sends on its control channel, without waiting for the other's: who it is, which versions
-// it speaks, and the proof. It is always in MessagePack, because the binding is only negotiated by it.
+// The handshake message that each side of a new link sends on its control channel, without waiting for the other's: its identity, its protocol versions, and the proof. It is always MessagePack, because it negotiates the binding.
 import * as v from 'valibot';
 import { encodeWire } from '../lib/wire-codec.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { bytes, identityIdSchema, listOf, peerIdSchema, positive, storeIdSchema, text } from './schemas.ts';
 
-/** What can be read in every version, so that two peers without a common version can at least say so. */
+/** Readable in every version, so that two peers without a common version can report that. */
 export const helloVersionsSchema = v.object({ v: positive, vMin: positive });
 
 export const helloSchema = v.strictObject({
@@ -15,7 +14,7 @@ export const helloSchema = v.strictObject({
   network: text(128),
   peer: peerIdSchema,
   identity: identityIdSchema,
-  /** null for a tab that does not speak for its profile's store. */
+  /** Null unless the tab is its profile's leader. */
   store: v.nullable(storeIdSchema),
   /** Wire bindings, in order of preference. */
   bindings: v.pipe(listOf(text(32), 8), v.minLength(1)),
@@ -36,21 +35,21 @@ export const signedHelloSchema = v.strictObject({
 export const byeCodes = [
   'version', // no wire version in common
   'network', // another network
-  'identity', // the proof does not fit
-  'refused', // the security manager said no
+  'identity', // the proof is invalid
+  'refused', // denied by the security manager
   'duplicate', // another link to the same peer is kept
-  'malformed', // what came cannot be read
+  'malformed', // a message cannot be parsed
   'overloaded', // too many links, or a flood on this one
   'too-late', // the handshake took too long
-  'leaving', // the tab closes, or needs this link no more
+  'leaving', // the tab is closing, or no longer needs this link
 ] as const;
 
-/** The last message on a link: why it ends, in one sentence for a person. Can be read in every version. */
+/** The last message on a link: why it closes, with a message for the user. Readable in every version. */
 export const byeSchema = v.strictObject({ t: v.literal('bye'), code: v.picklist(byeCodes), sentence: text(300) });
 export type Bye = v.InferOutput<typeof byeSchema>;
 export type ByeCode = Bye['code'];
 
-/** What the proof of a hello signs. The role keeps a hello from being sent back to its author. */
+/** What the proof of a hello signs. The role prevents a reflection attack. */
 export function proofBytes(binding: Uint8Array, role: 'dialler' | 'dialled', from: PeerId, to: PeerId, hello: Uint8Array): Uint8Array {
   return encodeWire(['lull link v1', binding, role, from, to, hello]);
 }

@@ -39,10 +39,7 @@ import {
   text,
 } from './schemas.ts';
 
-/**
- * Where the values of the items come from. `items` and `lines` say how many items begin in each segment of the object, so that whoever runs
- * items [a, b) fetches only the segments that hold them.
- */
+/** Where the items' values come from. `items` and `lines` record how many items begin in each segment of the object, so that a donor running items [a, b) fetches only the segments that hold them. */
 export const jobInputSchema = v.variant('kind', [
   /** Item i is the number i + offset. */
   v.strictObject({ kind: v.literal('range'), items: natural, offset: v.pipe(v.number(), v.safeInteger()) }),
@@ -64,7 +61,7 @@ export const inputBatchSchema = v.strictObject({
 });
 export type InputBatch = v.InferOutput<typeof inputBatchSchema>;
 
-/** What a job is for, in the submitter's words. It is shown to the people whose machines compute it. */
+/** The submitter's description of what a job is for. It is shown to its donors. */
 export const purposeSchema = v.strictObject({
   text: v.pipe(text(purposeCharsMax), v.minLength(1)),
   link: v.optional(v.pipe(text(purposeLinkCharsMax), v.regex(purposeLinkForm))),
@@ -73,10 +70,7 @@ export type Purpose = v.InferOutput<typeof purposeSchema>;
 
 /** A file that every item of a job may read. */
 export const sharedFileSchema = v.strictObject({
-  /**
-   * 'program': a command of a compiled job; 'stoppable': the same, in the form that can be stopped at any instant (lib/stoppable.ts); 'package': a wheel for Python;
-   * 'data': whatever the submitter's code reads by its path.
-   */
+  /** 'program': a command of a compiled job; 'stoppable': the same, in stoppable form (lib/stoppable.ts); 'package': a Python wheel; 'data': any file that the submitter's code reads by its path. */
   role: v.picklist(['data', 'program', 'stoppable', 'package']),
   path: v.pipe(v.string(), v.check(isSharedPath, 'no path of a shared file')),
   object: objectIdSchema,
@@ -84,10 +78,7 @@ export const sharedFileSchema = v.strictObject({
 });
 export type SharedFile = v.InferOutput<typeof sharedFileSchema>;
 
-/**
- * How many people must agree on an item (rule 14). 'adaptive': two, and later one with a good record, with spot checks. 'intervals': two, of
- * whom the second repeats only samples of the first one's work.
- */
+/** How many donors must agree on an item (rule 14). 'adaptive': two, and later one with a good record, with spot checks. 'intervals': two, of whom the second repeats only samples of the first one's work. */
 const redundancySchema = v.union([v.pipe(positive, v.maxValue(redundancyMax)), v.picklist(['adaptive', 'intervals'])]);
 
 const fieldsWith = <R extends v.GenericSchema<unknown, string>, N extends v.GenericSchema<unknown, number | string>>(
@@ -96,7 +87,7 @@ const fieldsWith = <R extends v.GenericSchema<unknown, string>, N extends v.Gene
 ) => ({
   network: text(128),
   submitter: identityIdSchema,
-  /** The group in which it was submitted. That group makes sure that everything is run; others run the shards that it leases to them (rule 13). */
+  /** The group in which it was submitted. That group is responsible for completing it; others run the shards that it leases to them (rule 13). */
   home: groupIdSchema,
   /** 32 random hex digits, so that submitting the same thing twice makes two jobs. */
   nonce: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
@@ -132,9 +123,9 @@ const version2Fields = {
   shared: v.optional(listOf(sharedFileSchema, sharedFilesMax)),
   /** The items are rows of a table that had these columns, in this order. */
   columns: v.optional(listOf(text(tableColumnCharsMax), tableColumnsMax)),
-  /** Its items save their state now and then, and go on from there elsewhere. */
+  /** Its items save their state periodically, and can resume from it on another donor. */
   checkpoints: v.optional(v.literal(true)),
-  /** Numbers that differ by less than this part of their size count as equal. Absent: answers are compared byte by byte. */
+  /** The relative tolerance within which numbers count as equal. Absent: results are compared byte by byte. */
   close: v.optional(v.pipe(v.number(), v.minValue(closeMin), v.maxValue(closeMax))),
   /** An ES module that says whether two results agree: `export default (a, b, task) => boolean`. */
   comparator: v.optional(text(comparatorCharsMax)),
@@ -142,7 +133,7 @@ const version2Fields = {
   math: v.optional(natural),
   /** The version of rule 14. Jobs without it have no closing checks, and their seals do not cover `near`. */
   votes: v.optional(v.literal(2)),
-  /** With 'adaptive': people whom the submitter knows from earlier jobs. They are believed alone. */
+  /** With 'adaptive': donors that the submitter trusts from earlier jobs. Their results need no second vote. */
   known: v.optional(listOf(identityIdSchema, knownPeopleMax)),
   layers: v.optional(listOf(layerSchema, layersMax)),
 };
@@ -153,10 +144,7 @@ const version3Fields = {
   seed: v.optional(v.pipe(text(seedCharsMax), v.minLength(1))),
 };
 
-/**
- * Tabs refuse a manifest with a version or fields that they do not know, and leave the job to others. So new fields, and whatever changes a
- * donor's answer, need a new version.
- */
+/** Tabs refuse a manifest with an unknown version or unknown fields, and leave the job to others. So new fields, and anything that changes a donor's result, need a new version. */
 export const jobManifestSchema = v.variant('v', [
   v.strictObject({ v: v.literal(1), ...fieldsWith(v.literal('js'), v.literal(1)) }),
   v.strictObject({ v: v.literal(2), ...version2Fields }),
@@ -189,7 +177,7 @@ export const wrongMaxOf = (manifest: JobManifest): number => (manifest.v === 4 ?
 export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): number =>
   typeof redundancy === 'number' ? redundancy : redundancy === 'audited' ? 1 : 2;
 
-/** Whether donors' answers are checked against each other. */
+/** Whether donors' results are checked against each other. */
 export const isVoted = (manifest: Pick<JobManifest, 'redundancy'>): boolean => quorumOf(manifest) > 1;
 
 /** Before version 4, a disputed part fails as a whole, and one lost vote bans a donor. */
@@ -201,14 +189,14 @@ export const hasLanes = (manifest: JobManifest): boolean => votesByItem(manifest
 export type Checking = Pick<Extract<JobManifest, { v: 2 }>, 'close' | 'comparator' | 'math' | 'votes' | 'known'>;
 export const checkingOf = (manifest: JobManifest): Checking => (manifest.v !== 1 ? manifest : {});
 
-/** What a seal commits to. It covers the rounded hash too, or that could be copied from the first answer that is opened. */
+/** What a seal commits to. It covers the rounded hash too, which could otherwise be copied from the first revealed result. */
 export const sealedHashOf = (manifest: JobManifest, answer: { readonly resultHash: string; readonly near?: string | undefined }): string =>
   checkingOf(manifest).votes === 2 ? answer.resultHash + (answer.near ?? '') : answer.resultHash;
 
-/** Whether the state of its items can be had at any time, without their help. */
+/** Whether its items can be checkpointed at any time, without their cooperation. */
 export const isStoppable = (manifest: JobManifest): boolean => isStoppableWith(sharedFilesOf(manifest));
 
-/** Whether unfinished items leave states that others can go on from. */
+/** Whether unfinished items leave checkpoints that other donors can resume from. */
 export const hasCheckpoints = (manifest: JobManifest): boolean =>
   isStoppable(manifest) || (manifest.v !== 1 && manifest.checkpoints === true);
 

@@ -6,7 +6,7 @@ import { identityIdSchema, listOf, natural } from './schemas.ts';
 export const laneSchema = v.strictObject({
   /** Higher than that of any lane of the item that its first author knew. */
   number: natural,
-  /** Everybody whose work its state rests on, in order. */
+  /** All donors whose work its state rests on, in order. */
   authors: v.pipe(listOf(identityIdSchema, laneAuthorsMax), v.minLength(1)),
 });
 export type Lane = v.InferOutput<typeof laneSchema>;

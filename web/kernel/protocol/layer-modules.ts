@@ -1,5 +1,4 @@
-// A job's layer modules are the shared files that its manifest lists as layers. Settings may rearrange them, but not add any: a tab too old
-// to run modules refuses such a manifest, whereas after refusing a setting it would go on without the layer.
+// Validates a job's layer modules: the shared files that its manifest lists as layers. Settings may rearrange them, but not add any: a tab too old to run modules refuses such a manifest, whereas after refusing a setting it would continue without the layer.
 import { modulePathsOf, type Layer } from '../lib/layer.ts';
 import { layersOf, sharedFilesOf, type JobManifest } from './job-manifest.ts';
 import { moduleBytesMax } from './layers.ts';

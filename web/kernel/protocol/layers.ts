@@ -1,9 +1,9 @@
-// What stands between the programs of a job and their machine, outermost first. It can be changed while the job runs.
+// Schemas for a job's system call layers, outermost first. They can be changed while the job runs.
 import * as v from 'valibot';
 import type { Layer } from '../lib/layer.ts';
 import { text } from './schemas.ts';
 
-/** From the root, or from the folder that programs begin in, which is the root too. */
+/** Absolute, or relative to the working folder, which is the root. */
 const path = v.pipe(text(1_000), v.minLength(1));
 
 const optionsMax = 32;

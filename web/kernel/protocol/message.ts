@@ -1,4 +1,4 @@
-// What services say to each other, in one tab or between tabs.
+// The messages between services, within one tab or across tabs.
 import type { Outcome } from '../lib/outcome.ts';
 import type { Uri } from './uri.ts';
 

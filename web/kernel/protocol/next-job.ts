@@ -1,5 +1,5 @@
-// Whether one submitter may have another job.
+// The error messages for a submitter who has reached a job quota.
 import { jobsInFlightPerIdentityMax, jobsPerIdentityMax } from '../limits.ts';
 
-export const tooManyUnderWay = `One submitter has at most ${jobsInFlightPerIdentityMax} jobs under way at once: wait until some have ended, or cancel some.`;
-export const tooManyKept = `One submitter has at most ${jobsPerIdentityMax} jobs here, those that have ended and not expired among them; more are taken when some expire.`;
+export const tooManyUnderWay = `A submitter can have at most ${jobsInFlightPerIdentityMax} active jobs. Wait for some to finish, or cancel some.`;
+export const tooManyKept = `A submitter can have at most ${jobsPerIdentityMax} jobs, including finished ones that have not expired. Wait for some to expire.`;

@@ -1,5 +1,4 @@
-// The manifest of an object. The object's id is the SHA-256 of the encoded manifest. A re-coding says in which other slices the same
-// segments are held.
+// The manifest of an object, whose SHA-256 is the object's id. A re-coding describes the same segments under other erasure code parameters.
 import * as v from 'valibot';
 import { objectHoldersMax, objectSegmentsMax, segmentBytesMax, slicesPerSegmentMax } from '../limits.ts';
 import { amount, bytes, hashSchema, identityIdSchema, listOf, natural, objectIdSchema, positive, storeIdSchema, text } from './schemas.ts';

@@ -6,10 +6,7 @@ export const donorStates = ['off', 'in use', 'cooling', 'idle', 'constrained', '
 
 export const offerSchema = v.strictObject({
   state: v.picklist(donorStates),
-  /**
-   * A named reason (reasons.ts) why nothing, or not more, is running; '' while work may run. A newer tab may name one that is not known
-   * here.
-   */
+  /** A code from protocol/reasons.ts for what limits work; '' if nothing does. A newer tab may send an unknown code. */
   reason: text(60),
   machine: v.strictObject({ cores: natural, memoryMiB: v.nullable(amount) }),
   sandbox: v.strictObject({
@@ -17,15 +14,13 @@ export const offerSchema = v.strictObject({
     workersRunning: natural,
     claimed: natural,
     itemsPerSecond: amount,
-    /**
-     * How long work can usually go on there before somebody interrupts it: the median of the last stretches. Absent until there were some.
-     */
+    /** How long work typically runs there before it is interrupted: the median of recent idle periods. Absent until there are some. */
     stretchSeconds: v.optional(natural),
   }),
   storage: v.strictObject({ keeps: v.boolean(), usedMiB: amount, allowedMiB: amount }),
 });
 export type Offer = v.InferOutput<typeof offerSchema>;
 
-/** A store node offers the state 'off' with this reason, so that tabs of every release count it as no donor. */
+/** A store node offers the state 'off' with this reason, so that no release counts it as a donor. */
 export const storeNodeReason = 'store-node';
 export const isStoreNode = (offer: Offer | null): boolean => offer?.reason === storeNodeReason;

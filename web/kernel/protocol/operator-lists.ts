@@ -16,11 +16,11 @@ export interface ListKind<List extends Versioned = Versioned> {
   readonly file: string;
   /** Its name in the abuse service's contract and in a tab's store. */
   readonly resource: 'list' | 'access' | 'policy';
-  /** What holds before the first one is signed. */
+  /** The list in effect before the first one is signed. */
   readonly empty: List;
   /** What the operator's key signs. */
   statement(list: Uint8Array): Uint8Array;
-  /** Undefined if the bytes are no such list. */
+  /** Undefined if the bytes are not a valid list of this kind. */
   read(list: Uint8Array): List | undefined;
 }
 

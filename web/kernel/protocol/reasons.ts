@@ -1,5 +1,4 @@
-// Why nothing, or not more, runs on a machine. Each reason has one sentence for the machine's own person and one for the other members. A
-// tab of a newer site may name a reason that is not on this list; `reasonThere` then describes it in general words.
+// The reasons why a machine computes less or not at all, each with a message for its own user and one for other members. A newer tab may send an unknown code, for which `remoteReasonMessage` returns a generic message.
 import { storeNodeReason } from './offer.ts';
 
 interface Said {
@@ -7,125 +6,123 @@ interface Said {
   readonly here: string;
   /** About another member. */
   readonly there: string;
-  /**
-   * What follows the number of members with this reason. Several reasons may have the same words, if they are the same to whoever waits.
-   */
+  /** The label that follows a count of members. Reasons may share one if the difference does not matter to a submitter. */
   readonly many: string;
 }
 
 const said = {
-  // Nobody has agreed, or no longer does.
+  // No consent, or stopping.
   'not-asked': {
-    here: 'Lull uses nothing of this machine until you say so.',
-    there: 'It submits and watches, and does not donate.',
+    here: 'Lull does not use this machine until you allow it.',
+    there: 'This member is not donating; it only submits and monitors jobs.',
     many: 'not donating',
   },
   'not-donating': {
     here: 'This tab is not donating.',
-    there: 'It submits and watches, and does not donate.',
+    there: 'This member is not donating; it only submits and monitors jobs.',
     many: 'not donating',
   },
   'other-tab': {
-    here: 'Another tab of this browser speaks for it, so this one does not donate.',
-    there: 'Another tab of that browser speaks for it.',
+    here: 'Another Lull tab is already open in this browser, so this one does not donate.',
+    there: 'Another Lull tab is already open in this member’s browser.',
     many: 'a second tab of its browser',
   },
   finishing: {
-    here: 'Lull finishes the parts it has begun, then stops.',
-    there: 'It finishes the parts it has begun, then stops.',
+    here: 'Lull is finishing the parts it has started, and will then stop.',
+    there: 'This donor is finishing the parts it has started, and will then stop.',
     many: 'about to stop donating',
   },
   frozen: {
     here: 'The browser has put this tab to sleep.',
-    there: 'Its browser has put the tab to sleep.',
+    there: 'The browser has put this donor’s tab to sleep.',
     many: 'put to sleep by the browser',
   },
   paused: {
-    here: 'You asked Lull to pause for a while.',
-    there: 'Its person asked it to pause for a while.',
+    here: 'You have paused Lull.',
+    there: 'This donor has been paused by its owner.',
     many: 'paused by their owner',
   },
-  // The person is there.
+  // The user is present.
   'in-use': {
     here: 'Somebody is using this machine, so Lull waits.',
-    there: 'Somebody is using that machine, so it waits.',
+    there: 'Somebody is using this donor’s machine.',
     many: 'in use by their owner',
   },
   shown: {
-    here: 'This page came into view a moment ago, so Lull waits.',
-    there: 'Its page came into view a moment ago, so it waits.',
+    here: 'This page has just become visible, so Lull waits.',
+    there: 'This donor’s page has just become visible.',
     many: 'in use by their owner',
   },
   'in-use-elsewhere': {
     here: 'Somebody is using other programs on this machine, so Lull waits.',
-    there: 'Somebody is using other programs on that machine, so it waits.',
+    there: 'Somebody is using other programs on this donor’s machine.',
     many: 'in use by their owner',
   },
   cooling: {
-    here: 'Somebody was here a moment ago, so Lull waits a little longer.',
-    there: 'Somebody just left that machine: it starts when it has been quiet for long enough.',
-    many: 'not quiet for long enough yet',
+    here: 'This machine was in use a moment ago, so Lull waits a little longer.',
+    there: 'This donor’s machine was just in use. It starts once it has been idle long enough.',
+    many: 'not idle long enough yet',
   },
-  // What the person has chosen.
+  // The user's settings.
   schedule: {
-    here: 'It is outside the hours that you chose for donating.',
-    there: 'It is outside the hours its person chose.',
+    here: 'The current time is outside the hours that you chose for donating.',
+    there: 'This donor is outside its scheduled hours.',
     many: 'outside the hours their owner chose',
   },
   'on-battery': {
-    here: 'This machine runs on its battery, and you chose not to compute then.',
-    there: 'That machine runs on its battery.',
+    here: 'This machine is on battery, and your settings do not allow computing on battery.',
+    there: 'This donor’s machine is on battery.',
     many: 'on battery',
   },
   metered: {
-    here: 'This connection is metered or saves data, and you chose not to use such a one.',
-    there: 'That machine is on a metered connection.',
+    here: 'This connection is metered or in data saver mode, and your settings do not allow using it.',
+    there: 'This donor is on a metered connection.',
     many: 'on a metered connection',
   },
   'upload-used': {
-    here: 'What you let Lull send in a day has been sent.',
-    there: 'It has sent what it may send in a day.',
-    many: 'at their limit of traffic for today',
+    here: 'Your daily upload limit has been reached.',
+    there: 'This donor has reached its daily upload limit.',
+    many: 'at their daily traffic limit',
   },
   'download-used': {
-    here: 'What you let Lull fetch in a day has been fetched.',
-    there: 'It has fetched what it may fetch in a day.',
-    many: 'at their limit of traffic for today',
+    here: 'Your daily download limit has been reached.',
+    there: 'This donor has reached its daily download limit.',
+    many: 'at their daily traffic limit',
   },
   'memory-limit': {
-    here: 'The memory you allow is too little for one worker.',
-    there: 'The memory its person allows is too little for one worker.',
+    here: 'Your memory limit is too low for one worker.',
+    there: 'This donor’s memory limit is too low for one worker.',
     many: 'not enough memory',
   },
-  // What the machine can spare.
+  // The machine's capacity.
   'battery-low': {
     here: 'The battery is low, so Lull waits until it is charged.',
-    there: 'The battery of that machine is low.',
+    there: 'This donor’s battery is low.',
     many: 'low on battery',
   },
   'memory-low': {
-    here: 'This browser is short of memory, so Lull waits.',
-    there: 'Its browser is short of memory.',
+    here: 'This browser is low on memory, so Lull waits.',
+    there: 'This donor’s browser is low on memory.',
     many: 'not enough memory',
   },
   'storage-full': {
-    here: 'The space this browser gives to the site is used up, so results would have no place.',
-    there: 'The space its browser gives is used up.',
-    many: 'out of space for data',
+    here: 'The browser’s storage quota for this site is full, so results cannot be stored.',
+    there: 'This donor’s browser storage is full.',
+    many: 'out of storage space',
   },
   pressure: {
-    here: 'This machine is very busy, and not with Lull, so Lull waits.',
-    there: 'That machine is very busy with something else.',
+    here: 'This machine is very busy with other programs, so Lull waits.',
+    there: 'This donor’s machine is very busy with other programs.',
     many: 'busy with other programs',
   },
   yielding: {
-    here: 'Other programs need the processor, so Lull makes room for them.',
-    there: 'Other programs on that machine need its processor.',
+    here: 'Other programs need the processor, so Lull yields to them.',
+    there: 'Other programs on this donor’s machine need the processor.',
     many: 'busy with other programs',
   },
   'slow-page': {
     here: 'This page is slow to respond, so Lull computes less.',
-    there: 'Its page is slow to respond, so it computes less.',
+    there: 'This donor’s page is slow to respond, so it computes less.',
     many: 'slow to respond',
   },
 } as const satisfies Record<string, Said>;
@@ -134,10 +131,10 @@ export type ReasonCode = keyof typeof said;
 
 export const reasonCodes = Object.keys(said) as readonly ReasonCode[];
 
-/** Codes come from strangers, so they may be anything. */
+/** Codes from other peers are untrusted. */
 const isKnown = (code: string): code is ReasonCode => Object.hasOwn(said, code);
 
-/** Reasons that only spare the person at the machine. For a job of their own they may not want that. */
+/** Reasons that exist only for the user's convenience, and that the user may override for their own job. */
 const forTheirSake: ReadonlySet<string> = new Set<ReasonCode>([
   'in-use',
   'shown',
@@ -149,16 +146,15 @@ const forTheirSake: ReadonlySet<string> = new Set<ReasonCode>([
 ]);
 export const sparesThePerson = (code: string): boolean => forTheirSake.has(code);
 
-/** For the person at this machine. */
 export const reasonHere = (code: ReasonCode): string => said[code].here;
 
-/** About another member, by the code in its offer; '' if nothing holds it back. */
+/** The message about another member, by the code in its offer; '' if nothing limits it. */
 export function reasonThere(code: string): string {
   if (code === '') return '';
-  if (code === storeNodeReason) return 'It keeps jobs, files and results for every group, and computes nothing.';
-  return isKnown(code) ? said[code].there : 'It waits, for a reason that this page does not know yet.';
+  if (code === storeNodeReason) return 'This store node stores jobs, files and results for every group, and does not compute.';
+  return isKnown(code) ? said[code].there : 'This donor is waiting for a reason that this version of Lull does not recognise.';
 }
 
-/** What follows the number of members with this reason: '3 members: in use by their owner'. */
+/** The label that follows a count of members: '3 members: in use by their owner'. */
 export const reasonOfMany = (code: string): string =>
   isKnown(code) ? said[code].many : code === storeNodeReason ? 'only storing' : 'held back for another reason';

@@ -1,7 +1,4 @@
-// A record (rule 2): a range of items, their lineage, and the holders by name. It never changes. It has two parts. The *label* says which
-// items it is about and who holds it, and every member keeps it. The *body* has the same content plus a salt, encoded and cut into coded
-// slices: holder i keeps slice i. The record's id is the SHA-256 of the body, so whoever has k slices can tell a true label from a false
-// one.
+// A queue record (rule 2): an immutable range of items, their lineage, and their holders. It has two parts. The *label* names the items and the holders, and every member stores it. The *body* has the same content plus a salt, and is erasure-coded: holder i stores slice i. The record's id is the SHA-256 of the body, so any k slices can verify a label.
 import * as v from 'valibot';
 import { holdersMax } from '../limits.ts';
 import { bytes, jobIdSchema, listOf, natural, positive, rangeSchema, recordIdSchema, storeIdSchema, text, type Range } from './schemas.ts';
@@ -28,7 +25,7 @@ export const recordBodySchema = v.strictObject({
   v: v.literal(2),
   ...appendFields,
   range: rangeSchema,
-  /** It is in no label, so nobody can make up a slice who only knows the label. */
+  /** Not part of the label, so that a slice cannot be forged from the label alone. */
   salt: v.pipe(bytes(recordSaltBytes), v.minLength(recordSaltBytes)),
 });
 export type RecordBody = v.InferOutput<typeof recordBodySchema>;

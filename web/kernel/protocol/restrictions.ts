@@ -1,4 +1,4 @@
-// What the access list and the code policy hold back. Unlike a denial, a restriction deletes nothing: work goes on when it is lifted.
+// Applies the access list and the code policy. Unlike a denial, a restriction deletes nothing: work resumes when it is lifted.
 import { whyNotAllowed, type Access, type Right } from './access-list.ts';
 import { isApprovable, type Code, type CodePolicy } from './code-policy.ts';
 
@@ -22,7 +22,7 @@ export class Restrictions {
     return why && `Suspended. ${why}`;
   }
 
-  /** Why this version of the app takes no calls; undefined if it does. */
+  /** Why this version of the app accepts no calls; undefined if it does. */
   whyOutdated(app: string, version: number): string | undefined {
     const minimum = this.#minimumVersions.get(app) ?? 1;
     return version < minimum

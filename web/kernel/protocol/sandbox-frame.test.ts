@@ -21,7 +21,7 @@ const good = () => ({
 });
 const results = (change: object) => ({ t: 'results', results: { ...good(), ...change }, lines: [{ index: 3, text: 'x' }] });
 
-test('results that fit pass, from the Worker and from the relay', () => {
+test('accepts valid results from the Worker and from the relay', () => {
   expect(parseWorkerMessage(results({}), expected)).toEqual(results({}));
   const event = { type: 'results', results: good() };
   expect(parseFrameMessage({ t: 'event', event, lines: [] }, expected)).toEqual({ t: 'event', event, lines: [] });
@@ -34,37 +34,37 @@ test('a failed item has an empty value', () => {
 });
 
 test.each<[string, object]>([
-  ['begin elsewhere', { first: 4 }],
-  ['hold nothing', { ends: new Uint32Array(0), tookMs: new Float32Array(0), bytes: new Uint8Array(0) }],
-  ['hold more items than asked for', { ends: new Uint32Array(4), tookMs: new Float32Array(4), bytes: new Uint8Array(0) }],
-  ['go backwards', { ends: Uint32Array.of(2, 1) }],
+  ['start at the wrong index', { first: 4 }],
+  ['are empty', { ends: new Uint32Array(0), tookMs: new Float32Array(0), bytes: new Uint8Array(0) }],
+  ['have more items than requested', { ends: new Uint32Array(4), tookMs: new Float32Array(4), bytes: new Uint8Array(0) }],
+  ['have descending offsets', { ends: Uint32Array.of(2, 1) }],
   ['end before their bytes do', { bytes: Uint8Array.of(1, 2, 3) }],
-  ['hold a value past its bound', { bytes: new Uint8Array(6), ends: Uint32Array.of(5, 6) }],
-  ['took no time that is', { tookMs: Float32Array.of(0, Number.NaN) }],
-  ['took less than none', { tookMs: Float32Array.of(0, -1) }],
-  ['are no bytes', { bytes: [1, 2] }],
-  ['come with errors of items elsewhere', { errors: [{ index: 9, name: '', message: '', stack: '' }] }],
-  ['come with errors that are no text', { errors: [{ index: 3, name: 1, message: '', stack: '' }] }],
+  ['have an oversized value', { bytes: new Uint8Array(6), ends: Uint32Array.of(5, 6) }],
+  ['have a NaN duration', { tookMs: Float32Array.of(0, Number.NaN) }],
+  ['have a negative duration', { tookMs: Float32Array.of(0, -1) }],
+  ['are not bytes', { bytes: [1, 2] }],
+  ['have errors for other items', { errors: [{ index: 9, name: '', message: '', stack: '' }] }],
+  ['have errors that are not strings', { errors: [{ index: 3, name: 1, message: '', stack: '' }] }],
 ])('results that %s are refused', (_, change) => {
   expect(parseWorkerMessage(results(change), expected)).toBeUndefined();
 });
 
-test('results nobody asked for are refused', () => {
+test('rejects unrequested results', () => {
   expect(parseWorkerMessage(results({}), undefined)).toBeUndefined();
 });
 
-test('a small view does not drag its large buffer along', () => {
+test('a small view does not retain its large buffer', () => {
   const bytes = new Uint8Array(1_000_000).subarray(10, 12);
   const parsed = parseWorkerMessage(results({ bytes }), expected);
   expect(parsed?.t === 'results' && parsed.results.bytes.buffer.byteLength).toBe(2);
 });
 
-test('only known fields pass', () => {
+test('drops unknown fields', () => {
   const message = { t: 'log', lines: [{ index: 3, text: 'x', port: {} }], port: {}, __proto__: { more: 1 } };
   expect(parseWorkerMessage(message, expected)).toEqual({ t: 'log', lines: [{ index: 3, text: 'x' }] });
 });
 
-test('whatever arrives, the parsers answer', () => {
+test('the parsers never throw', () => {
   fc.assert(
     fc.property(
       fc.anything({ withTypedArray: true, withNullPrototype: true, withBigInt: true }),
@@ -79,7 +79,7 @@ test('whatever arrives, the parsers answer', () => {
   );
 });
 
-test('a Worker may ask for what its job shares, and for nothing else', () => {
+test('a Worker can read only the shared files of its job', () => {
   const job = { shared: [{ role: 'data' as const, path: 'map.csv', bytes: answerBytesMax + 10 }], resultItemBytesMax: 8 };
   const ask = (range: unknown, id: unknown = 1) => parseQuestion({ t: 'ask', id, range, more: 'x' }, job);
   expect(ask({ file: 0, from: 0, end: 10, extra: 1 })).toEqual({ t: 'ask', id: 1, range: { file: 0, from: 0, end: 10 } });
@@ -100,7 +100,7 @@ test('a Worker may ask for what its job shares, and for nothing else', () => {
   expect(parseQuestion({ t: 'ask', id: 1, range: { file: 0, from: 0, end: 1 } }, undefined)).toBe('wrong');
 });
 
-test('a Worker may save states where its job has checkpoints, as large as a result', () => {
+test('a Worker can save states only if its job has checkpoints, up to the result size limit', () => {
   const job = { checkpoints: true as const, resultItemBytesMax: 8 };
   const state = Uint8Array.of(1, 2);
   const keep = { t: 'keep', id: 1, index: 3, state };
@@ -110,7 +110,7 @@ test('a Worker may save states where its job has checkpoints, as large as a resu
     expect(parseQuestion({ ...keep, ...wrong }, job)).toBe('wrong');
 });
 
-test('a state comes only when the page has asked for it, of an item that runs, and not too large', () => {
+test('accepts a saved state only if requested, for a running item, and within the size limit', () => {
   const state = new Blob([Uint8Array.of(1)]);
   const saved = { t: 'saved', index: 3, follows: false, state };
   expect(parseSaved({ ...saved, more: 'x' }, expected, true)).toEqual(saved);
@@ -123,7 +123,7 @@ test('a state comes only when the page has asked for it, of an item that runs, a
     expect(parseSaved({ ...saved, ...wrong }, expected, true)).toBe('wrong');
 });
 
-test('code that could compute on is not believed when it says that it stands still', () => {
+test('ignores a pause message from code that could keep computing', () => {
   expect((['wasi', 'js', 'python'] as const).map((runtime) => isStill({ t: 'still' }, { runtime }))).toEqual([true, false, false]);
   expect(isStill({ t: 'still' }, { runtime: 'wasi', modules: ['layer.js'] })).toBe(false);
 });

@@ -1,6 +1,4 @@
-// What the page, the relay in the frame and the foreign Worker say to each other. Everything that the Worker posts is hostile until
-// `parseWorkerMessage` has checked it. The page checks again what the frame forwards, because the frame shares a process with the Worker.
-// No value is decoded here: results stay bytes.
+// The messages between the page, the relay in the sandbox frame and the untrusted Worker. Everything that the Worker posts is hostile until `parseWorkerMessage` has validated it. The page validates again what the frame forwards, because the frame shares a process with the Worker. No value is decoded here: results stay bytes.
 import { isFile, type FileLike } from '../lib/files.ts';
 import { isIsolated } from '../lib/runtimes.ts';
 import { stateBytesMax } from '../limits.ts';
@@ -19,7 +17,7 @@ import type {
 } from './sandbox.ts';
 import { meteredIn } from '../lib/metered.ts';
 
-/** How many result messages the Worker may have on their way. The page gives the credit back once it has taken them. */
+/** Flow control: how many result messages the Worker may have in flight. The page returns a credit for each one it has consumed. */
 export const sandboxCreditsMax = 64;
 /**
  * Finished results are sent when this much time has passed since the last ones, or this many bytes or items are waiting. If the sandbox is
@@ -29,7 +27,7 @@ export const sandboxCreditsMax = 64;
 export const flushEveryMs = 50;
 export const flushBytes = 64 * 1024;
 export const flushItems = 16_384;
-/** The most items of one span. The executor cuts longer runs. */
+/** The most items in one span. The executor splits longer runs. */
 export const spanItemsMax = 65_536;
 
 export const errorNameCharsMax = 100;
@@ -37,47 +35,47 @@ export const errorMessageCharsMax = 1_000;
 export const errorStackCharsMax = 2_000;
 export const logCharsMax = 2_000;
 
-/** Logs and progress: how often the runtime sends them, how many lines of a span, and from how many messages on the relay calls it a flood. */
+/** Logs and progress: how often the runtime sends them, how many lines a span may log, and the rate above which the relay reports a flood. */
 export const logEveryMs = 100;
 export const progressEveryMs = 100;
 export const logLinesMax = 1_000;
 export const chatterBurstMax = 120;
 export const chatterPerSecondMax = 60;
 
-/** How many questions of the Worker may wait for their answers, and how many bytes it may ask for at once. */
+/** How many requests the Worker may have pending, and how many bytes one may read. */
 export const questionsMax = 8;
 export const answerBytesMax = 1024 * 1024;
 
-/** What runs code that is not JavaScript: the script of an engine (worker/engines), and the files of the site that it is made of. */
+/** The engine of a runtime other than JavaScript: its script (worker/engines) and its assets. */
 export interface EngineFiles {
   readonly script: FileLike;
   readonly assets: Readonly<Record<string, FileLike>>;
 }
 
-/** The Worker asks for a piece of a shared file, or to keep the state of an item. Whoever asks numbers its questions. */
+/** A numbered request from the Worker: to read a range of a shared file, or to store an item's state. */
 export type Question =
   | { readonly t: 'ask'; readonly id: number; readonly range: FileRange }
   | { readonly t: 'keep'; readonly id: number; readonly index: number; readonly state: Uint8Array };
 export interface Answer {
   readonly t: 'answer';
   readonly id: number;
-  /** What was asked for. A Blob, because sending a large buffer to another process holds the page up. */
+  /** The requested bytes. A Blob, because sending a large buffer to another process blocks the page. */
   readonly file?: FileLike;
-  /** Why it cannot be had; '' if nothing is wrong. */
+  /** The error message; '' on success. */
   readonly message: string;
 }
 
-/** The page asks for the state of the item that runs; each time it gets one answer. With `stay` the item goes no further. */
+/** The page requests the running item's state, and gets exactly one response. With `stay` the item remains paused. */
 export interface Save {
   readonly t: 'save';
   readonly stay: boolean;
 }
-/** What stands between the job's programs and their machine from now on. */
+/** Replaces the job's layers. */
 export interface SetLayers {
   readonly t: 'layers';
   readonly layers: readonly Layer[];
 }
-/** `state`: a Blob, because it may be as large as the program's memory. Null where there is none, or it is too large. */
+/** `state` is a Blob, because it may be as large as the program's memory. Null if there is none, or it is too large. */
 export interface Saved {
   readonly t: 'saved';
   readonly index: number;
@@ -85,16 +83,16 @@ export interface Saved {
   readonly state: FileLike | null;
 }
 
-/** The item has stopped, as a `Save` with `stay` has asked, and its state is being copied. */
+/** The item has paused, as a `SaveRequest` with `stay` requested, and its state is being copied. */
 export interface Still {
   readonly t: 'still';
 }
 
-/** Believed only of compiled programs: JavaScript and Python share the Worker's realm, and could say so and compute on. */
+/** Trusted only from compiled programs: JavaScript and Python share the Worker's realm, and could send it and keep computing. */
 export const isStill = (data: unknown, job: Pick<SandboxJob, 'runtime' | 'modules'> | undefined): boolean =>
   job !== undefined && isIsolated(job) && record(data)?.['t'] === 'still';
 
-/** The state that the next span's first item goes on from: the first `keep` pieces that the Worker has already, then these Blobs. */
+/** The state from which the next span's first item resumes: the first `keep` chunks that the Worker already has, then these Blobs. */
 export interface Restore {
   readonly t: 'restore';
   readonly keep: number;
@@ -106,7 +104,7 @@ export type SentSpan = Omit<SandboxSpan, 'restored'>;
 export type HostToFrame =
   /** At most once, before 'open', whose job must be of this kind. */
   | { readonly t: 'prestart'; readonly kind: EngineKind; readonly engine: EngineFiles }
-  /** `engine`: for every runtime but JavaScript, which the page of the sandbox has in it. `modules`: the sources of `job.modules`. */
+  /** `engine`: for every runtime but JavaScript, which is built into the sandbox page. `modules`: the sources of `job.modules`. */
   | { readonly t: 'open'; readonly job: SandboxJob; readonly engine?: EngineFiles; readonly modules?: readonly FileLike[] }
   | Answer
   | Save
@@ -166,10 +164,10 @@ export interface Expected {
   readonly resultItemBytesMax: number;
 }
 
-/** What a job lets its Worker ask. */
+/** The fields of a job that determine which requests its Worker may make. */
 export type Askable = Pick<SandboxJob, 'shared' | 'checkpoints' | 'resultItemBytesMax'>;
 
-/** Undefined if the message is no question. 'wrong' if it asks for what the job does not have. */
+/** Undefined if the message is not a request. 'wrong' if it asks for something that the job does not have. */
 export function parseQuestion(data: unknown, job: Askable | undefined): Question | 'wrong' | undefined {
   const message = record(data);
   if (message?.['t'] === 'keep') return (job?.checkpoints === true && parseKeep(message, job.resultItemBytesMax)) || 'wrong';
@@ -191,7 +189,7 @@ function parseKeep({ id, index, state }: Record<string, unknown>, bytesMax: numb
   return { t: 'keep', id: id as number, index: index as number, state: owned(state) };
 }
 
-/** Undefined if the message is no state. 'wrong' if nobody has `asked` for one, or it is none of an item that may run, or too large. */
+/** Undefined if the message is not a saved state. 'wrong' if it was not requested, is too large, or is not of an item that may be running. */
 export function parseSaved(data: unknown, expected: Pick<Expected, 'end'> | undefined, asked: boolean): Saved | 'wrong' | undefined {
   const message = record(data);
   if (message?.['t'] !== 'saved') return undefined;
@@ -202,7 +200,7 @@ export function parseSaved(data: unknown, expected: Pick<Expected, 'end'> | unde
   return { t: 'saved', index, follows, state };
 }
 
-/** Makes a new, plain message of a known form; undefined if the Worker broke the protocol. */
+/** Copies a valid message into a new plain object; undefined if the Worker broke the protocol. */
 export function parseWorkerMessage(data: unknown, expected: Expected | undefined): Exclude<WorkerToFrame, Question | Saved> | undefined {
   const message = record(data);
   switch (message?.['t']) {
@@ -246,7 +244,7 @@ function parseLines(value: unknown): LogLine[] | undefined {
   return lines;
 }
 
-/** Checks again what the relay says. Undefined if it does not have the right form. */
+/** Validates a message from the relay. Undefined if it is malformed. */
 export function parseFrameMessage(data: unknown, expected: Expected | undefined): Exclude<FrameToHost, Question | Saved> | undefined {
   const message = record(data);
   if (message?.['t'] === 'up') return { t: 'up' };
@@ -289,7 +287,7 @@ export function parseFrameMessage(data: unknown, expected: Expected | undefined)
   }
 }
 
-/** No probe takes longer, so a longer one is made up. */
+/** No real probe takes longer. */
 const probeMsMax = 2_000;
 
 function parseReading(value: unknown): ProbeReading | undefined {

@@ -1,14 +1,13 @@
-// What the kernel and the sandbox say to each other. Values stay encoded (lib/value-codec.ts): the host never decodes what foreign code has
-// made. It only counts, limits, hashes and stores bytes.
+// The types exchanged between the kernel and the sandbox. Values stay encoded (lib/value-codec.ts): the host never decodes what untrusted code has produced. It only counts, limits, hashes and stores bytes.
 
 import type { Runtime } from '../lib/runtimes.ts';
 import type { SharedFile } from './job-manifest.ts';
 import type { Metered } from '../lib/metered.ts';
 
-/** A shared file as the sandbox knows it: it asks for the bytes. */
+/** A shared file's metadata. The sandbox requests the bytes on demand. */
 export type ListedFile = Pick<SharedFile, 'role' | 'path' | 'bytes'>;
 
-/** Bytes [from, end) of a shared file, by its place in the list. */
+/** Bytes [from, end) of a shared file, identified by its index in the list. */
 export interface FileRange {
   readonly file: number;
   readonly from: number;
@@ -51,16 +50,16 @@ export interface SandboxJob extends Semantics {
   readonly resultItemBytesMax: number;
   /** Whether the page wants the states that items save. */
   readonly checkpoints?: true;
-  /** It is called again and again and keeps its state in between: each item is an `AppItem` (app.ts). */
+  /** The code is called repeatedly and keeps its state between calls: each item is an `AppItem` (protocol/app.ts). */
   readonly app?: true;
 }
 
-/** All of a job that the start of its engine depends on. */
+/** The fields of a job that starting its engine depends on. */
 export type EngineKind = Pick<SandboxJob, 'runtime' | 'memoryMiB'>;
 
-/** How much of the processor a thread got that wanted to compute. */
+/** How much CPU time a busy thread got. */
 export interface ProbeReading {
-  /** How long it ran by the clock, and how much of that the system gave to others, in how many gaps. */
+  /** The elapsed time, how much of it the system gave to other threads, and in how many gaps. */
   readonly ranMs: number;
   readonly lostMs: number;
   readonly gaps: number;
@@ -81,31 +80,31 @@ export interface SandboxSpan {
   readonly careful: boolean;
   /** Absent: as fast as possible, and without probes. */
   readonly pace?: Pace;
-  /** What the first item goes on from: a whole state, and what has changed since, in order. Absent: it begins anew. */
+  /** The state from which the first item resumes: a full state followed by deltas. Absent: it starts from the beginning. */
   readonly restored?: readonly Uint8Array[];
   /** Each result says whether this check holds. */
   readonly check?: SpanCheck;
 }
 
 export type SpanCheck =
-  /** The pieces of `restored` from place `to` on are the state that the item has to reach. */
+  /** The chunks of `restored` from index `to` on are the state that the item has to reach. */
   | { readonly kind: 'interval'; readonly to: number }
   /** The code is a comparator. Each input is a pair of results, or the verdict where that is clear without it. */
   | { readonly kind: 'comparison' };
 
-/** Where an item could go on from in another sandbox. */
+/** A saved state or delta, from which an item can resume in another sandbox. */
 export interface SavedPiece {
   readonly index: number;
   readonly state: Uint8Array;
-  /** It is only what has changed since the state before it. */
+  /** It is a delta on top of the previous state. */
   readonly follows: boolean;
 }
 
-/** How much the items spare the machine. */
+/** How the items are throttled. */
 export interface Pace {
   /** The percentage of time that is spent computing, 10 to 100. The pauses are between items. */
   readonly shareOfTime: number;
-  /** Checks between items whether somebody else wants the processor. */
+  /** Measures between items whether other programs need the processor. */
   readonly probe: boolean;
 }
 

@@ -1,5 +1,4 @@
-// Schema pieces shared by the messages. Every string, array and byte run from outside has a bound here or where it is used.
-// The library is valibot because faster ones compile schemas with eval, which the site's policy forbids.
+// Schema building blocks shared by the messages. Every untrusted string, array and byte string has a bound here or where it is used. The library is valibot because faster ones compile schemas with eval, which the site's CSP forbids.
 import * as v from 'valibot';
 import {
   isHex32,
@@ -27,7 +26,7 @@ export const jobIdSchema = branded<JobId>('job id', isHex64);
 export const recordIdSchema = branded<RecordId>('record id', isHex64);
 export const eventIdSchema = branded<EventId>('event id', isHex64);
 export const hashSchema = branded<string>('SHA-256', isHex64);
-/** In whose name something was given: lib/team.ts. */
+/** The team credited with a contribution: lib/team.ts. */
 export const teamMarkSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/));
 
 export const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0));

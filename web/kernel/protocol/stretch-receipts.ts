@@ -1,11 +1,11 @@
-// The receipts of donors who computed part of an item that moved: the last signed checkpoint of each stretch. They travel in the result object.
+// Receipts credit the earlier donors of an item that moved: the last signed checkpoint of each donor's run. They are stored in the result object.
 import * as v from 'valibot';
 import { bytesOfHex, hexOf } from '../lib/bytes.ts';
 import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
 import { checkpointSchema, laneKeyOf, type Checkpoint } from './checkpoint.ts';
 import { listOf } from './schemas.ts';
 
-/** Of all items of a part together. Each costs its readers one signature check. */
+/** For all items of a part together. Each costs its readers one signature check. */
 const receiptsMax = 256;
 export const receiptsSchema = listOf(checkpointSchema, receiptsMax);
 
@@ -17,7 +17,7 @@ export function decodeReceipts(text: string): Checkpoint[] {
   return parsed.success ? parsed.output : [];
 }
 
-/** The ends of the stretches that lead to `head`, and `head` itself. In a checked job, others compute the same item independently. */
+/** The last checkpoints of the runs that lead to `head`, and `head` itself. In a checked job, others compute the same item independently. */
 export function receiptsOf(head: Checkpoint, ends: readonly Checkpoint[], isChecked: boolean): Checkpoint[] {
   const until = head.since ?? (isChecked && head.lane === undefined ? 0 : head.step - 1);
   const isInLane = (one: Checkpoint) => laneKeyOf(one) === laneKeyOf(head) && (head.lane?.authors.includes(one.by) ?? true);

@@ -1,4 +1,4 @@
-// Which tabs can look after a job: those that read its manifest. Tabs before version 3 take no part in sharding at all.
+// The minimum tab version that can read a job's manifest, and so coordinate it. Tabs before version 3 take no part in sharding at all.
 import * as v from 'valibot';
 import type { JobManifest } from './job-manifest.ts';
 import { preloadedModulesOf } from './layer-modules.ts';

@@ -13,7 +13,7 @@ export interface UriParts {
 export const uriCharsMax = 512;
 const segment = /^[A-Za-z0-9._~-]{1,128}$/;
 
-/** The same few are read again and again. */
+/** The same few URIs are parsed over and over. */
 const read = new Map<string, UriParts | undefined>();
 const readMax = 2_048;
 
@@ -37,7 +37,7 @@ function partsOf(text: string): UriParts | undefined {
 
 export const isServiceName = (text: string): boolean => segment.test(text);
 
-/** `<service>[/<resource>[/...]]` of a whole one. */
+/** The `<service>[/<resource>[/...]]` part of a URI. */
 export const pathOf = (uri: Uri): string => uri.slice(uri.indexOf('/', uri.indexOf('/', 'lull://'.length) + 1) + 1);
 
 export function makeUri(group: string, peer: UriParts['peer'], service: string, ...path: string[]): Uri {

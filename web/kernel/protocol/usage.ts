@@ -1,4 +1,4 @@
-// A statement is made of lines: what one person's machine did for another in one month.
+// Schemas for usage statements. Each line is what one donor computed for one submitter in one month.
 import * as v from 'valibot';
 import { resources } from '../lib/used.ts';
 import { amount, identityIdSchema, teamMarkSchema } from './schemas.ts';
@@ -7,7 +7,7 @@ export const usageLinesMax = 10_000;
 
 export const usedSchema = v.object(v.entriesFromList(resources, v.optional(amount)));
 
-/** The giver's credit and the taker's debit are the same line, so they cannot differ. */
+/** The donor's credit and the submitter's debit are the same line, so they cannot differ. */
 export const usageLineSchema = v.strictObject({
   month: v.pipe(v.string(), v.regex(/^\d{4}-\d\d$/)),
   giver: identityIdSchema,

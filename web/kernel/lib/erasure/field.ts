@@ -6,7 +6,7 @@ export interface Field {
   multiply(a: number, b: number): number;
   /** @throws RangeError for 0 */
   inverse(a: number): number;
-  /** Ones of the bit matrix that multiplies by `a`: the XORs that `a` costs in a Cauchy code over bits. */
+  /** The number of ones in the bit matrix that multiplies by `a`: its cost in XORs in a binary Cauchy code. */
   ones(a: number): number;
 }
 

@@ -1,5 +1,4 @@
-// Compiles a product into WebAssembly for exactly this matrix. The host instantiates it, copies blocks of the slices into the slots of a
-// memory, runs it and copies the outputs out: small enough for the caches, whatever the length of the slices. A module has 0.4 to 2.1 kB and is made in about a millisecond.
+// Compiles a matrix product into a WebAssembly SIMD kernel specialised for that matrix. The host instantiates it, copies blocks of the slices into memory slots, runs it and copies the outputs out, so the working set fits the CPU caches whatever the slice length. A module is 0.4 to 2.1 kB and takes about a millisecond to generate.
 import { field16, type Field } from './field.ts';
 import type { Product, Row } from './matrix.ts';
 import { laneBytes, lanesPerGroup, scheduleFor, type Schedule } from './schedule.ts';
@@ -9,21 +8,21 @@ import { loopModule, op, type Code } from './wasm-module.ts';
 export interface Kernel {
   /** A module that imports `lull.memory` and exports `run(bytes: i32)`, which codes the first `bytes` of every slot, a multiple of 64 and not 0. */
   readonly module: Uint8Array<ArrayBuffer>;
-  /** Slices read; those written follow from the product. */
+  /** The number of input slices. The product determines the number of outputs. */
   readonly inputs: number;
-  /** To be written at 0 of the memory before `run`. */
+  /** Must be written at address 0 before `run`. */
   readonly tables: Uint8Array;
-  /** The most that a slot holds of a slice. */
+  /** The capacity of a slot. */
   readonly blockBytes: number;
-  /** Where slot 0 is, and how far apart they are: the inputs in order, then the outputs. */
+  /** The address of slot 0, and the stride: the inputs in order, then the outputs. */
   readonly firstSlot: number;
   readonly slotBytes: number;
 }
 
-/** What any kernel needs: the tables of 128 + 127 slices, and the slots. */
+/** Enough for any kernel: the tables of 128 + 127 slices, and the slots. */
 export const kernelMemoryPages = 16;
 
-/** All slots together: sixteen of the largest block, which a second-level cache of 512 KiB keeps beside what is copied. */
+/** Sixteen slots of the largest block, which fit a 512 KiB L2 cache along with the data being copied. */
 const slotsBytesMax = 272 * 1024;
 const blockBytesMin = 1_024;
 const blockBytesMax = 16 * 1024;
@@ -35,7 +34,7 @@ export function kernelFor({ field, rows }: Product): Kernel {
   const slots = inputs + rows.length;
   const fitting = Math.floor(slotsBytesMax / slots / groupBytes) * groupBytes - groupBytes;
   const blockBytes = Math.min(Math.max(fitting, blockBytesMin), blockBytesMax);
-  // One group more than a block: slots at a power of two apart would share the same few lines of the first-level cache.
+  // Padded by one group: slots a power of two apart would map to the same few L1 cache sets.
   const slotBytes = blockBytes + groupBytes;
   const place: Place = { inputs, at: (slot) => tables.length + slot * slotBytes };
   const module = field === field16 ? xorModule(scheduleFor(field, rows), place) : swizzleModule(rows, place);
@@ -44,14 +43,14 @@ export function kernelFor({ field, rows }: Product): Kernel {
 
 interface Place {
   readonly inputs: number;
-  /** Where a slot begins. */
+  /** The address of a slot. */
   at(slot: number): number;
 }
 
-/** Up to so many inputs are held in registers from their first use on; beyond, reading them again is cheaper than the spills (measured). */
+/** Up to this many inputs stay in registers after their first use. With more, reloading is cheaper than spilling (measured). */
 const heldSlicesMax = 4;
 
-/** GF(16): the XORs of the schedule, straight down, each sum made when it is first needed. */
+/** GF(16): the schedule's XORs as straight-line code, each sum computed on first use. */
 function xorModule({ inputs, sums, outputs }: Schedule, place: Place): Uint8Array<ArrayBuffer> {
   const held = inputs <= heldSlicesMax * lanesPerGroup;
   const made = new Set<number>();
@@ -88,7 +87,7 @@ function nibbleTables(field: Field, rows: readonly Row[]): Uint8Array {
   );
 }
 
-/** Outputs made in one pass over the inputs, and registers' worth of bytes of each: so many sums, and what they need beside, fit 16 registers. */
+/** Outputs per pass over the inputs, and registers per output: these sums and their temporaries fit 16 registers. */
 const outputsPerPass = 4;
 const registersPerStep = 2;
 

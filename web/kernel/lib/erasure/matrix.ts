@@ -50,21 +50,21 @@ export function invert(field: Field, matrix: readonly Row[]): Row[] {
   return work.map((row) => row.slice(size));
 }
 
-/** A product of a small matrix and slices: `rows` gives the slices wanted, each from the k present ones in the order of `present`. */
+/** A matrix to multiply slices by: each row computes one requested slice from the k present ones, in the order of `present`. */
 export interface Product {
   readonly field: Field;
   readonly rows: readonly Row[];
 }
 
 /**
- * How the slices `wanted` come from the slices `present`. Encoding is the case of all data present and the parity wanted.
+ * The matrix that computes the slices `wanted` from the slices `present`. Encoding is the case where all data slices are present and parity is requested.
  * @throws RangeError unless 1 <= k <= n <= 255, `present` are k different indexes below n and `wanted` are below n
  */
 export function productFor(k: number, n: number, present: readonly number[], wanted: readonly number[]): Product {
   checkCode(k, n);
   const isIndex = (index: number) => Number.isInteger(index) && index >= 0 && index < n;
   if (present.length !== k || new Set(present).size !== k) throw new RangeError(`${present.length} slices given, ${k} needed`);
-  if (![...present, ...wanted].every(isIndex)) throw new RangeError(`a slice outside of 0..${n - 1}`);
+  if (![...present, ...wanted].every(isIndex)) throw new RangeError(`slice index out of range 0..${n - 1}`);
   const field = fieldFor(n);
   const rows = wanted.map((index) => generatorRow(field, k, index));
   if (present.every((index, at) => index === at)) return { field, rows };
@@ -81,5 +81,5 @@ function rowTimes(field: Field, row: Row, matrix: readonly Row[]): Row {
 
 export function checkCode(k: number, n: number): void {
   const whole = Number.isInteger(k) && Number.isInteger(n);
-  if (!whole || k < 1 || n < k || n > slicesMax) throw new RangeError(`there is no code of ${k} of ${n}`);
+  if (!whole || k < 1 || n < k || n > slicesMax) throw new RangeError(`invalid erasure code parameters: k = ${k}, n = ${n}`);
 }

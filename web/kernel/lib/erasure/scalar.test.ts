@@ -18,7 +18,7 @@ describe.each([
   [8, 12],
   [10, 16],
 ])('%i of %i', (k, n) => {
-  test('any k slices give the data and the parity', () => {
+  test('any k slices recover the data and the parity', () => {
     const segment = seededRandom(`${k} of ${n}`).bytes(k * 64 - 5);
     const slices = encodeScalar(segment, k, n);
     const everything = Array.from({ length: n }, (_, index) => index);
@@ -33,7 +33,7 @@ describe.each([
   });
 });
 
-test('a segment of any size comes back from any slices', () => {
+test('a segment of any size is recovered from any k slices', () => {
   const code = fc.tuple(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 0, max: 20 }));
   const around = fc.tuple(fc.nat(3), fc.constantFrom(0, 1, 64, 4_096), fc.integer({ min: -1, max: 1 }));
   fc.assert(

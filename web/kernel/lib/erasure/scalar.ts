@@ -1,4 +1,4 @@
-// The code in plain arithmetic: what runs where there is no WebAssembly SIMD, and what the compiled code is compared with.
+// The erasure code in scalar arithmetic: the fallback without WebAssembly SIMD, and the reference for testing the compiled kernels.
 import { groupBytes, dataSlices } from './slices.ts';
 import { field16, type Field } from './field.ts';
 import { checkCode, productFor, type Product, type Row } from './matrix.ts';
@@ -17,8 +17,8 @@ export function encodeScalar(segment: Uint8Array, k: number, n: number): Uint8Ar
 }
 
 /**
- * The slices at `wanted` from exactly k slices; those that were given are given back.
- * @throws RangeError when it is not k slices of one length, a multiple of 64 for k > 1, or an index is none
+ * Recovers the slices at `wanted` from exactly k slices. Those already present are returned as they are.
+ * @throws RangeError unless there are k slices of equal length (a multiple of 64 for k > 1) and all indexes are valid
  */
 export function recoverScalar(slices: ReadonlyMap<number, Uint8Array>, k: number, n: number, wanted: readonly number[]): Uint8Array[] {
   const { present, inputs, missing } = recoveryOf(slices, k, n, wanted);
@@ -26,7 +26,7 @@ export function recoverScalar(slices: ReadonlyMap<number, Uint8Array>, k: number
   return wanted.map((index) => slices.get(index) ?? made[missing.indexOf(index)] ?? inputs[0]!);
 }
 
-/** What there is to do for a recovery: `present` in the order of their indexes, and the `wanted` that are not among them, each once. */
+/** Validates a recovery and plans it: `present` in index order, and the distinct `wanted` indexes that are missing. */
 export function recoveryOf(
   slices: ReadonlyMap<number, Uint8Array>,
   k: number,
@@ -37,11 +37,11 @@ export function recoveryOf(
   const present = [...slices.keys()].toSorted((a, b) => a - b);
   if (present.length !== k) throw new RangeError(`${present.length} slices given, ${k} needed`);
   if ([...present, ...wanted].some((index) => !Number.isInteger(index) || index < 0 || index >= n))
-    throw new RangeError(`a slice outside of 0..${n - 1}`);
+    throw new RangeError(`slice index out of range 0..${n - 1}`);
   const inputs = present.map((index) => slices.get(index)!);
   const length = inputs[0]!.length;
   if (inputs.some((slice) => slice.length !== length) || (k > 1 && length % groupBytes !== 0))
-    throw new RangeError('slices of different or impossible lengths');
+    throw new RangeError('slices have unequal or invalid lengths');
   return { present, inputs, missing: [...new Set(wanted)].filter((index) => !slices.has(index)) };
 }
 
@@ -58,7 +58,7 @@ export function multiplyScalar({ field, rows }: Product, inputs: readonly Uint8A
 const lanes = 4;
 const laneWords = 4;
 const groupWords = lanes * laneWords;
-/** So many groups of every slice fit the caches together. */
+/** A block of this size from every slice fits the CPU caches together. */
 const blockWords = 64 * groupWords;
 
 /** GF(16): lane b of a group holds bit b of its elements, so that a product is XORs of lanes (lib/erasure/schedule). */
@@ -92,7 +92,7 @@ function xorLane(target: Uint32Array, lane: number, source: Uint32Array, bit: nu
   }
 }
 
-/** The bytes as words, copied where they do not begin at one (bytes that came over the network). */
+/** The bytes as 32-bit words. Copies them if they are unaligned, as bytes from the network may be. */
 function wordsOf(bytes: Uint8Array): Uint32Array {
   const aligned = bytes.byteOffset % Uint32Array.BYTES_PER_ELEMENT === 0 ? bytes : bytes.slice();
   return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.byteLength / Uint32Array.BYTES_PER_ELEMENT);

@@ -14,10 +14,6 @@ export interface Schedule {
   readonly outputs: readonly (readonly number[])[];
 }
 
-/** XORs a group costs: the measure of a schedule. With shared sums 25 at 4+2, 112 at 8+4, 203 at 10+6 and 136 for 4 of 16. */
-export const xorsOf = ({ sums, outputs }: Schedule): number =>
-  sums.length + outputs.reduce((total, registers) => total + registers.length - 1, 0);
-
 /** The input lanes of every output lane, before anything is shared. */
 export function lanesOf(field: Field, rows: readonly Row[]): number[][] {
   return rows.flatMap((row) =>
@@ -31,11 +27,7 @@ export function lanesOf(field: Field, rows: readonly Row[]): number[][] {
   );
 }
 
-/**
- * Shares what several outputs have in common: the pair of registers that stands in the most outputs becomes one sum, until no pair
- * stands in two (the greedy of Paar, "Optimized Arithmetic for Reed-Solomon Encoders", ISIT 1997; for erasure codes Huang, Li and Chen,
- * "On Optimizing XOR-Based Codes for Fault-Tolerant Storage Applications", ITW 2007). At 10 + 6 it halves the XORs.
- */
+/** Eliminates common subexpressions: the pair of registers that occurs in the most outputs becomes one sum, until no pair occurs twice (the greedy algorithm of Paar, "Optimized Arithmetic for Reed-Solomon Encoders", ISIT 1997; for erasure codes Huang, Li and Chen, "On Optimizing XOR-Based Codes for Fault-Tolerant Storage Applications", ITW 2007). At 10 + 6 it halves the XORs. */
 export function scheduleFor(field: Field, rows: readonly Row[]): Schedule {
   const inputs = (rows[0]?.length ?? 0) * lanesPerGroup;
   const outputs = lanesOf(field, rows);
@@ -55,7 +47,7 @@ export function scheduleFor(field: Field, rows: readonly Row[]): Schedule {
   }
 }
 
-/** Of those that stand in most outputs the first; undefined where none stands in two. Registers are in rising order in every output. */
+/** The first of the most frequent pairs; undefined if none occurs twice. Registers are in ascending order in every output. */
 function mostCommonPair(outputs: readonly (readonly number[])[], counts: Uint16Array, size: number): [number, number] | undefined {
   let best = 1;
   let bestAt = -1;

@@ -1,14 +1,14 @@
-// How a segment lies in its slices.
+// Splits a segment into data slices, and joins them again.
 
 /** Slices are coded in groups of 64 bytes: four lanes of one SIMD register each (lib/erasure/schedule). */
 export const groupBytes = 64;
 
-/** Length of each slice of a segment of `size` bytes cut in k: a whole number of groups; the segment's own for k = 1, which is a copy. */
+/** The length of each of the k slices of a `size`-byte segment: a multiple of `groupBytes`, or `size` itself for k = 1 (replication). */
 export function sliceBytes(size: number, k: number): number {
   return k === 1 ? size : Math.ceil(size / k / groupBytes) * groupBytes;
 }
 
-/** The k data slices: views of the segment as far as it reaches, copies filled up with zeros at its end. */
+/** The k data slices: views of the segment, or zero-padded copies at its end. */
 export function dataSlices(segment: Uint8Array, k: number): Uint8Array[] {
   const length = sliceBytes(segment.length, k);
   return Array.from({ length: k }, (_, index) => {
@@ -21,12 +21,12 @@ export function dataSlices(segment: Uint8Array, k: number): Uint8Array[] {
 }
 
 /**
- * The segment of `size` bytes from its data slices 0..k-1, in that order; a view where there is one slice.
- * @throws RangeError when the slices are not of the length that `size` asks for
+ * Joins data slices 0..k-1 into the segment of `size` bytes. A single slice is returned as it is.
+ * @throws RangeError if the slice lengths do not match `size`
  */
 export function joinSlices(slices: readonly Uint8Array[], size: number): Uint8Array {
   const length = sliceBytes(size, slices.length);
-  if (slices.some((slice) => slice.length !== length)) throw new RangeError(`slices of another length than ${length}`);
+  if (slices.some((slice) => slice.length !== length)) throw new RangeError(`expected slices of ${length} bytes`);
   if (slices.length === 1) return slices[0]!;
   const segment = new Uint8Array(size);
   for (const [index, slice] of slices.entries()) {

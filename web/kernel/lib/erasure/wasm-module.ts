@@ -1,4 +1,4 @@
-// Writes WebAssembly binaries of one shape: a loop over a memory it is given (WebAssembly Core Specification 2.0, chapter 5).
+// A minimal WebAssembly assembler for modules that run one loop over an imported memory (WebAssembly Core Specification 2.0, chapter 5).
 
 export type Code = readonly number[];
 
@@ -16,7 +16,7 @@ const signed = (value: number): number[] => (value < 0x40 ? [value] : [(value & 
 const v128 = 0x7b;
 const i32 = 0x7f;
 const simd = (opcode: number) => [0xfd, ...unsigned(opcode)];
-/** The local that runs over the bytes of the slots: every load and store is relative to it. */
+/** The local that holds the loop's byte offset. Every load and store is relative to it. */
 const cursor = 1;
 const end = 0;
 

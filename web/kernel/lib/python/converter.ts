@@ -1,7 +1,7 @@
 // What the conversions from Python to JavaScript values have in common.
 import { decodeTimestampExtension } from '@msgpack/msgpack';
 
-/** Makes a list. Lengths come from strangers, so the total is bounded. */
+/** Creates a list. Lengths are untrusted, so the total is bounded. */
 export type Allocate = <T>(length: number, element: (index: number) => T) => T[];
 
 /** By tag. The parts are converted already. They are not validated: a wrong type throws, or garbles only its own result. */

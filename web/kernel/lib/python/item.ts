@@ -1,4 +1,4 @@
-// An item as Python needs it: Python values still encoded, and table rows with their column order and their floats.
+// Decodes an item for Python: Python values stay encoded, and table rows keep their column order and floats.
 import { cellsOf, decodeItem } from '../table-row.ts';
 import { decodeForPython } from '../value-codec.ts';
 

@@ -48,7 +48,7 @@ function series([values, labels]: [Column, Column], allocate: Allocate): unknown
 
 function frame([columns, labels, names]: [Column[], unknown[], unknown[]], allocate: Allocate): unknown {
   const levels = levelsOf.get(labels)!;
-  // Filtering and sorting leave row numbers behind, which are no labels.
+  // Filtering and sorting leave row numbers behind, which are not labels.
   const hasLabels = levels.some(([name]) => name !== null) || !labels.every(Number.isInteger);
   const counts = new Map<unknown, number>();
   const unique = (name: unknown): unknown => {

@@ -7,7 +7,7 @@ import { numpyConverters, typedArray } from './numpy.ts';
 import { pandasConverters } from './pandas.ts';
 
 const tooLargeToConvert = '(too large to convert; read this value from Python)';
-/** Ranges and aliases expand. This bounds the elements and characters that so many encoded bytes may become. */
+/** Ranges and aliases expand. This bounds the elements and characters that `bytes` encoded bytes may become. */
 const sizeMax = (bytes: number) => 2 ** 21 + 32 * bytes;
 /** Printing a bigint takes quadratic time, so longer ones stay hexadecimal text. */
 const hexDigitsMax = 8_400;
@@ -48,7 +48,7 @@ export function toJavaScript(tree: unknown, bytes: number, decode: (bytes: Uint8
 
 function budget(left: number): (amount: number) => void {
   return (amount) => {
-    if (!(amount >= 0)) throw new RangeError('not a length');
+    if (!(amount >= 0)) throw new RangeError('invalid length');
     if ((left -= amount) < 0) throw new TooLarge();
   };
 }

@@ -1,4 +1,4 @@
-// What the site's operator has denied, and what this person reports to the operator.
+// Contract of the abuse service: the operator's signed lists, and abuse reports to the operator.
 import * as v from 'valibot';
 import { accessListSchema } from '../access-list.ts';
 import { codePolicySchema } from '../code-policy.ts';
@@ -7,12 +7,12 @@ import { denyEntriesMax } from '../../limits.ts';
 import { denyEntrySchema, reportReasonSchema, reportSchema, reportWordsMax, signedDenyListSchema } from '../deny-list.ts';
 import { amount, empty, identityIdSchema, jobIdSchema, listOf, natural, peerIdSchema, positive, text } from '../schemas.ts';
 
-/** A list that was refused. */
+/** A list that failed validation. */
 export const refusedListSchema = v.strictObject({
-  /** Who gave it; null if the server did. */
+  /** The peer that sent it; null for the server. */
   by: v.nullable(peerIdSchema),
   why: text(200),
-  /** By the wall clock here. */
+  /** By the local wall clock. */
   at: amount,
 });
 export type RefusedList = v.InferOutput<typeof refusedListSchema>;
@@ -21,18 +21,18 @@ export const refusedListsMax = 8;
 export const deniedSchema = v.strictObject({
   /** Whose signature a list must have. null if the site has no operator: then nothing is denied, and reports go nowhere. */
   operator: v.nullable(identityIdSchema),
-  /** The version of the list that counts here; 0 if there is none. */
+  /** The version of the list in effect; 0 if there is none. */
   version: natural,
   /** By the operator's clock, in ms since 1970. */
   signedAt: amount,
   entries: listOf(denyEntrySchema, denyEntriesMax),
-  /** null while the operator has signed none: everybody may submit and host. */
+  /** Null until the operator has signed one: everyone may submit and host. */
   access: v.nullable(accessListSchema),
   /** null while the operator has signed none. */
   policy: v.nullable(codePolicySchema),
-  /** The latest last. */
+  /** Oldest first. */
   refused: listOf(refusedListSchema, refusedListsMax),
-  /** Reports that could not be handed in yet. */
+  /** Reports that could not be sent yet. */
   reportsWaiting: natural,
 });
 export type DeniedState = v.InferOutput<typeof deniedSchema>;
@@ -40,7 +40,7 @@ export type DeniedState = v.InferOutput<typeof deniedSchema>;
 const signedList = {
   /** The signed list, if the one here is newer than `version`. */
   query: operation('member', v.strictObject({ version: natural }), v.strictObject({ list: v.nullable(signedDenyListSchema) })),
-  /** The sender has a list of this version. Whoever has an older one asks for it. */
+  /** Announces the sender's version. A peer with an older one requests the list. */
   update: operation('member', v.strictObject({ version: positive }), empty),
 };
 
@@ -53,10 +53,7 @@ export const abuseContract = contract({
     /** Fetches all lists from the server now: the operator has just changed one. */
     lists: { update: operation('local', empty, empty) },
     reports: {
-      /**
-       * Never runs the job here again (with `submitter`, nothing else of theirs either), and reports it to the operator, now or as soon as
-       * the server can be reached. `sent` is false while the report waits, and `why` says why. Faults: 'refused' if the site takes no reports.
-       */
+      /** Blocks the job in this tab (with `submitter`, all of that submitter's jobs), and reports it to the operator as soon as the server can be reached. `sent` is false while the report is queued, and `why` gives the reason. Faults: 'refused' if the site accepts no reports. */
       create: operation(
         'local',
         v.strictObject({

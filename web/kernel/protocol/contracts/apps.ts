@@ -1,4 +1,4 @@
-// Programs that several people keep alive, and those who call them.
+// Contract of the apps service: hosting, replicating and calling apps.
 import * as v from 'valibot';
 import {
   appCallerSchema,
@@ -23,7 +23,7 @@ const why = text(whyCharsMax);
 
 export const warningPrefix = 'Warning: ';
 
-/** How its members stand, as the primary says. Of two, that of the later history, term and entry counts. */
+/** The status of an app's replicas, as reported by the primary. The later history, term and entry wins. */
 export const standingSchema = v.strictObject({
   term: natural,
   index: natural,
@@ -31,9 +31,9 @@ export const standingSchema = v.strictObject({
   members: listOf(peerIdSchema, 8),
   /** The last snapshot: what is left if all logs are lost. */
   state: v.nullable(objectIdSchema),
-  /** Nobody has called for a while: it has no sandbox until somebody does. */
+  /** The app has been idle, and has no sandbox until the next call. */
   asleep: v.boolean(),
-  /** Why it cannot answer, or cannot be saved. After `warningPrefix`: a warning, for which older tabs accept no field. */
+  /** Why it cannot respond or be saved. With `warningPrefix` it is a warning, for which older tabs accept no field. */
   problem: v.optional(why),
 });
 export type Standing = v.InferOutput<typeof standingSchema>;
@@ -54,10 +54,7 @@ export const appChangeSchema = v.strictObject({
 });
 export type AppChange = v.InferOutput<typeof appChangeSchema>;
 
-/**
- * How a copy is doing. 'ready': it could take over at once. 'busy': its person needs the machine for now. 'leaving': they do not want
- * the app any more. 'broken': the app does not run there. 'full': its log cannot grow. 'store': a store node, which votes and runs nothing.
- */
+/** A replica's condition. 'ready': it could take over immediately. 'busy': its user needs the machine. 'leaving': its user no longer wants the app. 'broken': the app does not run there. 'full': its log cannot grow. 'store': a store node, which votes but runs nothing. */
 const conditionSchema = v.picklist(['ready', 'starting', 'busy', 'leaving', 'broken', 'full', 'store']);
 export type Condition = v.InferOutput<typeof conditionSchema>;
 
@@ -76,13 +73,13 @@ export const forksMax = 16;
 const historyPositionSchema = v.strictObject({ history: natural, ...positionSchema.entries });
 export type HistoryPosition = v.InferOutput<typeof historyPositionSchema>;
 
-/** Of one history. `forks`: up to where it includes earlier ones. `ahead`: the earlier ones known to have further calls. */
+/** The ancestry of one history. `forks`: up to where it includes earlier ones. `ahead`: the earlier ones known to have further calls. */
 export const lineageSchema = v.strictObject({ forks: listOf(historyPositionSchema, forksMax), ahead: listOf(natural, forksMax) });
 export type Lineage = v.InferOutput<typeof lineageSchema>;
 
 const id = hashSchema;
 const named = v.strictObject({ app: id });
-/** Part of every reply that only the primary can give: whom to ask instead, and why. */
+/** Part of every reply that only the primary can give: where to redirect the request, and why. */
 const redirect = { primary: v.nullable(peerIdSchema), why };
 const doneOrNot = v.strictObject({ done: v.boolean(), ...redirect });
 const lines = listOf(usageLineSchema, usageLinesMax);
@@ -93,40 +90,40 @@ export const appsContract = contract({
   name: 'apps',
   resources: {
     apps: {
-      /** Signs it and finds people who keep it. Faults: 'unreachable' where nobody does. */
+      /** Signs the app and recruits its keepers. Faults: 'unreachable' if there are none. */
       create: operation('local', v.strictObject({ manifest: appManifestSchema }), named),
-      /** By its owner: the members forget it. */
+      /** Owner only: the members delete the app. */
       delete: operation('local', named, empty),
-      /** By its owner, when most of its members are gone for good: goes on from the best log that can be reached. */
+      /** Owner only, when most members are permanently gone: restarts from the best reachable log. */
       replace: operation('local', v.strictObject({ app: id, fromSnapshot: v.optional(v.boolean()), history: v.optional(positive) }), empty),
-      /** Whether the asked tab would keep it now. */
+      /** Whether the receiver would become a keeper now. */
       query: operation('member', v.omit(toldAppSchema, ['standing']), v.strictObject({ keeps: v.boolean() })),
-      /** What the sender knows of it. */
+      /** The sender's information about the app. */
       update: operation('member', toldAppSchema, empty),
-      /** What the asked tab knows of it. */
+      /** The receiver's information about the app. */
       get: operation('member', named, toldAppSchema),
-      /** Its latest manifest. Asks around if this tab has not heard of it. Faults: 'not-found'. */
+      /** Its latest manifest. Queries other peers if this tab does not know the app. Faults: 'not-found'. */
       lookup: operation('local', named, v.strictObject({ manifest: appManifestSchema })),
     },
     certificates: {
-      /** The asked tab's proof that it keeps or has kept the app. Faults: 'not-found'. */
+      /** The receiver's proof that it is or was a keeper of the app. Faults: 'not-found'. */
       get: operation('member', named, certificateSchema),
-      /** From the primary to a recruit, or from the owner to the primary. Answered once it is on disk. */
+      /** From the primary to a recruit, or from the owner to the primary. Replies once it is on disk. */
       update: operation('member', v.strictObject({ app: id, certificate: certificateSchema }), empty),
     },
     owned: {
       /** Searches all groups for this identity's apps. They are in the `apps` publication when it resolves. */
       lookup: operation('local', empty, empty),
-      /** The caller's apps that the asked tab knows. */
+      /** The caller's apps that the receiver knows. */
       query: operation('member', empty, v.strictObject({ apps: listOf(id, appsMax) })),
     },
     revisions: {
-      /** By its owner. Resolves when the change is committed. Faults: 'refused' where the app cannot take it. */
+      /** Owner only. Resolves when the change is committed. Faults: 'refused' if the app cannot accept it. */
       create: operation('local', v.strictObject({ app: id, change: appChangeSchema }), v.strictObject({ manifest: appManifestSchema })),
       submit: operation('member', v.strictObject({ app: id, revision: revisionSchema }), doneOrNot),
     },
     moves: {
-      /** By its owner: another tab becomes the primary. */
+      /** Owner only: another tab becomes the primary. */
       create: operation('local', v.strictObject({ app: id, to: v.nullable(peerIdSchema) }), v.strictObject({ to: peerIdSchema })),
       /** Repeated until `to` leads. */
       submit: operation('member', v.strictObject({ app: id, to: peerIdSchema }), doneOrNot),
@@ -134,19 +131,19 @@ export const appsContract = contract({
     copies: {
       /** From a member to the primary. */
       update: operation('member', v.strictObject({ app: id, condition: conditionSchema }), empty),
-      /** By its owner: the hash of the state of each copy that runs. */
+      /** Owner only: the state hash of each running replica. */
       query: operation('local', named, v.strictObject({ copies: listOf(copy, 8) })),
-      /** Waits until the copy has reached the entry `from`. */
+      /** Waits until the replica has reached the entry `from`. */
       get: operation('member', v.strictObject({ app: id, from: natural }), copy),
-      /** From the primary: the hash of the state at exactly the entry `index`. Faults: 'not-found' if the copy is past it, or does not run. */
+      /** From the primary: the state hash at exactly the entry `index`. Faults: 'not-found' if the replica is past it, or is not running. */
       lookup: operation('member', v.strictObject({ app: id, index: natural }), v.strictObject({ hash: hashSchema })),
-      /** From the primary: the state differed at `index`, so the copy starts again from that snapshot. */
+      /** From the primary: the state diverged at `index`, so the replica restarts from that snapshot. */
       replace: operation('member', v.strictObject({ app: id, index: natural }), empty),
     },
     calls: {
-      /** Calls it until it answers. Faults: 'not-found'; 'unreachable' with the reason, where nothing answers in time. */
+      /** Retries the call until the app responds. Faults: 'not-found'; 'unreachable' with the reason on a timeout. */
       create: operation('local', v.strictObject({ app: id, call: bufferIndex, pass: v.optional(passSchema) }), answer),
-      /** `answers` is null where the asked tab cannot answer: `primary` may. */
+      /** `answers` is null if the receiver cannot serve the calls; try `primary` instead. */
       submit: operation(
         'member',
         v.strictObject({ app: id, calls: callsSchema, pass: v.optional(passSchema) }),
@@ -154,12 +151,12 @@ export const appsContract = contract({
       ),
     },
     usage: {
-      /** What its committed calls have used, as the primary has it. Does not wake the app. Faults: as for a call. */
+      /** The usage of its committed calls, according to the primary. Does not wake the app. Faults: as for a call. */
       get: operation('local', named, v.strictObject({ lines })),
       query: operation('member', named, v.strictObject({ lines: v.nullable(lines), ...redirect })),
     },
     log: {
-      /** `sender` and `recipient` name the members, where those were created by earlier page loads. */
+      /** `sender` and `recipient` name the members, if those were created by earlier page loads. */
       update: operation(
         'member',
         v.strictObject({
@@ -171,7 +168,7 @@ export const appsContract = contract({
         }),
         empty,
       ),
-      /** The asked store's latest log, or that of `history`. `member`: the asker's. `legacy`: the app was last kept by a release without logs on disk. */
+      /** The receiving store's latest log, or that of `history`. `member`: the caller's. `legacy`: the app last ran on a release without logs on disk. */
       query: operation(
         'member',
         v.strictObject({ app: id, member: v.optional(peerIdSchema), history: v.optional(positive) }),

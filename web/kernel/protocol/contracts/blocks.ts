@@ -1,4 +1,4 @@
-// Objects: cut into segments, held by several stores, checked on every read.
+// Contract of the blocks service: objects are split into segments, held by several stores, and verified on every read.
 import * as v from 'valibot';
 import { buffersPerMessageMax, bundleObjectsMax, objectHoldersMax, segmentBytesMax, slicesPerSegmentMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
@@ -20,7 +20,7 @@ import {
   text,
 } from '../schemas.ts';
 
-/** So many hashes of 64 digits fit in one body. */
+/** This many hashes of 64 digits fit in one body. */
 export const sliceQueryHashesMax = 1_024;
 export const manifestInlineBytesMax = 64 * 1024;
 
@@ -33,7 +33,7 @@ export const objectsDroppedMax = 1_000;
 export const forgersListedMax = 32;
 export const locationsPerUpdateMax = 2_000;
 export const objectsPerBackupMax = 256;
-/** How many groups are remembered for one object. Of a longer list the first ones count. */
+/** How many groups are remembered for one object. A longer list is truncated. */
 export const hintedGroupsMax = 8;
 const groups = listOf(groupIdSchema, 64);
 const bundled = listOf(objectIdSchema, bundleObjectsMax);
@@ -46,7 +46,7 @@ const copies = natural;
 /** The probability that a segment cannot be read when 30 % of the identities are away at once. */
 const lossEstimate = v.pipe(amount, v.maxValue(1));
 const kSchema = v.pipe(positive, v.maxValue(slicesPerSegmentMax));
-/** `held` counts identities that have slices of their own in the best coding; `online` counts those of them that answer. */
+/** `held` counts identities that have slices of their own in the best coding; `online` counts those of them that respond. */
 const health = { k: positive, n: positive, held: natural, online: natural, lossEstimate };
 
 export const objectRefSchema = v.strictObject({ id: objectIdSchema, size: natural, copies });
@@ -67,11 +67,11 @@ const putSettings = {
   name: text(200),
   type: text(100),
   expires: amount,
-  /** Whose object it is, if it is not this tab's own. Their store is asked first, and keeps it even if it does not donate. */
+  /** The object's owner, if not this tab's identity. Their store is tried first, and stores it even if it does not donate. */
   owner: v.optional(identityIdSchema),
 };
 
-/** In which role a tab is asked for a segment: as any member of its group, as the group's gateway, or because it was sent the segment. */
+/** The role in which a tab is asked for a segment: any member of its group, the group's gateway, or a relay that was sent the segment. */
 const swarmRole = v.picklist(['contact', 'gateway', 'relay']);
 const referralSchema = v.strictObject({ peer: peerIdSchema, role: swarmRole });
 export type Referral = v.InferOutput<typeof referralSchema>;
@@ -82,31 +82,22 @@ export const blocksContract = contract({
   name: 'blocks',
   resources: {
     objects: {
-      /**
-       * Stores an object in one call; the buffers are its segments, in order. Resolves when every store that was chosen and can be reached
-       * has acknowledged. A small object is copied, as results are, unless it is to be `coded` like one that is stored in pieces.
-       */
+      /** Stores an object in one call; the buffers are its segments, in order. Resolves when every chosen store that can be reached has acknowledged. A small object is replicated, as results are, unless `coded` requests erasure coding. */
       insert: operation(
         'local',
         v.strictObject({ ...putSettings, segments: listOf(bufferIndex, 64), coded: v.optional(v.boolean()) }),
         objectRefSchema,
       ),
       get: operation('local', v.strictObject({ id: objectIdSchema, shared }), v.strictObject({ manifest: objectManifestSchema })),
-      /**
-       * How well it is held in this group. With `abroad`, if too few hold it here, how well another group holds it that can read it.
-       * For a member of an open bundle, how well the bundle is held.
-       */
+      /** The object's redundancy in this group. With `abroad`, if too few hold it here, its redundancy in a remote group that can read it. For a member of an open bundle, that of the bundle. */
       lookup: operation(
         'local',
         v.strictObject({ id: objectIdSchema, abroad: v.optional(v.boolean()) }),
         v.strictObject({ copies, ...health, heldHereBytes: natural, repairing: v.boolean() }),
       ),
-      /** Drops these objects, which nobody is to keep, and does not take them again while this page is open. `type`: only those of it. */
+      /** Deletes these objects, and refuses them for as long as this page is open. `type`: only those of this media type. */
       drop: operation('local', v.strictObject({ ids: listOf(objectIdSchema, objectsDroppedMax), type: v.optional(text(100)) }), empty),
-      /**
-       * The objects that this tab knows, sorted by id: its own, those kept for others, or both. `named` leaves out those without a name,
-       * such as results.
-       */
+      /** The objects that this tab knows, sorted by id: its own, those stored for others, or both. `named` omits those without a name, such as results. */
       query: operation(
         'local',
         v.strictObject({
@@ -135,20 +126,17 @@ export const blocksContract = contract({
             }),
             objectsListedMax,
           ),
-          /** Ask again for those after this one; null at the end. */
+          /** The cursor for the next page; null at the end. */
           next: v.nullable(objectIdSchema),
         }),
       ),
     },
     reservation: {
-      /** Room for what the apps service stores by itself. `usedBytes` count even if they do not fit, and `grantedBytes` are then fewer. */
+      /** Reserves quota for the apps service's own data. `usedBytes` count even if they do not fit, and `grantedBytes` are then fewer. */
       replace: operation('local', v.strictObject({ usedBytes: amount, wantedBytes: amount }), v.strictObject({ grantedBytes: amount })),
     },
     copies: {
-      /**
-       * Fetches an object, wherever it is, and keeps it for this group. For its `owner`, also if this tab keeps nothing for others.
-       * A bundle is copied with the objects that it references. With `retain`, repair leaves this copy here.
-       */
+      /** Fetches an object from any group, and stores it in this one. For its `owner`, even if this tab stores nothing for others. A bundle is copied with the objects that it references. With `retain`, repair leaves this copy here. */
       create: operation(
         'local',
         v.strictObject({
@@ -161,10 +149,7 @@ export const blocksContract = contract({
       ),
     },
     backups: {
-      /**
-       * Asks this group to fetch objects from `groups` and keep them, bundles with all they reference. Answers once all are durable here.
-       * Faults: 'malformed' for an invalid bundle, 'not-found', and 'refused', 'overloaded' or 'storage' if they cannot be kept.
-       */
+      /** Asks this group to fetch objects from `groups` and store them, bundles with all they reference. Replies once all are durable here. Faults: 'malformed' for an invalid bundle, 'not-found', and 'refused', 'overloaded' or 'storage' if they cannot be stored. */
       create: operation('member', v.strictObject({ ids: listOf(objectIdSchema, objectsPerBackupMax), groups }), empty),
     },
     locations: {
@@ -201,10 +186,7 @@ export const blocksContract = contract({
       submit: operation('local', v.strictObject({ put: positive }), objectRefSchema),
       delete: operation('local', v.strictObject({ put: positive }), empty),
     },
-    /**
-     * The checked bytes of a segment, wherever they are. `pin` keeps a copy here while there is room. With `lent`, all buffers of the
-     * answer make up the segment, one after the other. Others read the same bytes, so they must not be changed or transferred.
-     */
+    /** A segment's verified bytes, from any group. `pin` caches a copy here while there is space. With `lent`, the segment is the concatenation of the reply's buffers, which are shared and must not be changed or transferred. */
     segments: {
       get: operation(
         'local',
@@ -235,22 +217,17 @@ export const blocksContract = contract({
       get: operation('member', v.strictObject({ id: objectIdSchema }), v.strictObject({ manifest: bufferIndex })),
     },
     slices: {
-      /** Durable before the answer. A small manifest comes with the last slice. Slices of an unknown object are kept only for a while. */
+      /** Durable before the reply. A small manifest comes with the last slice. Slices of an unknown object are stored only temporarily. */
       insert: operation('member', givenSlice, empty),
-      /** Several small slices at once. `kept` has the indexes of those that are durable now. */
+      /** A batch of small slices. `kept` has the indexes of those that are now durable. */
       create: operation(
         'member',
         v.strictObject({ slices: listOf(givenSlice, buffersPerMessageMax) }),
         v.strictObject({ kept: listOf(natural, buffersPerMessageMax) }),
       ),
-      /**
-       * The slice is made up of all buffers of the answer, one after the other. Each is one chunk, so the asker can keep them as they come.
-       */
+      /** The slice is the concatenation of the reply's buffers. Each is one chunk, so the caller can store them as they arrive. */
       get: operation('member', v.strictObject({ hash: hashSchema }), empty),
-      /**
-       * Which of these slices are held here. `held` has indexes into `hashes`; `store` is null if nothing outlives the page. With `kept`,
-       * only those that will not be dropped for room before they expire: these count as copies.
-       */
+      /** Which of these slices are held here. `held` has indexes into `hashes`; `store` is null if storage is not durable. With `kept`, only those that will not be evicted before they expire: these count as copies. */
       query: operation(
         'member',
         v.strictObject({ hashes: listOf(hashSchema, sliceQueryHashesMax), kept: v.optional(v.boolean()) }),
@@ -268,11 +245,7 @@ export const blocksContract = contract({
     },
     /** Which slots a store has, in 256 buckets by the first byte of the object's id, compared by digests (services/blocks/slot-set.ts). */
     holdings: {
-      /**
-       * `digests` is what the asker knows: nothing, one digest for everything, or one for each bucket. In the last case the buckets that
-       * differ are returned in full, starting with bucket `from`. `same`: nothing differs. `next`: the bucket to go on with, by the digests
-       * of the buckets.
-       */
+      /** `digests` is what the caller has: nothing, one digest for everything, or one for each bucket. In the last case the buckets that differ are returned in full, starting with bucket `from`. `same`: nothing differs. `next`: the bucket to continue from, with per-bucket digests. */
       query: operation(
         'member',
         v.strictObject({ digests: bytes(8 * 256), from: natural }),
@@ -284,10 +257,7 @@ export const blocksContract = contract({
           next: v.nullable(natural),
         }),
       ),
-      /**
-       * What has come and gone since the last message. `digest` covers everything that the store has now, so that whoever missed something
-       * asks.
-       */
+      /** The changes since the last message. `digest` covers all of the store's holdings, so that a peer that missed an update can resynchronise. */
       update: operation('member', v.strictObject({ store: storeIdSchema, added: holdings, removed: holdings, digest: bytes(8) }), empty),
     },
   },
@@ -300,10 +270,10 @@ export const blocksContract = contract({
       objects: natural,
       /** What is wrong with the store; '' if nothing is. */
       problem: text(300),
-      /** False if nothing outlives the page. */
+      /** False if the store is in memory only. */
       durable: v.boolean(),
       repair: v.strictObject({ waiting: natural, running: natural, doneBytes: amount, bytesPerSecond: amount }),
-      /** Who has sent wrong bytes, the latest last. */
+      /** Identities that have sent corrupt data, oldest first. */
       forgers: listOf(v.strictObject({ identity: identityIdSchema, what: text(200), at: amount }), forgersListedMax),
     }),
   },

@@ -1,4 +1,4 @@
-// Runs claimed parts in sandboxes.
+// Contract of the executor service, which runs claimed parts in sandboxes.
 import * as v from 'valibot';
 import { sharedFilesMax, statePiecesMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
@@ -40,7 +40,7 @@ export const runningSchema = v.strictObject({
 });
 export type Running = v.InferOutput<typeof runningSchema>;
 
-/** How many items one try-out may have, and how many lines their code may log. */
+/** How many items one trial run may have, and how many lines their code may log. */
 export const triedItemsMax = 16;
 export const triedLogsMax = 200;
 
@@ -62,10 +62,7 @@ const resultBlobs = listOf(
   1_024,
 );
 
-/**
- * The latest state of an item without a result, and for how many milliseconds the item had been computed: a whole state, and what has changed
- * since, in order. `before`: how many such pieces the run had before these. `inherited`: the objects that the first pieces were read from.
- */
+/** The latest state of an unfinished item, and its compute time in ms: a full state followed by deltas, in order. `before`: how many such chunks the run had before these. `inherited`: the objects that the first chunks were read from. */
 const savedStateSchema = v.nullable(
   v.strictObject({
     item: natural,
@@ -81,14 +78,14 @@ export type SavedState = v.InferOutput<typeof savedStateSchema>;
 export const runOutcomeSchema = v.strictObject({
   ended: v.picklist([
     'finished', // every item has an outcome
-    'stopped', // the person came back, or the run was deleted
+    'stopped', // the user came back, or the run was deleted
     'unloadable', // the code cannot be loaded
-    'died', // no sandbox could be had; what was finished before is here
+    'died', // no sandbox was available; earlier results are included
     'no-data', // input or code could not be fetched
-    'no-engine', // this tab has nothing that runs such code
+    'no-engine', // this tab lacks the job's runtime
   ]),
   message: text(2_000),
-  /** How long it had a worker, whatever came of it. */
+  /** How long it occupied a worker, regardless of the outcome. */
   workerMs: amount,
   /** If it was stopped in the middle of an item: which item, and how long that had run. */
   interrupted: v.nullable(v.strictObject({ item: natural, ranMs: amount })),
@@ -99,14 +96,14 @@ export type RunOutcome = v.InferOutput<typeof runOutcomeSchema>;
 
 /** A run that checks work instead of computing items. Each item's result is `true` if the check holds. */
 const checkSchema = v.variant('kind', [
-  /** Whether the item gets from one state to the other. An empty `from` is its beginning. */
+  /** Whether the item gets from one state to the other. An empty `from` is its initial state. */
   v.strictObject({ kind: v.literal('interval'), from: listOf(objectIdSchema, statePiecesMax), to: listOf(objectIdSchema, statePiecesMax) }),
-  /** Whether the job's comparator takes the values of two answers for the same. */
+  /** Whether the job's comparator considers the values of two results equal. */
   v.strictObject({ kind: v.literal('comparison'), own: storedAnswerSchema, other: storedAnswerSchema }),
 ]);
 export type Check = v.InferOutput<typeof checkSchema>;
 
-/** Code that is no job yet, or the last step of one. */
+/** Code that runs outside a job's queue: a trial run or a reduce step. */
 const ownProgram = {
   code: text(4_000_000),
   /** Default: 'js'. */
@@ -122,7 +119,7 @@ const ownProgram = {
       runsOnce: v.exactOptional(v.literal(true)),
     }),
   ),
-  /** What it may read: an object of the network, or bytes that come along in a buffer. */
+  /** Its shared files: each an object in the network, or bytes in an attached buffer. */
   shared: v.optional(
     listOf(
       v.strictObject({ ...v.omit(sharedFileSchema, ['object']).entries, from: v.union([objectIdSchema, bufferIndex]) }),
@@ -136,9 +133,7 @@ export const executorContract = contract({
   name: 'executor',
   resources: {
     runs: {
-      /**
-       * Answers once the run has ended, however it ended. Data is fetched at once, and the run starts when a worker is free and allowed.
-       */
+      /** Replies once the run has ended, however it ended. Data is fetched immediately, and the run starts when a worker is free and allowed. */
       submit: operation(
         'local',
         v.strictObject({
@@ -147,7 +142,7 @@ export const executorContract = contract({
           /** The ranges of items to compute, in ascending order. */
           ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)),
           check: v.optional(checkSchema),
-          /** What the items can go on from, of each the furthest first. */
+          /** Checkpoints to resume from, each item's furthest first. */
           saved: v.optional(
             listOf(
               v.strictObject({
@@ -164,39 +159,27 @@ export const executorContract = contract({
         runOutcomeSchema,
       ),
       query: operation('local', empty, v.strictObject({ running: listOf(runningSchema, 256) })),
-      /**
-       * What a run has finished so far. Each result is given only once: the run's own answer has what comes later. 'not-found' if there is
-       * no such run.
-       */
-      /**
-       * Ends a run early: no item from `end` on is started. Answers with the first item that is left, which is later than `end` if that one
-       * had already started. 'not-found' if there is no such run.
-       */
+      /** Ends a run early: no item from `end` on is started. Replies with the first item that is left, which is later than `end` if that one had already started. 'not-found' if there is no such run. */
       update: operation('local', v.strictObject({ record: recordIdSchema, end: natural }), v.strictObject({ end: natural })),
-      /** Stops runs at once. Their answers have what was finished. */
+      /** Stops runs immediately. Their replies contain the finished results. */
       delete: operation('local', v.strictObject({ records: v.nullable(listOf(recordIdSchema, 256)) }), empty),
     },
-    /** Leases one of the donor's cores to the tab's apps. `create` answers once it is free; `delete` releases it, or withdraws the request. */
+    /** Leases one of the donor's cores to the tab's apps. `create` replies once it is free; `delete` releases it, or withdraws the request. */
     cores: {
       create: operation('local', v.strictObject({ lease: natural }), empty),
       delete: operation('local', v.strictObject({ lease: natural }), empty),
     },
-    /** Takes out what a run has finished so far; its own answer has the rest. 'not-found' where the run is over. */
+    /** Takes the results that a run has finished so far; its own reply has the rest. 'not-found' if the run has ended. */
     finished: {
       delete: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ blobs: resultBlobs })),
     },
     states: {
-      /** The latest state of the item that runs: where it can be had at any time, that of now. 'not-found' where the run is over. */
+      /** The running item's latest state; for a stoppable program, its current state. 'not-found' if the run has ended. */
       get: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ saved: savedStateSchema })),
       /** Fetches the state and the programs of an item that is about to move here. */
       create: operation('local', v.strictObject({ job: jobIdSchema, objects: listOf(objectIdSchema, statePiecesMax) }), empty),
     },
-    /**
-     * Runs code outside the queue for the person's own tab, such as a reduce step. It is their own code, so it needs no consent. Each
-     * buffer of `values` is a packed run (lib/packed.ts) of encoded values (lib/value-codec.ts), as in a result blob. The code's default
-     * function is called once, with a list of all these values in order and a task like that of an item (with `args` in it). `data` is its
-     * encoded result.
-     */
+    /** Runs the user's own code outside the queue, such as a reduce step, so it needs no consent. Each buffer of `values` is a packed run (lib/packed.ts) of encoded values (lib/value-codec.ts), as in a result blob. The code's default function is called once, with a list of all these values in order and a task like that of an item (with `args` in it). `data` is its encoded result. */
     evaluations: {
       submit: operation(
         'local',

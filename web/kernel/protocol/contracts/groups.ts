@@ -1,29 +1,29 @@
-// The neighbouring groups: who is in them, which members keep links to them (bridges), and what they last said.
+// Contract of the groups service: the neighbouring groups, their members and load, and the bridges to them.
 //
-//   bridges query       between a bridge and a member of the other group: each tells about its own group
-//   neighbours insert   from a bridge to its own members: what it has heard
+//   bridges query       between a bridge and a member of the other group: each reports on its own group
+//   neighbours insert   from a bridge to its own members: forwards those reports
 import * as v from 'valibot';
 import { groupPeersMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { donorStates } from '../offer.ts';
 import { amount, empty, groupIdSchema, identityIdSchema, listOf, natural, peerIdSchema, storeIdSchema, text } from '../schemas.ts';
 
-/** How many neighbours a group has, those taken in while the server is away included. */
+/** The most neighbours of a group, including those added while the server is down. */
 export const neighboursMax = 6;
 /** How many members of a group are named for others to dial. */
 export const contactsMax = 4;
-/** How many groups one group can answer for: itself and those merged into it. */
+/** How many group ids one group can represent: its own and those merged into it. */
 export const answersForMax = 16;
 /** A group may be larger than its limit for a while, until it is split. */
 export const groupMembersMax = 2 * groupPeersMax;
 
-/** A peer of another group. This is hearsay until a bridge has talked to it. Whoever dials it gets proof. */
+/** A peer of another group. The identity is unverified until the handshake of a link proves it. */
 export const outsiderSchema = v.strictObject({ peer: peerIdSchema, identity: identityIdSchema, store: v.nullable(storeIdSchema) });
 export type Outsider = v.InferOutput<typeof outsiderSchema>;
 
 const detailsVersion = text(16);
 
-/** What seldom changes about a group. It is sent only to those who do not have it. */
+/** The rarely changing facts about a group. They are sent only to peers that lack this version. */
 export const groupDetailsSchema = v.strictObject({
   answersFor: v.pipe(listOf(groupIdSchema, answersForMax), v.minLength(1)),
   members: listOf(outsiderSchema, groupMembersMax),
@@ -32,14 +32,14 @@ export const groupDetailsSchema = v.strictObject({
 });
 export type GroupDetails = v.InferOutput<typeof groupDetailsSchema>;
 
-/** Instead of a version: the listener believes another bridge about that group. */
+/** Sent instead of a version: the receiver follows another bridge for that group. */
 export const detailsOfAnother = '';
 
 /** What has changed in a group since version `of` of its details. */
 export const detailsChangeSchema = v.strictObject({
   of: detailsVersion,
   gone: listOf(peerIdSchema, groupMembersMax),
-  /** Newcomers, and members that have another store now. */
+  /** New members, and members whose store has changed. */
   came: listOf(outsiderSchema, groupMembersMax),
   /** null if nothing has changed. */
   answersFor: v.nullable(groupDetailsSchema.entries.answersFor),
@@ -55,37 +55,37 @@ export const loadSchema = v.strictObject({
 });
 export type GroupLoad = v.InferOutput<typeof loadSchema>;
 
-/** What people see about a member of another group: the donor's state, or that it does not answer, or has not said anything yet. */
+/** The displayed state of a member of another group: its donor state, unresponsive, or not reported yet. */
 export const memberStates = [...donorStates, 'suspect', 'unknown'] as const;
 export type MemberState = (typeof memberStates)[number];
 /** One digit for each of `details.members`, in their order: an index into `memberStates`. */
 const statesText = v.pipe(text(groupMembersMax), v.regex(/^[0-7]*$/));
 
-/** What one side of a bridge tells about its own group. */
+/** What one side of a bridge reports about its own group. */
 export const bridgeWordsSchema = v.strictObject({
   group: groupIdSchema,
   load: loadSchema,
   states: statesText,
   /** The version of `details`, whether these are included or not. */
   version: detailsVersion,
-  /** null if the listener has said that it has this version. */
+  /** Null if the receiver already has this version. */
   details: v.nullable(groupDetailsSchema),
-  /** Which version of the listener's details the speaker has. */
+  /** Which version of the receiver's details the sender has. */
   have: v.nullable(detailsVersion),
 });
 export type BridgeWords = v.InferOutput<typeof bridgeWordsSchema>;
 
-/** What a bridge tells its own members about one neighbour. */
+/** What a bridge reports to its own members about one neighbour. */
 export const neighbourNewsSchema = v.strictObject({
   group: groupIdSchema,
-  /** The peers of the neighbour that the speaker has a proven link to and hears. If there are none, it cannot reach the neighbour now. */
+  /** The neighbour's peers to which the sender has a live, authenticated link. If there are none, it cannot reach the neighbour. */
   there: listOf(peerIdSchema, groupMembersMax),
   heardMsAgo: amount,
   load: loadSchema,
   states: statesText,
-  /** The version of the details that the speaker has. */
+  /** The version of the details that the sender has. */
   version: detailsVersion,
-  /** null if the listener has said that it has this version, or one that `change` starts from. */
+  /** Null if the receiver already has this version, or the one that `change` starts from. */
   details: v.nullable(groupDetailsSchema),
   change: v.nullable(detailsChangeSchema),
 });
@@ -105,15 +105,15 @@ export const neighbourSchema = v.strictObject({
   group: groupIdSchema,
   name: text(60),
   answersFor: listOf(groupIdSchema, answersForMax),
-  /** As it last said itself. Empty until it was heard. */
+  /** As last reported by that group. Empty before its first report. */
   members: listOf(outsiderSchema, groupMembersMax),
   /** One for each of `members`, or none at all. */
   states: listOf(v.picklist(memberStates), groupMembersMax),
   /** Only live ones. This tab is a bridge if it is `here` in one of them. */
   bridges: listOf(bridgeSchema, 64),
-  /** Whether any bridge hears it. */
+  /** Whether any bridge is in contact with it. */
   up: v.boolean(),
-  /** null if it was never heard. */
+  /** Null before the first contact. */
   heardMsAgo: v.nullable(amount),
   ...loadSchema.entries,
 });
@@ -121,7 +121,7 @@ export type Neighbour = v.InferOutput<typeof neighbourSchema>;
 
 export const groupsViewSchema = v.strictObject({
   group: groupIdSchema,
-  /** This group comes first. Jobs whose home is one of these groups are at home here. */
+  /** This group comes first. It is the home of all jobs whose home is one of these groups. */
   answersFor: v.pipe(listOf(groupIdSchema, answersForMax), v.minLength(1)),
   /** The load of this group, as this tab counts it. */
   load: loadSchema,
@@ -143,9 +143,7 @@ export const groupsContract = contract({
       query: operation('member', bridgeWordsSchema, bridgeWordsSchema),
     },
     neighbours: {
-      /**
-       * From a bridge to the members of its own group, when something has changed and now and then. Fault: 'conflict' from another group.
-       */
+      /** From a bridge to the members of its own group, on changes and periodically. Fault: 'conflict' from another group. */
       insert: operation(
         'member',
         v.strictObject({
@@ -153,14 +151,14 @@ export const groupsContract = contract({
           answersFor: v.pipe(listOf(groupIdSchema, answersForMax), v.minLength(1)),
           neighbours: listOf(neighbourNewsSchema, neighboursMax),
         }),
-        /** For the groups it was told of: which version of their details the listener has, or `detailsOfAnother`. */
+        /** For each reported group: which version of its details the receiver has, or `detailsFromOtherBridge`. */
         v.strictObject({ have: listOf(v.strictObject({ group: groupIdSchema, version: detailsVersion }), neighboursMax) }),
       ),
       query: operation('local', empty, groupsViewSchema),
     },
   },
   publishes: {
-    /** On every change of who is there, but at most every 250 ms. Load and times at least every 2 s. */
+    /** On every membership change, but at most every 250 ms. Load and times at least every 2 s. */
     view: groupsViewSchema,
   },
 });

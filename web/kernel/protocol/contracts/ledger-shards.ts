@@ -41,7 +41,7 @@ const shardStatusSchema = v.strictObject({
 export type ShardStatus = v.InferOutput<typeof shardStatusSchema>;
 
 const rootStatusSchema = v.strictObject({
-  /** Open leases. `needed` are their items that nobody else has decided. */
+  /** Open leases. `needed` are their items that no other group has decided. */
   leases: listOf(v.strictObject({ shard: shardSchema, needed: fragmentsSchema }), eventsPerJobMax),
   /** The lowest items that are undecided and not leased. */
   free: listOf(v.strictObject({ ...aboutPart, voted: v.boolean() }), freeSpansMax),
@@ -65,7 +65,7 @@ export type LeaseChange = v.InferOutput<typeof leaseChangeSchema>;
 
 export const shardResources = {
   history: {
-    /** A page of what happened to leases, in the order of arrival. Ask again from `next` until it stays. `now` is this tab's wall clock. */
+    /** A page of lease changes, in order of arrival. Repeat from `next` until it stops advancing. `now` is this tab's wall clock. */
     query: operation(
       'local',
       v.strictObject({ job: jobIdSchema, from: natural }),
@@ -108,7 +108,7 @@ export const shardResources = {
       v.strictObject({ job: jobIdSchema }),
       v.strictObject({ shards: listOf(shardStatusSchema, reportsMax), homes: homesSchema, clock: clockSchema }),
     ),
-    /** Opens, shrinks or closes shards. A local call is passed on to all members, who say which of them are `closed` already. */
+    /** Opens, shrinks or closes shards. A local call is forwarded to all members, which reply with those that are already `closed`. */
     update: operation(
       'member',
       v.strictObject({ job: jobIdSchema, homes: homesSchema, shards: listOf(shardSchema, reportsMax) }),

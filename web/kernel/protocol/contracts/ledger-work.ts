@@ -1,4 +1,4 @@
-// How the ledger describes who computed what.
+// The ledger's schemas for who computed what.
 import * as v from 'valibot';
 import {
   amount,
@@ -14,13 +14,13 @@ import {
 
 export const contributorSchema = v.strictObject({
   identity: identityIdSchema,
-  /** Decided items that got their outcome from this identity. Surplus results count for nobody. */
+  /** Decided items that got their outcome from this identity. Duplicate results are not counted. */
   items: natural,
   parts: natural,
   tookMs: amount,
 });
 
-/** What one identity gave to one job in the name of a team, by the events it signed. */
+/** One identity's contribution to one job in the name of a team, according to its signed events. */
 export const teamGiftSchema = v.strictObject({
   job: jobIdSchema,
   identity: identityIdSchema,

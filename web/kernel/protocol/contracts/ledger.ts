@@ -1,4 +1,4 @@
-// The signed events of each job, replicated to every member, and the fold that gives the job's state (rules 1, 6, 9, 10, 12).
+// Contract of the ledger service: each job's signed events, replicated to every member, and the fold that yields the job's state (rules 1, 6, 9, 10, 12).
 import * as v from 'valibot';
 import { actorsPerJobMax, appendsPerJobMax, eventsPerExchangeMax, exchangeBytesMax, jobsMax, knownPeopleMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
@@ -49,7 +49,7 @@ export * from './ledger-work.ts';
 
 /** How many event numbers one search for forks compares. */
 export const forkNumbersMax = 1_024;
-/** How many batches one answer may have. That is far more than a part, or a page of results, touches. */
+/** The most batches in one reply. That is far more than a part, or a page of results, touches. */
 export const batchesPerAnswerMax = 512;
 
 export const jobStates = ['queued', 'running', 'paused', 'done', 'failed', 'cancelled'] as const;
@@ -68,30 +68,30 @@ export const jobSummarySchema = v.strictObject({
   /** How many batches of input there are, and the last append (null if there is none). This one changes whenever the batches do. */
   batches: positive,
   tail: v.nullable(eventIdSchema),
-  /** Items with a result, and items that have failed for good. */
+  /** Items with a result, and items that have failed permanently. */
   committed: natural,
   failed: natural,
   priority: v.number(),
-  /** The group that makes sure that everything is run: the one in the manifest, or one that has taken over. */
+  /** The group responsible for completing the job: the one in the manifest, or one that has taken over. */
   home: groupIdSchema,
-  /** The job is not at home in this group. */
+  /** The job's home is another group. */
   away: v.optional(v.literal(true)),
   /** This copy is not kept up to date, so its state and counts mean little. `finds lookup` completes it. */
   partial: v.optional(v.literal(true)),
-  /** `active`: all work is handed out by leases. `here` counts this group's shards, and `version` changes with any lease. */
+  /** `active`: all work is distributed by leases. `here` counts this group's shards, and `version` changes with any lease. */
   sharding: v.optional(v.strictObject({ active: v.boolean(), here: natural, version: natural })),
   /** This tab has used up its share of the ledger, so it must not compute the job. */
   unwritable: v.optional(v.literal(true)),
-  /** Only of a job that was submitted with a list of them. */
+  /** Only for a job that was submitted with `layers`. */
   layers: v.optional(listOf(layerSchema, layersMax)),
   /** Items per second over the last seconds, as they arrived here. */
   ratePerSecond: amount,
-  /** When the last item was decided, by the clock of whoever ran it; null before that. */
+  /** When the last item was decided, by its donor's clock; null before that. */
   endedAt: v.nullable(amount),
   events: natural,
-  /** Who was caught with other answers than everybody else's. They get no more of its parts. */
+  /** Donors caught returning results that disagree with all others. They get no more of its parts. */
   caught: v.optional(listOf(identityIdSchema, saidMax)),
-  /** Only of an audited job. `pending` counts the decided items that have not passed yet. */
+  /** Only for an audited job. `pending` counts the decided items that have not passed yet. */
   audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
 });
 export type JobSummary = v.InferOutput<typeof jobSummarySchema>;
@@ -118,33 +118,33 @@ export const decidedSpanSchema = v.strictObject({
       problem: v.optional(v.picklist(['unreachable', 'invalid'])),
     }),
   ),
-  /** Only in jobs whose answers are checked. */
+  /** Only in checked jobs. */
   checked: v.optional(
     v.strictObject({
-      /** Everybody got another answer. */
+      /** Every donor returned a different result. */
       unsteady: v.boolean(),
       how: v.picklist(['agreed', 'alone', 'intervals', 'audited']),
-      /** It rests on one person's work, and checks of that person are still to come. */
+      /** It rests on one donor's work, and checks of that donor are still pending. */
       provisional: v.boolean(),
-      /** With a tolerance: the hash of the rounded values, which is what people have agreed on. */
+      /** With a tolerance: the hash of the rounded values, which is what donors have agreed on. */
       near: v.optional(hashSchema),
-      /** The items that `resultHash` is of. */
+      /** The items that `resultHash` covers. */
       range: rangeSchema,
-      /** Who else says the same, and where. */
+      /** The other donors that agree, and their result objects. */
       others: listOf(v.strictObject({ by: identityIdSchema, result: objectIdSchema, resultHash: hashSchema }), saidMax),
     }),
   ),
 });
 export type DecidedSpan = v.InferOutput<typeof decidedSpanSchema>;
 
-/** An item that donors had to interrupt again and again, and the longest that it ran. */
+/** An item that donors had to interrupt repeatedly, and its longest run. */
 export const longItemSchema = v.strictObject({ item: natural, times: positive, ranMs: amount });
 export type LongItem = v.InferOutput<typeof longItemSchema>;
 export const longItemsPerAnswerMax = 256;
 
 export const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
 
-/** How what is known of a job here compares with what another group knows. */
+/** How this tab's vector clock for a job compares with another group's. */
 export const relationSchema = v.strictObject({
   group: groupIdSchema,
   job: jobIdSchema,
@@ -164,7 +164,7 @@ export const relationSchema = v.strictObject({
 export type ClockRelationOfJob = v.InferOutput<typeof relationSchema>;
 export const relationsMax = 512;
 
-/** Which undecided items are meant: all of the job's, the same without regard to this group's shards, those that this group may run, or those that it should queue. */
+/** Which undecided items to return: all of the job's, the same ignoring this group's shards, those that this group may run, or those that it should queue. */
 const lookupScopes = ['job', 'root', 'runnable', 'queueable'] as const;
 export type LookupScope = (typeof lookupScopes)[number];
 
@@ -202,13 +202,13 @@ export const ledgerContract = contract({
   name: 'ledger',
   resources: {
     jobs: {
-      /** A signed manifest, from the submitter or from a member that knows it. It is kept and passed on. Answered once it is durable. */
+      /** A signed manifest, from the submitter or another member. It is stored and gossiped. Replies once it is durable. */
       insert: operation('member', signedJobSchema, v.strictObject({ job: jobIdSchema })),
       query: operation('local', empty, v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) })),
       get: operation('member', v.strictObject({ job: jobIdSchema }), signedJobSchema),
       /** The jobs of a submitter that are held here, the newest first. */
       lookup: operation('member', v.strictObject({ submitter: identityIdSchema }), v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) })),
-      /** Signs a manifest and announces it. Like `events create`, it answers with how many other identities have acknowledged. */
+      /** Signs a manifest and announces it. Like `events create`, it replies with how many other identities have acknowledged. */
       create: operation(
         'local',
         v.strictObject({ manifest: jobManifestSchema }),
@@ -232,10 +232,7 @@ export const ledgerContract = contract({
         }),
         v.strictObject({ spans: listOf(decidedSpanSchema, 10_000) }),
       ),
-      /**
-       * Undecided ranges from `from` on, in ascending order, at most `max`, none of them across two batches of input, with the identities
-       * that have failed at them. If `end` is past the items that an open job has so far, the ones to come count as undecided.
-       */
+      /** Undecided ranges from `from` on, in ascending order, at most `max`, none spanning two input batches, with the identities that have failed at them. If `end` is past an open job's current items, the future ones count as undecided. */
       lookup: operation(
         'local',
         v.strictObject({
@@ -251,7 +248,7 @@ export const ledgerContract = contract({
               range: rangeSchema,
               round: natural,
               failedBy: listOf(identityIdSchema, 16),
-              /** Then the range is a part that somebody has computed, and answers about exactly this range are compared. */
+              /** Present if the range is a part that a donor has computed. Results for exactly this range are compared. */
               said: v.optional(saidSchema),
               /** The lease under which this group computes the range. No event may span two. */
               shard: v.optional(eventIdSchema),
@@ -273,20 +270,20 @@ export const ledgerContract = contract({
           surplusItems: natural,
           clock: clockSchema,
           unloadable: natural,
-          /** What is wrong with the code, in the words of one who could not load it; '' if it loads. */
+          /** A donor's error message from loading the code; '' if it loads. */
           unloadableWhy: text(2_000),
           settingVersion: natural,
           round: natural,
-          /** What an append or a close needs to say where it goes. */
+          /** The position that an append or a close has to name. */
           items: natural,
           open: v.boolean(),
           tail: v.nullable(eventIdSchema),
         }),
       ),
     },
-    /** Only for jobs whose answers are checked against each other; nobody and nothing for others. */
+    /** Only for jobs whose results are checked by voting; empty for others. */
     people: {
-      /** Who has taken part. */
+      /** The donors that have taken part. */
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
@@ -297,29 +294,29 @@ export const ledgerContract = contract({
         v.strictObject({ job: jobIdSchema, identity: identityIdSchema, at: v.optional(v.strictObject(aboutPart)) }),
         personSchema,
       ),
-      /** Whom this tab's own jobs have shown to be reliable, for as long as those are kept: the most reliable first. */
+      /** Donors that this tab's own stored jobs have shown to be reliable, the most reliable first. */
       lookup: operation('local', empty, v.strictObject({ known: listOf(identityIdSchema, knownPeopleMax) })),
     },
     votes: {
-      /** What was said about exactly this part; null if nothing. */
+      /** The votes on exactly this part; null if there are none. */
       get: operation(
         'local',
         v.strictObject({ job: jobIdSchema, ...aboutPart }),
         v.strictObject({ said: v.nullable(saidSchema), decided: v.boolean() }),
       ),
-      /** The checks that the job waits for, and the answers that this tab's person has yet to compare with their own. */
+      /** The checks that the job is waiting for, and the results that this donor has yet to compare with its own. */
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({
           closing: listOf(closingCheckSchema, checksPerAnswerMax),
-          /** Parts that this tab has answered, and that need a further donor to reach a quorum. */
+          /** Parts that this tab has voted on, and that need another donor to reach a quorum. */
           ties: listOf(closingCheckSchema, checksPerAnswerMax),
           comparisons: listOf(comparisonSchema, checksPerAnswerMax),
         }),
       ),
     },
-    /** A part that is decided by the word of one person, other than this tab's: which one, `share` (0 to 1) says. */
+    /** Picks a part that was decided by a single donor other than this one. `share` (0 to 1) selects which. */
     lone: {
       get: operation(
         'local',
@@ -327,7 +324,7 @@ export const ledgerContract = contract({
         v.strictObject({ part: v.nullable(v.strictObject({ range: rangeSchema, round: natural })) }),
       ),
     },
-    /** What was given in the name of teams, to all jobs known here. */
+    /** Team contributions to all jobs known here. */
     teams: { query: operation('local', empty, v.strictObject({ gifts: listOf(teamGiftSchema, teamGiftsMax) })) },
     ...shardResources,
     deliveries: {
@@ -354,7 +351,7 @@ export const ledgerContract = contract({
         v.strictObject({ job: jobIdSchema, from: natural, end: natural }),
         v.strictObject({ batches: listOf(inputBatchSchema, batchesPerAnswerMax), items: natural }),
       ),
-      /** Which of these appends count. If two stand behind the same one, only one of them does (services/ledger/chain.ts). */
+      /** Which of these appends are in effect. If two follow the same one, only one of them is (services/ledger/chain.ts). */
       lookup: operation(
         'local',
         v.strictObject({ job: jobIdSchema, batches: listOf(eventIdSchema, appendsPerJobMax) }),
@@ -362,7 +359,7 @@ export const ledgerContract = contract({
       ),
     },
     events: {
-      /** The computed events in the order in which they came here. Ask again from `next`; an empty answer is the end. */
+      /** The computed events in order of arrival. Repeat from `next`; an empty reply is the end. */
       query: operation(
         'local',
         v.strictObject({
@@ -373,22 +370,13 @@ export const ledgerContract = contract({
         }),
         v.strictObject({ parts: listOf(computedPartSchema, partsPerAnswerMax), next: natural }),
       ),
-      /**
-       * Numbers, signs and keeps an event, and sends it to the members. Answers when `ackStoresMin` identities hold it (or all there are;
-       * this one counts), or after `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the highest so far,
-       * and a new round gets its number here. An append or a close that does not go behind the last append is 'refused'. An `accepted`
-       * event is answered once it is durable here, if anything is: others hear of it, but whoever reads results need not wait for them.
-       * `acknowledged: false` asks for the same.
-       */
+      /** Numbers, signs and stores an event, and sends it to the members. Replies when `ackStoresMin` identities hold it (or all there are, including this one), or after `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the highest so far, and a new round gets its number here. An append or a close that does not follow the last append is 'refused'. For an `accepted` event, or with `acknowledged: false`, it replies once the event is durable here (if the store is), so that readers of results need not wait for other peers. */
       create: operation(
         'local',
         v.strictObject({ job: jobIdSchema, body: eventBodySchema, acknowledged: v.optional(v.literal(false)) }),
         v.strictObject({ event: eventIdSchema, acknowledged: natural }),
       ),
-      /**
-       * Events from a member, answered once they are durable. `refused` says why, by index, with the packed events after the others. Fault:
-       * 'malformed'.
-       */
+      /** Events from a member. Replies once they are durable. `refused` gives reasons by index, with the packed events after the others. Fault: 'malformed'. */
       insert: operation(
         'member',
         v.strictObject({ job: jobIdSchema, ...someEvents }),
@@ -396,22 +384,16 @@ export const ledgerContract = contract({
       ),
     },
     clocks: {
-      /**
-       * Anti-entropy. The answer has the events that the asker lacks (`more`: some did not fit), and the clocks here that differ, so that
-       * the asker can send what is missing here.
-       */
+      /** Anti-entropy. The reply has the events that the caller lacks (`more`: some did not fit), and the clocks here that differ, so that the caller can send what is missing here. */
       query: operation(
         'member',
         v.strictObject({
           /** XOR of the ids of all jobs and events held. */
           jobsKnown: hashSchema,
-          /**
-           * `clocks` names every job that the asker holds with `after` < id <= `until` (null: no limit). Without a window, only `same` is
-           * asked for.
-           */
+          /** `clocks` names every job that the caller holds with `after` < id <= `until` (null: no limit). Without a window, only `same` is requested. */
           window: v.nullable(v.strictObject({ after: v.nullable(jobIdSchema), until: v.nullable(jobIdSchema) })),
           clocks: listOf(exchange, 256),
-          /** Jobs with ids in the window that the asker has dropped, because they had expired. */
+          /** Jobs in the window that the caller has dropped because they had expired. */
           over: listOf(jobIdSchema, overMax),
         }),
         v.strictObject({
@@ -420,13 +402,13 @@ export const ledgerContract = contract({
           /** The clocks of named jobs that differ here. For a job that is not known here, the clock is empty. */
           clocks: listOf(exchange, 256),
           events: listOf(v.strictObject({ job: jobIdSchema, ...someEvents }), 64),
-          /** Jobs in the window that the asker did not name. */
+          /** Jobs in the window that the caller did not name. */
           jobs: listOf(signedJobSchema, 64),
           /** Named jobs that were dropped here, because they had expired. */
           over: listOf(jobIdSchema, overMax),
         }),
       ),
-      /** In which of the jobs whose ids begin with `prefix` the two differ, by the next digit. */
+      /** Compares one node of the hash tree: returns the next digits after `prefix` under which the two peers' jobs differ. */
       lookup: operation(
         'member',
         v.strictObject({
@@ -437,7 +419,7 @@ export const ledgerContract = contract({
         v.strictObject({ unlike: listOf(v.pipe(v.string(), v.regex(/^[0-9a-f]$/)), nodeChildren) }),
       ),
     },
-    /** Looks for jobs in other groups, and keeps what it finds. A caller from another group only gets what is held here. */
+    /** Searches other groups for jobs, and stores what it finds. A caller from another group gets only what is held here. */
     finds: {
       /** This tab follows the job from then on. Fault: 'not-found'. */
       lookup: operation('member', v.strictObject({ job: jobIdSchema, ...findFields }), signedJobSchema),
@@ -454,11 +436,11 @@ export const ledgerContract = contract({
       /** Synchronises a job with a store node. */
       create: operation('local', v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: peerIdSchema }), empty),
     },
-    /** The groups that this tab answers for. Tabs that predate shards lack this resource, which is how they are recognised. */
+    /** The groups that this tab represents. Tabs that predate shards lack this resource, which is how they are recognised. */
     aliases: { query: operation('member', empty, v.strictObject({ groups: listOf(groupIdSchema, answersForMax) })) },
     /** The newest manifest version that this tab reads. Tabs that predate version 4 lack this resource. */
     versions: { get: operation('member', empty, v.strictObject({ manifest: natural })) },
-    /** If clocks are equal and digests are not, somebody has signed two events with one number. Both are found and kept. */
+    /** Equal clocks with different digests mean that an author has signed two events with one number. Both are found and stored. */
     forks: {
       /** Takes a digest for each author, and returns the authors whose digest differs here. */
       query: operation(
@@ -478,11 +460,11 @@ export const ledgerContract = contract({
     },
   },
   publishes: {
-    /** All jobs, newest first: within 20 ms when one has come or ended, else at most every 100 ms. */
+    /** All jobs, newest first: within 20 ms when one has arrived or ended, else at most every 100 ms. */
     jobs: v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) }),
     /** The jobs that this tab exchanges with other groups, the latest first. */
     relations: v.strictObject({ relations: listOf(relationSchema, relationsMax) }),
-    /** What has just been decided. The queue drops its records of this at once. */
+    /** Newly decided ranges. The queue drops their records immediately. */
     decided: v.strictObject({ job: jobIdSchema, ranges: listOf(rangeSchema, 10_000), ended: v.boolean() }),
   },
 });

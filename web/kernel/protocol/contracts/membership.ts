@@ -1,4 +1,4 @@
-// Who is in the group, and how each member is doing (rule 15).
+// Contract of the membership service: the group's members and their status (rule 15).
 import * as v from 'valibot';
 import { groupPeersMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
@@ -11,7 +11,7 @@ export const memberStatuses = ['alive', 'suspect'] as const;
 export const memberSchema = v.strictObject({
   peer: peerIdSchema,
   identity: identityIdSchema,
-  /** null for a tab that does not speak for its profile's store. */
+  /** Null unless the tab is its profile's leader. */
   store: v.nullable(storeIdSchema),
   status: v.picklist(memberStatuses),
   /** The smoothed round trip over a direct link; null if messages go through another member. */
@@ -22,7 +22,7 @@ export type Member = v.InferOutput<typeof memberSchema>;
 
 export const groupViewSchema = v.strictObject({
   group: groupIdSchema,
-  /** Two words for people, derived from the id. */
+  /** A readable name, derived from the id. */
   groupName: text(60),
   signaling: v.picklist(['up', 'down', 'refused', 'none']),
   signalingReason: text(200),
@@ -31,20 +31,17 @@ export const groupViewSchema = v.strictObject({
 });
 export type GroupView = v.InferOutput<typeof groupViewSchema>;
 
-/** The `signalingReason` of a tab that is still on its way into a group and does not know its members yet. */
+/** The `signalingReason` of a tab that is still joining a group and does not know its members yet. */
 export const lookingForOthers = 'Looking for others.';
 
-/**
- * What a member says about itself or others, in probes and their answers, if the receiver does not know it yet. A higher `incarnation`
- * refutes a suspicion (SWIM).
- */
+/** A membership update, piggybacked on probes and their replies if the receiver does not have it yet. A higher `incarnation` refutes a suspicion (SWIM). */
 export const rumourSchema = v.strictObject({
   peer: peerIdSchema,
   identity: identityIdSchema,
   store: v.nullable(storeIdSchema),
   incarnation: natural,
   status: v.picklist(['alive', 'suspect', 'gone']),
-  /** null if there is nothing new for the receiver, or if it will hear the offer from the peer itself. */
+  /** Null if it is unchanged, or if the receiver will get the offer from the peer itself. */
   offer: v.nullable(offerSchema),
 });
 export type Rumour = v.InferOutput<typeof rumourSchema>;
@@ -53,17 +50,14 @@ const wordsFields = {
   rumours: listOf(rumourSchema, 64),
   /** Which incarnation of the receiver's offer the sender has; 0 for none. The offer is only sent again once it has changed. */
   seen: natural,
-  /**
-   * A digest of the members and suspected members that the sender sees. If the receiver's differs, one of them asks the other for all it
-   * knows.
-   */
+  /** A digest of the sender's live and suspected members. If the receiver's differs, one of them requests a full sync. */
   view: natural,
 };
 const words = v.strictObject(wordsFields);
-/** `all` asks for everybody the other side knows. A newcomer asks this, and so does a member whose view differs. */
+/** `all` requests the full member list. A new member sets it, and so does one whose view differs. */
 const probe = v.strictObject({ ...wordsFields, all: v.optional(v.boolean()) });
 
-/** What the directory last said about the groups around `group`. */
+/** The directory's latest information about the neighbours of `group`. */
 export const neighbourhoodSchema = v.strictObject({
   group: groupIdSchema,
   /** Groups that were merged into this one. */
@@ -74,19 +68,16 @@ export const neighbourhoodSchema = v.strictObject({
 export const membershipContract = contract({
   name: 'membership',
   resources: {
-    /** A probe is a query that the kernel answers itself. Both directions carry rumours. */
+    /** The kernel replies to probes itself. Both directions carry gossip. */
     probes: {
       query: operation('member', probe, words),
       /** Asks another member to probe `target` for this tab. */
       lookup: operation('member', v.strictObject({ target: peerIdSchema }), v.strictObject({ alive: v.boolean() })),
     },
-    /** A polite goodbye: the member is gone at once, and nobody waits for it. `moved`: it is in another group now, so its links stay. */
+    /** `delete` is a graceful leave: the member is removed immediately. `moved`: it has joined another group, so its links stay open. */
     members: {
       query: operation('local', empty, groupViewSchema),
-      /**
-       * Answers once every member that the directory has named was met, or cannot be. Before that, nobody can say what the group does not
-       * have.
-       */
+      /** Replies once every member that the directory named has been contacted or found unreachable. Until then, a lookup that finds nothing in the group is inconclusive. */
       lookup: operation('local', empty, empty),
       delete: operation('member', v.strictObject({ moved: v.optional(v.literal(true)) }), empty),
     },

@@ -1,11 +1,10 @@
-// The names that people give themselves. Everybody signs their own, so anybody may pass it on. Tabs of the first release do not have this
-// service and answer 'unknown-uri', which does no harm.
+// Contract of the names service: users' display names. Each is signed by its user, so any peer may forward it. Tabs of the first release lack this service and reply 'unknown-uri', which is harmless.
 import * as v from 'valibot';
 import { encodeWire } from '../../lib/wire-codec.ts';
 import { contract, operation } from '../contract.ts';
 import { bytes, empty, identityIdSchema, listOf, natural, text } from '../schemas.ts';
 
-/** Plain text. `ownNameOf` decides what of it is shown, wherever it is shown. */
+/** Untrusted text. `sanitizeDisplayName` is applied wherever it is shown. */
 const nameText = text(200);
 /** For the members of a group and of its neighbours. */
 export const namesMax = 512;
@@ -13,9 +12,9 @@ export const namesPerMessageMax = 64;
 
 export const signedNameSchema = v.strictObject({
   identity: identityIdSchema,
-  /** '' if the person no longer wants a name. */
+  /** '' if the user has removed the name. */
   name: nameText,
-  /** By the person's own clock, in ms since 1970. Of two names, the later one counts. */
+  /** By the user's own clock, in ms since 1970. The latest name wins. */
   at: natural,
   signature: bytes(64),
 });
@@ -32,7 +31,7 @@ export const namesContract = contract({
     told: { update: operation('member', v.strictObject({ names: listOf(signedNameSchema, namesPerMessageMax) }), empty) },
   },
   publishes: {
-    /** Only those who have a name. */
+    /** Only identities that have a name. */
     names: v.strictObject({ names: listOf(v.strictObject({ identity: identityIdSchema, name: nameText }), namesMax) }),
   },
 });

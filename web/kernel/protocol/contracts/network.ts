@@ -1,4 +1,4 @@
-// The network manager as a service: links, and the group that this tab is in. The manager itself carries all messages between tabs.
+// Contract of the network manager, which carries all messages between tabs: its links, and this tab's group.
 import * as v from 'valibot';
 import { groupPeersMax, offerCharsMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
@@ -15,15 +15,11 @@ export const linkSchema = v.strictObject({
 });
 export type LinkInfo = v.InferOutput<typeof linkSchema>;
 
-/** The way that a link's packets take: within one network, directly over the internet, or through a TURN server. */
+/** A link's route: within one network, directly over the internet, or through a TURN server. */
 export const linkRoutes = ['local', 'internet', 'relay'] as const;
 export type LinkRoute = (typeof linkRoutes)[number];
 
-/**
- * Why two tabs that know of each other found no way to connect. The site names no STUN server; or it does and none answered, as when UDP is
- * blocked; or routers let nothing through and there is no TURN server; or there is one and it does not answer; or it does, so the problem
- * is at the other end.
- */
+/** Why two tabs could not connect. 'no-stun': the site has no STUN server. 'no-udp': none responded, as when UDP is blocked. 'no-turn': NAT traversal failed and there is no TURN server. 'turn-silent': it does not respond. 'far-side': it does, so the problem is at the other end. */
 export const obstacles = ['no-stun', 'no-udp', 'no-turn', 'turn-silent', 'far-side'] as const;
 export type Obstacle = (typeof obstacles)[number];
 
@@ -31,17 +27,17 @@ export const networkContract = contract({
   name: 'network',
   resources: {
     links: {
-      /** Dials a peer and checks who it is. Answers once the link can be used, at once if there is one already. */
+      /** Dials and authenticates a peer. Replies once the link is usable, immediately if one exists. */
       insert: operation('local', v.strictObject({ peer: peerIdSchema }), linkSchema),
       delete: operation('local', v.strictObject({ peer: peerIdSchema }), empty),
-      /** Links to all other peers are transient: at `linksMax`, the least recently used idle one makes room for a new link. */
+      /** Links to all other peers are transient: at `linksMax`, the least recently used idle one is evicted. */
       update: operation('local', v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }), empty),
       /** Closes the transient links that have been idle for `foreignLinkIdleMs`. */
       drop: operation('local', empty, empty),
       query: operation('local', empty, v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) })),
     },
     routes: {
-      /** null for a link whose route is not known. `obstacle` is that of the last dial that found no way. */
+      /** Null for a link whose route is unknown. `obstacle` is that of the last dial that found no route. */
       query: operation(
         'local',
         empty,
@@ -52,11 +48,7 @@ export const networkContract = contract({
       ),
     },
     transfers: {
-      /**
-       * For each of these peers, null if there is no link; else the ms since it was heard on the link (data counts if it said anything in
-       * the last six seconds), and the ms since data came over it (null: never). Also, over all links together, the ms since data came, and
-       * the best rate of the last minutes in bytes per second.
-       */
+      /** For each of these peers, null if there is no link; else the ms since its last message (data counts if it sent any message in the last six seconds), and the ms since its last data (null: never). Also, over all links, the ms since the last data, and the peak rate of the last minutes in bytes per second. */
       query: operation(
         'local',
         v.strictObject({ peers: listOf(peerIdSchema, groupPeersMax * 4) }),
@@ -69,11 +61,11 @@ export const networkContract = contract({
     },
     /** The directory has placed this tab in a group, which self.group() returns from now on. */
     group: { replace: operation('local', v.strictObject({ group: groupIdSchema }), empty) },
-    /** Members and bridges introduce tabs to each other when nobody else can. */
+    /** Signaling through members and bridges, for when the server is unavailable. */
     introductions: {
-      /** Whether this tab could carry something to that peer, over its own link or through one neighbour. */
+      /** Whether this tab could forward a message to that peer, over its own link or through one neighbour. */
       query: operation('member', v.strictObject({ peer: peerIdSchema }), v.strictObject({ reaches: v.boolean() })),
-      /** An offer from `from` to `to`. `to` answers it; anybody else carries it there, but only if asked by `from` itself. */
+      /** An offer from `from` to `to`. `to` answers it; any other peer forwards it, but only if it comes from `from` itself. */
       create: operation(
         'member',
         v.strictObject({ to: peerIdSchema, from: peerIdSchema, offer: text(offerCharsMax) }),

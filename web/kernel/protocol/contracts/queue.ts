@@ -1,4 +1,4 @@
-// The ordered queue of parts: holders, locks, leases and fencing numbers (rules 2 to 5, 7).
+// Contract of the queue service: the ordered queue of parts, with holders, locks, leases and fencing numbers (rules 2 to 5, 7).
 import * as v from 'valibot';
 import { jobsMax, recordsPerJobMax } from '../../limits.ts';
 import { checkpointSchema, newCheckpointSchema } from '../checkpoint.ts';
@@ -44,9 +44,9 @@ export const recordViewSchema = v.strictObject({
 });
 export type RecordView = v.InferOutput<typeof recordViewSchema>;
 
-/** Whom this tab has caught with something false, the latest last. */
+/** A peer that this tab has caught forging a slice or a label. */
 export const forgerySchema = v.strictObject({
-  /** 'slice': a holder's slice does not belong to the record's body. 'label': a label contradicts the body; whoever sent it is named. */
+  /** 'slice': a holder's slice does not belong to the record's body. 'label': a label contradicts the body; its sender is named. */
   what: v.picklist(['slice', 'label']),
   identity: identityIdSchema,
   /** The store of the holder that forged a slice; null for a label. */
@@ -58,7 +58,7 @@ export const forgerySchema = v.strictObject({
 export type Forgery = v.InferOutput<typeof forgerySchema>;
 export const forgeriesMax = 64;
 
-/** How many checkpoints one answer lists. */
+/** The most checkpoints in one reply. */
 export const checkpointsPerAnswerMax = 1_024;
 const checkpoints = v.strictObject({ checkpoints: listOf(checkpointSchema, checkpointsPerAnswerMax) });
 const itemsOfJob = v.strictObject({ job: jobIdSchema, range: rangeSchema });
@@ -67,19 +67,13 @@ export const queueContract = contract({
   name: 'queue',
   resources: {
     records: {
-      /**
-       * For the steward or the submitter: appends these ranges in order, as one new lineage. Answers when a majority of the holders has
-       * them durably.
-       */
+      /** For the steward or the submitter: appends these ranges in order, as one new lineage. Replies when a majority of the holders has them durably. */
       create: operation(
         'local',
         v.strictObject({ job: jobIdSchema, round: natural, ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)) }),
         v.strictObject({ lineage: text(80), acknowledged: natural, holders: listOf(storeIdSchema, 16) }),
       ),
-      /**
-       * Tells a member of parts that exist. A holder named in them gets its slices, and keeps them durably before it answers. Each part
-       * that is not acceptable is refused by itself, and `why` gives the reason for the first.
-       */
+      /** Announces parts to a member. A holder named in them gets its slices, and stores them durably before it replies. Invalid parts are refused individually, and `why` gives the reason for the first. */
       insert: operation('member', labelsSchema, v.strictObject({ kept: natural, refused: natural, why: text(200) })),
       /** The records of a job, as this tab knows them. */
       query: operation(
@@ -97,10 +91,7 @@ export const queueContract = contract({
       delete: operation('member', v.strictObject({ record: recordIdSchema, fence: natural }), empty),
     },
     locks: {
-      /**
-       * The first half of lock-read-delete: answers with the slice, a lease and a fencing number, durable before the answer; or with the
-       * reason for a refusal.
-       */
+      /** The first half of lock-read-delete: replies with the slice, a lease and a fencing number, which are durable by then; or with the reason for a refusal. */
       create: operation(
         'member',
         v.strictObject({ record: recordIdSchema }),
@@ -115,7 +106,7 @@ export const queueContract = contract({
           }),
         ]),
       ),
-      /** Renews leases. The answer lists those that are still held. */
+      /** Renews leases. The reply lists those that are still held. */
       update: operation(
         'member',
         v.strictObject({ locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256) }),
@@ -128,14 +119,14 @@ export const queueContract = contract({
         empty,
       ),
     },
-    /** A claimant tells the others what it owns now, so that they ask for something else. This is only advice. */
+    /** A claimant announces what it owns, so that others claim something else. This is only advisory. */
     hints: {
       update: operation(
         'member',
         v.strictObject({
           owned: listOf(recordIdSchema, 64),
           released: listOf(recordIdSchema, 64),
-          /** Records that a majority of their holders no longer has, because they are done or lost. Nobody needs to ask for them again. */
+          /** Records that a majority of their holders no longer has, because they are done or lost. They need not be claimed again. */
           ended: listOf(recordIdSchema, 64),
         }),
         empty,
@@ -143,26 +134,20 @@ export const queueContract = contract({
     },
     /** Where the states of unfinished items are, for jobs whose manifest has `checkpoints`. */
     checkpoints: {
-      /**
-       * This tab has a part with the item, and has stored its state. `kept`: enough people have written that down to count on it. 'conflict'
-       * where others were further and members have dropped some of these objects: send them again.
-       */
+      /** Records a checkpoint of an item that this tab has claimed and whose state it has stored. `kept`: enough identities have acknowledged it. 'conflict' if others were further and members have dropped some of these objects: send them again. */
       create: operation('local', newCheckpointSchema, v.strictObject({ kept: v.boolean() })),
-      /** Durable before the answer. Refused unless the sender owns a part with the item. */
+      /** Durable before the reply. Refused unless the sender owns a part with the item. */
       insert: operation('member', checkpointSchema, empty),
-      /** What a member has of these items. */
+      /** One member's checkpoints for these items. */
       query: operation('member', itemsOfJob, checkpoints),
-      /** What all members have of them: of each item the furthest first. `ends`: the last one of each donor's stretch. */
+      /** The group's checkpoints for these items, each item's furthest first. `ends`: the last one of each donor's run. */
       lookup: operation('local', itemsOfJob, v.strictObject({ ...checkpoints.entries, ends: checkpoints.entries.checkpoints })),
     },
-    /** In a job checked by intervals: the checkpoints that lead to this one, in order. Of one member, and of all. */
+    /** In a job checked by intervals: the chain of checkpoints that leads to this one. `query` asks one member, `lookup` all. */
     trails: { query: operation('member', checkpointSchema, checkpoints), lookup: operation('local', checkpointSchema, checkpoints) },
     /** This tab's own claims. The queue renews them until they are deleted. */
     claims: {
-      /**
-       * The next part in order among `jobs`, which are in order of preference; null if none could be had. `tried`: there was one, but
-       * others had it or were faster.
-       */
+      /** Claims the next part of `jobs`, which are in order of preference; null if none was available. `tried`: there was one, but another peer had it or was faster. */
       create: operation(
         'local',
         v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) }),

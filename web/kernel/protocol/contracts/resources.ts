@@ -1,4 +1,4 @@
-// How much of the machine this tab may use now, and why not more.
+// Contract of the resources service: how much of the machine this tab may use now, and what limits it.
 import * as v from 'valibot';
 import { isHex32, isHex64 } from '../../lib/ids.ts';
 import { contract, operation } from '../contract.ts';
@@ -14,10 +14,7 @@ const minute = v.pipe(natural, v.maxValue(minutesOfDay));
 /** The id of a submitter, a job or a group. */
 const neverSchema = v.custom<string>((input) => typeof input === 'string' && (isHex64(input) || isHex32(input)), 'not an id');
 
-/**
- * Hours of the week in which work may run, by the machine's own time. If `until` is before `from`, they run past midnight; if both are
- * equal, it is the whole day.
- */
+/** Hours of the week in which computing is allowed, in local time. If `until` is before `from`, they run past midnight; if both are equal, it is the whole day. */
 export const hoursSchema = v.strictObject({
   /** 0 is Sunday. It is the day on which the hours begin. */
   days: v.pipe(listOf(v.pipe(natural, v.maxValue(6)), 7), v.minLength(1)),
@@ -27,9 +24,9 @@ export const hoursSchema = v.strictObject({
 export type Hours = v.InferOutput<typeof hoursSchema>;
 
 export const limitsSchema = v.strictObject({
-  /** While nobody uses the machine. */
+  /** While the machine is idle. */
   cores: positive,
-  /** While somebody uses the machine. */
+  /** While the machine is in use. */
   coresInUse: natural,
   /** The percentage of time that a worker computes. The rest of the time it pauses, so that fans stay quiet. */
   shareOfTime: v.pipe(natural, v.minValue(10), v.maxValue(100)),
@@ -41,13 +38,13 @@ export const limitsSchema = v.strictObject({
   downloadMiBPerDay: natural,
   onBattery: v.boolean(),
   onMetered: v.boolean(),
-  /** 'ignore': runs even while somebody uses the machine, and beside other programs that need the processor. */
+  /** 'ignore': computes even while the machine is in use, and alongside other programs that need the processor. */
   whenBusy: v.picklist(['yield', 'ignore']),
   /** Empty: at any time. */
   schedule: listOf(hoursSchema, 16),
-  /** Whose jobs are run: everybody's, or only those of people in `follow`. The person's own jobs always run. */
+  /** Whose jobs are run: everyone's, or only those of users in `follow`. The user's own jobs always run. */
   jobs: v.picklist(['all', 'followed']),
-  /** The people that this person follows. Each has a share of the machine of their own. */
+  /** The users that this donor follows. Each has their own share of the machine. */
   follow: listOf(identityIdSchema, followMax),
   /** Submitters and jobs that are never run here, and groups whose jobs are not. */
   never: listOf(neverSchema, neverMax),
@@ -62,14 +59,14 @@ export const workerMiB = 128;
 const reasonSchema = v.strictObject({ code: v.picklist(['', ...reasonCodes]), sentence: text(300) });
 export type Reason = v.InferOutput<typeof reasonSchema>;
 
-/** What the machine reports; null where the browser does not tell. */
+/** The machine's sensor values; null if the browser does not report one. */
 export const machineSignalsSchema = v.strictObject({
   battery: v.nullable(v.strictObject({ charging: v.boolean(), /** 0 to 1. */ level: amount })),
   /** Of the whole machine, our own work included. */
   pressure: v.nullable(v.picklist(['nominal', 'fair', 'serious', 'critical'])),
-  /** Data saver, a mobile network, or one that the person has marked as metered. */
+  /** Data saver, a mobile network, or one that the user has marked as metered. */
   metered: v.nullable(v.boolean()),
-  /** 'active': somebody has used the machine within the last minute, in any program. */
+  /** 'active': the machine was used within the last minute, in any program. */
   person: v.nullable(v.picklist(['active', 'away'])),
   /** How much of the memory that the browser gives this page is used, 0 to 1. */
   heapShare: v.nullable(amount),
@@ -80,31 +77,25 @@ export type MachineSignals = v.InferOutput<typeof machineSignalsSchema>;
 
 export const resourceStateSchema = v.strictObject({
   donating: v.boolean(),
-  /** null until the person has answered the question. */
+  /** Null until the user has given or refused consent. */
   consent: v.nullable(v.boolean()),
-  /**
-   * off: not donating. in use: there was input just now. cooling: the quiet time is running. idle: workers may run. constrained: nobody is
-   * there, but something else holds back all work. stopped: no new work is started (finishing, or frozen).
-   */
+  /** off: not donating. in use: there was input just now. cooling: waiting for the idle delay. idle: workers may run. constrained: the machine is idle, but something else blocks all work. stopped: no new work is started (finishing, or frozen). */
   state: v.picklist(donorStates),
   /** The first of `reasons`; '' while work may run up to the limits. */
   reason: reasonSchema,
-  /** Everything that holds back work now, the strongest first. */
+  /** Everything that currently limits work, the strongest first. */
   reasons: listOf(reasonSchema, 32),
   workersAllowed: natural,
   /** No new part is started; those that are running may end. */
   finishing: v.boolean(),
   coresOfMachine: positive,
-  /** How long nobody has touched the tab, and how long until workers may run (0 if they may now, null if nobody can know). */
+  /** The time since the last input, and until workers may run (0 if they may now, null if unknown). */
   quietMs: amount,
   resumesInMs: v.nullable(amount),
   limits: limitsSchema,
-  /**
-   * A job of the person's own that they want computed here even while the machine is busy. `alone`: that is so now, and nothing else may
-   * run.
-   */
+  /** One of the user's own jobs, to be computed here even while the machine is busy. `alone`: the machine is busy now, so nothing else may run. */
   anyway: v.nullable(v.strictObject({ job: jobIdSchema, alone: v.boolean() })),
-  /** By the machine's own calendar. */
+  /** In the machine's local time. */
   today: v.strictObject({ uploadMiB: amount, downloadMiB: amount }),
   /** How much of the processor others have recently taken from our workers, 0 to 1; null while nothing is measured. */
   takenByOthers: v.nullable(amount),
@@ -121,9 +112,9 @@ export const resourcesContract = contract({
   resources: {
     state: { get: operation('local', empty, resourceStateSchema) },
     limits: { update: operation('local', v.partial(limitsSchema), resourceStateSchema) },
-    /** Runs no work for this long, whatever else happens; 0 ends the pause. Remembered in the store. */
+    /** Pauses all work for this long; 0 ends the pause. Persisted in the store. */
     pause: { replace: operation('local', v.strictObject({ ms: v.pipe(amount, v.maxValue(pauseMsMax)) }), resourceStateSchema) },
-    /** The person's own job goes on whoever uses the machine, until it has ended or this is set to null. Remembered in the store. */
+    /** Computes the user's own job even while the machine is in use, until it has ended or this is set to null. Persisted in the store. */
     anyway: { replace: operation('local', v.strictObject({ job: v.nullable(jobIdSchema) }), resourceStateSchema) },
     /** From the services that use the machine. Each sends only its own fields. */
     activity: {
@@ -136,12 +127,12 @@ export const resourcesContract = contract({
     /** From the executor: how much time a worker has lost to other programs. */
     probes: { insert: operation('local', v.strictObject({ ranMs: amount, lostMs: amount, gaps: natural }), empty) },
     consent: {
-      /** Starts or stops donating. Remembered in the store. `finish`: stops as soon as the parts that are running have ended. */
+      /** Starts or stops donating. Persisted in the store. `finish`: stops once the running parts have ended. */
       replace: operation('local', v.strictObject({ donating: v.boolean(), finish: v.optional(v.boolean()) }), resourceStateSchema),
     },
   },
   publishes: {
-    /** Published at once on every change, because the executor stops its workers when it hears this. */
+    /** Published immediately on every change, because the executor stops its workers in response. */
     state: resourceStateSchema,
   },
 });

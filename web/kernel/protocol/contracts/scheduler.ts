@@ -1,4 +1,4 @@
-// Decides what this tab works on next and, while this tab is the steward, keeps the queue filled.
+// Contract of the scheduler service, which picks this tab's next work and, while this tab is the steward, keeps the queue filled.
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
 import { groupPeersMax } from '../../limits.ts';
@@ -18,7 +18,7 @@ import {
 } from '../schemas.ts';
 import { jobStates } from './ledger.ts';
 
-/** The states of stopped items on their way to others: for how long so far, or how long it took. */
+/** The handover of stopped items' states to other peers. `ms` is the elapsed time. */
 const handOverSchema = v.strictObject({ state: v.picklist(['sending', 'done', 'failed']), ms: amount, bytes: amount, leftBytes: amount });
 export type HandOver = v.InferOutput<typeof handOverSchema>;
 
@@ -44,14 +44,14 @@ export const receiptSchema = v.strictObject({
   /** By this machine's clock, in ms since 1970. */
   firstAt: amount,
   lastAt: amount,
-  /** Parts of which something was handed in. */
+  /** Parts for which results were committed. */
   parts: natural,
-  /** Items that were handed in, failed ones included. */
+  /** Committed items, including failed ones. */
   items: natural,
   failed: natural,
-  /** How long workers were busy, whatever came of it. */
+  /** How long workers were busy, regardless of the outcome. */
   cpuMs: amount,
-  /** Bytes of results that were handed in. */
+  /** Bytes of committed results. */
   bytes: amount,
   /** How the parts ended. */
   verdicts: v.strictObject({ finished: natural, stopped: natural, unloadable: natural, died: natural, 'no-data': natural }),
@@ -62,29 +62,24 @@ export const standingRunsMax = 64;
 /** What one tab is doing for a job. */
 export const standingSchema = v.strictObject({
   known: v.boolean(),
-  /** Whether its steward has said that the job may use this tab; null if no steward who is here has said anything. */
+  /** Whether the job's steward has allocated this tab to it; null if no live steward has decided. */
   allocated: v.nullable(v.boolean()),
   claimed: natural,
   runs: listOf(v.strictObject({ range: rangeSchema, items: natural, finished: natural, phase: text(20) }), standingRunsMax),
-  /**
-   * Why it does nothing for the job: a named reason (exclusions.ts), perhaps one that only a newer site knows; '' if it is doing something.
-   */
+  /** Why it is not working on the job: a code from exclusions.ts, possibly from a newer version; '' if it is working. */
   excludedBy: text(60),
 });
 
 export const schedulerContract = contract({
   name: 'scheduler',
   resources: {
-    /** The submitter asks for the first parts to be appended. Answers once they are held. */
+    /** The submitter requests that the first parts be appended. Replies once they are stored. */
     jobs: { submit: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ parts: natural })) },
     /** What this machine has done, the latest job first. */
     receipts: { query: operation('local', empty, v.strictObject({ receipts: listOf(receiptSchema, receiptsMax) })) },
-    /** In whose name this tab gives from now on; null for nobody's but its own. */
+    /** Sets the team to which this tab contributes; null for none. */
     team: { replace: operation('local', v.strictObject({ mark: v.nullable(teamMarkSchema) }), empty) },
-    /**
-     * A steward tells a member which jobs may use it, and which no longer may. This is only advice. `declined` are the jobs that the member
-     * does not run, because of its person's choice or the memory they need.
-     */
+    /** A steward notifies a member which jobs it is allocated to. This is only advisory. `declined` are the jobs that the member does not run, because of its user's settings or the memory they need. */
     allocations: {
       update: operation(
         'member',
@@ -98,21 +93,21 @@ export const schedulerContract = contract({
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({ items: listOf(runningItemSchema, standingRunsMax) }),
       ),
-      /** The submitter wants a running item moved. Answers as the move begins; `left` is false if it does not run here, or saves nothing. */
+      /** The submitter requests that a running item be moved. Replies as the move begins; `left` is false if it does not run here, or saves no state. */
       delete: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ left: v.boolean() })),
     },
-    /** From a tab that moves an item, to one that may get it. */
+    /** From a tab that is moving an item, to a candidate destination. */
     moves: {
       /** Whether it has a free worker for the job, and how long the job's items take there; null before the first. */
       lookup: operation('member', v.strictObject({ job: jobIdSchema }), v.strictObject({ free: v.boolean(), itemMs: v.nullable(amount) })),
-      /** Asks it to fetch the sender's latest checkpoint of the item. Answers once it has. */
+      /** Asks it to prefetch the sender's latest checkpoint of the item. Replies once it has. */
       update: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ ready: v.boolean() })),
     },
-    /** How a job is doing. */
+    /** A job's status. */
     standings: {
-      /** As the asked tab's own kernel sees it. */
+      /** As the receiver sees it. */
       get: operation('member', v.strictObject({ job: jobIdSchema }), standingSchema),
-      /** As the kernels of all members and the ledger see it. `standing` is null for a member that has not answered. Fault: 'not-found'. */
+      /** Collected from all members and the ledger. `standing` is null for a member that has not replied. Fault: 'not-found'. */
       query: operation(
         'member',
         v.strictObject({ job: jobIdSchema }),
@@ -151,7 +146,7 @@ export const schedulerContract = contract({
   },
   publishes: {
     handOver: handOverSchema,
-    /** What this tab has given since it was opened, counted like its receipts. */
+    /** This tab's contribution since it was opened, counted like its receipts. */
     given: v.strictObject({ parts: natural, items: natural, cpuMs: amount, itemsPerSecond: amount, waitingFor: text(200) }),
   },
 });

@@ -1,4 +1,4 @@
-// Work between groups (rule 13). Each group's agent calls any member of a job's home, which forwards to the job's coordinator.
+// Contract of the shards service, which distributes work between groups (rule 13). Each group's agent calls any member of a job's home, which forwards to the job's coordinator.
 import * as v from 'valibot';
 import { eventsPerExchangeMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
@@ -21,7 +21,7 @@ const shardReportSchema = v.strictObject({
   lease: eventIdSchema,
   /** What the group still holds. It gives up the rest of the lease. */
   open: fragmentsSchema,
-  /** The undecided subset of `open`, and the subset of that on which nobody has started. */
+  /** The undecided subset of `open`, and the subset of that which no donor has started. */
   pending: fragmentsSchema,
   unstarted: fragmentsSchema,
 });
@@ -59,14 +59,11 @@ export const shardsContract = contract({
     offers: {
       /** Only those that version 3 tabs can read. Their agents would give up the group's leases of any other. */
       query: operation('member', empty, offersSchema),
-      /** Those that need tabs of `versionMin` or later. Version 3 tabs answer 'unknown-uri'. */
+      /** Those that need tabs of `versionMin` or later. Version 3 tabs reply 'unknown-uri'. */
       lookup: operation('member', v.strictObject({ versionMin: tabVersionSchema }), offersSchema),
     },
     heartbeats: {
-      /**
-       * Renews the caller's leases and may add one. `clock` is that of the caller's copy of the job, or null if it has none; the reply has
-       * the manifest and settings that it lacks. Fault: 'conflict' if the job is not at home here.
-       */
+      /** Renews the caller's leases and may add one. `clock` is that of the caller's copy of the job, or null if it has none; the reply has the manifest and settings that it lacks. Fault: 'conflict' if this group is not the job's home. */
       update: operation(
         'member',
         v.strictObject({ heartbeat: heartbeatSchema, clock: v.nullable(clockSchema) }),

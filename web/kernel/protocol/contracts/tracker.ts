@@ -1,4 +1,4 @@
-// Which groups hold something, whom to dial in them, and which of them want workers. Answers are hints: signatures and hashes decide.
+// Contract of the tracker service: which groups hold a key, whom to dial in them, and which need workers. Replies are hints: signatures and hashes decide.
 import * as v from 'valibot';
 import { censusSchema } from '../census.ts';
 import { contract, operation } from '../contract.ts';
@@ -6,7 +6,7 @@ import { empty, groupIdSchema, jobIdSchema, listOf, natural, peerIdSchema, text 
 import { contactsMax, groupMembersMax } from './groups.ts';
 import { memberSchema } from './membership.ts';
 
-/** The most groups in a lookup's answer or in a demand list. */
+/** The most groups in a lookup's reply or in a demand list. */
 export const sampledGroupsMax = 8;
 
 export const groupContactsSchema = v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) });
@@ -49,10 +49,7 @@ export const trackerContract = contract({
       ),
     },
     contacts: {
-      /**
-       * A random sample of the members of `group`, or of the group it was merged into. No contacts while online means that the group is
-       * gone. Offline: a neighbour's members, or the last answer.
-       */
+      /** A random sample of the members of `group`, or of the group it was merged into. No contacts while online means that the group is gone. Offline: a neighbour's members, or the cached reply. */
       get: operation(
         'local',
         v.strictObject({ group: groupIdSchema }),
@@ -67,9 +64,9 @@ export const trackerContract = contract({
     },
     /** Every group of the network; null while offline. */
     census: { get: operation('local', empty, v.strictObject({ census: v.nullable(censusSchema) })) },
-    /** The members and running jobs of the group of the tab that is asked. */
     /** From the ledger: the jobs that this group works on. */
     jobs: { replace: operation('local', v.strictObject({ jobs: v.array(runningJobSchema) }), empty) },
+    /** The members and running jobs of the receiver's group. */
     status: { get: operation('member', empty, groupStatusSchema) },
   },
   publishes: {

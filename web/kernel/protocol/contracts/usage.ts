@@ -1,4 +1,4 @@
-// What jobs and apps have used, and what stands out in it. Every tab works this out for itself, but for the final statement of a cancelled job.
+// Contract of the usage service: the resource usage of jobs and apps, and anomalies in it. Every tab computes this itself, except for the final statement of a cancelled job.
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
 import { amount, bufferIndex, bytes, empty, hashSchema, identityIdSchema, jobIdSchema, natural, rangeSchema } from '../schemas.ts';
@@ -7,15 +7,15 @@ import { findingsSchema } from '../votes.ts';
 import { contributorSchema, teamGiftSchema } from './ledger.ts';
 
 export const statementSchema = v.object({
-  /** Of the job or app. */
+  /** The id of the job or app. */
   id: hashSchema,
   name: v.string(),
   lines: v.array(usageLineSchema),
-  /** Parts whose readings could not be fetched. Until they can, their items count as unmetered. 1 for an app that did not answer. */
+  /** Parts whose measurements could not be fetched. Until they can, their items count as unmetered. 1 for an app that did not respond. */
   pending: natural,
   /** Items that are missing from `lines` because their bundles have not been read; at least 1 while the job's ledger is incomplete. */
   unread: v.optional(natural),
-  /** Of a cancelled job: it is the one that its submitter has signed. */
+  /** Set for a cancelled job's statement that its submitter has signed. */
   final: v.optional(v.literal(true)),
 });
 export type Statement = v.InferOutput<typeof statementSchema>;
@@ -24,7 +24,7 @@ export const measures = ['time', 'calls', 'memory', 'output'] as const;
 export type Measure = (typeof measures)[number];
 
 const findingSchema = v.strictObject({
-  /** Null if it is so with several donors: then it is the program or its input. */
+  /** Null if several donors show the anomaly: then the cause is the program or its input. */
   donor: v.nullable(identityIdSchema),
   measure: v.picklist(measures),
   /** Compared with neighbouring items on other machines, or with earlier ones on the same. */
@@ -35,7 +35,7 @@ const findingSchema = v.strictObject({
   ongoing: v.boolean(),
   /** The item has no result yet. */
   running: v.optional(v.literal(true)),
-  /** Of the rhythm that was taken out before comparing. */
+  /** The period of the cycle that was removed before comparing. */
   periodMs: v.optional(amount),
 });
 export type Finding = v.InferOutput<typeof findingSchema>;
@@ -59,7 +59,7 @@ const observedRunSchema = v.strictObject({ donor: identityIdSchema, range: range
 export const usageContract = contract({
   name: 'usage',
   resources: {
-    /** Of one job or app, or of all that this store has known. With `party`, only the readings that concern that person are fetched. */
+    /** For one job or app, or for all that this store has seen. With `party`, only the measurements that concern that identity are fetched. */
     statements: {
       query: operation(
         'local',
@@ -67,7 +67,7 @@ export const usageContract = contract({
         v.strictObject({ statements: v.array(statementSchema) }),
       ),
     },
-    /** The final statement of a cancelled job. Older tabs answer 'unknown-uri', and keep the statement that they had. */
+    /** The final statement of a cancelled job. Older tabs reply 'unknown-uri', and keep the statement that they had. */
     finals: {
       insert: operation('member', v.strictObject({ ...ofJob.entries, ...signedStatementSchema.entries }), empty),
       /** Null if the member has none, or the one with the signature `held`. */
@@ -79,7 +79,7 @@ export const usageContract = contract({
     },
     /** The files that a job has used. This reads results, which statements do not. */
     files: { query: operation('local', ofJob, v.strictObject({ files: v.array(fileSchema), pending: natural })) },
-    /** Who computed a job, in all groups. Reads bundles for up to `waitMs`; the next call goes on with the `unread` items. */
+    /** Who computed a job, in all groups. Reads bundles for up to `waitMs`; the next call continues with the `unread` items. */
     contributions: {
       get: operation(
         'local',
@@ -87,7 +87,7 @@ export const usageContract = contract({
         v.strictObject({ ...contributionsSchema.entries, unread: natural }),
       ),
     },
-    /** The ledger's `teams query`, and the gifts in bundles. */
+    /** The ledger's `teams query`, plus the contributions in bundles. */
     teams: { query: operation('local', empty, v.strictObject({ gifts: v.array(teamGiftSchema) })) },
     findings: {
       /** `runs`: what the members are computing now, to find the overdue ones. */
@@ -96,10 +96,10 @@ export const usageContract = contract({
         v.strictObject({ job: jobIdSchema, runs: v.array(observedRunSchema) }),
         v.strictObject({ findings: v.array(findingSchema) }),
       ),
-      /** Of an app: its items are calls, and its donors the keepers who answered them. */
+      /** For an app: its items are calls, and its donors the keepers that served them. */
       get: operation('local', v.strictObject({ app: hashSchema }), v.strictObject({ findings: v.array(findingSchema) })),
     },
-    /** Who is much slower than the others at this job just now. Asks nobody. */
+    /** Donors that are currently much slower than the others at this job. Sends no requests. */
     suspects: { query: operation('local', ofJob, v.strictObject({ slow: v.array(identityIdSchema) })) },
   },
   publishes: {},

@@ -1,28 +1,28 @@
-// Programs in the form that can be stopped at any instant. Making it takes seconds to minutes, so it is kept: the next job with the same program begins at once.
+// Rewrites compiled programs into their stoppable form, in a Worker. That takes seconds to minutes, so results are cached in IndexedDB.
 import { proxy, wrap } from 'comlink';
 import { openDB, type DBSchema } from 'idb';
-import { hexOf } from '../kernel/lib/bytes.ts';
-import type { Rewriter, Rewritten } from '../rewriter/rewriter.ts';
-// Its name changes with the rewriter, and with Binaryen: so it says by whom a program was rewritten.
+import { hexOf } from '../../kernel/lib/bytes.ts';
+import type { Rewriter, Rewritten } from '../../rewriter/rewriter.ts';
+// The URL changes with the rewriter and with Binaryen, so it serves as the cache's version.
 // oxlint-disable-next-line import/default -- Vite gives it one
-import script from '../rewriter/rewriter.ts?worker&url';
-import { databases } from './site-data.ts';
-import { webDigest } from './web-crypto.ts';
+import script from '../../rewriter/rewriter.ts?worker&url';
+import { databases } from '../site-data.ts';
+import { webDigest } from '../web-crypto.ts';
 
-/** [hash of the program, by whom, bytes, when]: what is too old or too much is found without reading it. */
+/** The key includes the size and time, so that eviction need not read the programs. */
 type Key = readonly [program: string, rewriter: string, bytes: number, at: number];
 interface Schema extends DBSchema {
   programs: { key: [...Key]; value: Uint8Array<ArrayBuffer> };
 }
 const keptBytesMax = 256 * 2 ** 20;
 
-/** `told`: which share of the work is done. Rejects with the signal's reason. */
+/** `onProgress` receives the fraction of work done. Rejects with the signal's reason. */
 export async function rewritten(program: Uint8Array, told: (share: number) => void, signal: AbortSignal): Promise<Rewritten> {
   const hash = hexOf(await webDigest.sha256(program));
   const kept = await programBefore(hash).catch(() => undefined);
   if (kept !== undefined) return { ok: true, program: kept };
   const made = await inWorker(program, told, signal);
-  // Without a place for it, it is made again.
+  // If caching fails, the program is rewritten again next time.
   if (made.ok) await keep(hash, made.program).catch(() => undefined);
   return made;
 }
@@ -45,7 +45,7 @@ async function inWorker(program: Uint8Array, told: (share: number) => void, sign
 }
 
 const open = async () => {
-  if (databases() === undefined) throw new Error('This browser keeps nothing.');
+  if (databases() === undefined) throw new Error('IndexedDB is unavailable.');
   return openDB<Schema>('lull-stoppable', 1, { upgrade: (database) => void database.createObjectStore('programs') });
 };
 
