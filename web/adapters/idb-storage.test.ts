@@ -80,7 +80,7 @@ test('an upgrade in another tab closes the database and reports it', async () =>
   expect(told).toEqual(['A newer version of Lull runs in another tab.']);
   expect(await storage.get('meta', 'store')).toEqual({ ok: false, fault: { code: 'storage', message: told[0], closed: true } });
   const older = await openStorage({ name, random: seededRandom('older') });
-  expect(older).toMatchObject({ ok: false, fault: { code: 'storage', message: expect.stringContaining('reload') } });
+  expect(older).toMatchObject({ ok: false, fault: { code: 'storage', message: expect.stringContaining('Reload') } });
   newer.close();
 });
 

@@ -43,7 +43,7 @@ it('round-trips files once they have been read', async () => {
   expect([photo.name, photo.type, photo.lastModified, await photo.text()]).toEqual(['insects.txt', 'text/plain', 12, 'ant\n']);
   expect(await rest.get('b')!.text()).toBe('bee');
   expect(sent(photo)).toEqual(photo);
-  await expect(encodeWithFiles(new Blob(['x'.repeat(101)]), 100)).rejects.toThrow('files of 101 bytes');
+  await expect(encodeWithFiles(new Blob(['x'.repeat(101)]), 100)).rejects.toThrow('files totalling 101 bytes');
 });
 
 it('encodes class instances by their own properties', () => {
