@@ -41,7 +41,7 @@ export function nameShelf(storage: TextStorage | undefined = profileTexts()): Na
       // If the clock was set back, the new name must still be the later one.
       const chosen = { name: ownNameOf(text), at: Math.max(now, (own()?.at ?? 0) + 1) };
       try {
-        if (storage === undefined) throw new Error('localStorage is unavailable');
+        if (storage === undefined) throw new Error('browser storage is unavailable');
         storage.setItem(item, JSON.stringify({ v: 1, ...chosen }));
         return success(chosen);
       } catch {
