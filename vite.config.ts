@@ -21,7 +21,7 @@ const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engin
 
 const sources = '{web,worker,signaling,e2e}';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
-const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/{dispersal,groups}.test.ts'];
+const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/integration/{erasure-coded-storage,groups}.test.ts'];
 /** Tests of the full suite that mock a shared module, which has no effect once another file has loaded it. */
 const isolated = ['web/sdk/ledger-limits.full.test.ts'];
 

@@ -209,7 +209,7 @@ test('a full store says so in a sentence, still reads, and takes more once somet
   await page.goto(server.url);
   await page.waitForFunction(() => globalThis.adapters !== undefined);
   const { fault, kept, stillReads, frees } = await page.evaluate(() => globalThis.adapters.fillStore());
-  expect(fault).toBe('The browser gives this site no more room for data.');
+  expect(fault).toBe('The browser’s storage quota for this site is full.');
   expect(kept).toBeGreaterThan(0);
   expect([stillReads, frees]).toEqual([true, true]);
   expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
@@ -223,7 +223,7 @@ test('a browser that refuses to keep data is a sentence, not an exception', asyn
   });
   const page = await tab();
   expect(await page.evaluate(() => globalThis.adapters.openStore())).toEqual({
-    fault: 'This browser does not let the site keep data (a private window, or cookies are blocked).',
+    fault: 'This browser does not let the site store data (a private window, or cookies are blocked).',
   });
   expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
 });
@@ -242,7 +242,7 @@ test('a newer site in another tab closes this one’s database, and this tab say
   await old.waitForFunction(() => globalThis.adapters.reports.length > 0);
   expect(await old.evaluate(() => globalThis.adapters.reports)).toEqual(['A newer version of Lull runs in another tab.']);
   expect(await newer.evaluate(() => globalThis.adapters.openStore())).toEqual({
-    fault: 'The data here was written by a newer version of Lull: reload the page.',
+    fault: 'The stored data was written by a newer version of Lull. Reload the page.',
   });
 });
 

@@ -61,8 +61,8 @@ test('apps wake without their owner, with every answered call and the state that
     const page = await owner.profile.tab(cluster.server.url);
     await page.goto(`${cluster.server.url}/apps/${list}`);
     await page.getByRole('button', { name: 'Restart' }).click();
-    await page.getByRole('button', { name: 'Restart it' }).click();
-    await expect(page.getByRole('dialog')).toContainText('Nobody who keeps this app is online', { timeout: 60_000 });
+    await page.getByRole('button', { name: 'Restart app' }).click();
+    await expect(page.getByRole('dialog')).toContainText('No keeper of this app is online', { timeout: 60_000 });
     await page.close();
   });
 

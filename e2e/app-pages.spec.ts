@@ -15,11 +15,11 @@ test('two people share the SQL sample and the whiteboard, and the donor sees wha
   const [owner, other] = [submitter.page, donors[0]!.page];
   await hostSample(owner, 'SQL database');
   await expect(await typeCall(owner, "create table notes (text); insert into notes values ('<b>tea</b>')")).toHaveText('1 row changed.');
-  await other.getByRole('region', { name: 'Apps kept here' }).getByRole('link', { name: 'SQL database' }).click();
+  await other.getByRole('region', { name: 'Apps running here' }).getByRole('link', { name: 'SQL database' }).click();
   await expect((await typeCall(other, 'select * from notes')).getByRole('cell')).toHaveText('<b>tea</b>');
   await expect(await typeCall(other, 'select * from absent')).toContainText('no such table: absent');
   await owner.getByRole('button', { name: 'End', exact: true }).click();
-  await owner.getByRole('button', { name: 'End it' }).click();
+  await owner.getByRole('button', { name: 'End app' }).click();
   await expect(other.getByRole('heading', { level: 1 })).toHaveText('“SQL database” has ended');
 
   await hostSample(owner, 'Whiteboard');
@@ -53,8 +53,8 @@ test('somebody alone hosts their own code, upgrades it, invites a guest and revo
   await page.getByText('open to anybody').click();
   await page.getByLabel('Only people I invite').check();
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByText('Who may call it').click();
-  await page.getByLabel('Whom to invite').fill('Guest');
+  await page.getByText('Allowed callers').click();
+  await page.getByLabel('Invitee').fill('Guest');
   await page.getByRole('button', { name: 'Invite' }).click();
   const link = await page.getByText('#credential=').innerText();
   await page.keyboard.press('Escape');
@@ -69,10 +69,10 @@ test('somebody alone hosts their own code, upgrades it, invites a guest and revo
 
   await page.getByRole('link', { name: 'Donate' }).click();
   await owners.look('kept apps');
-  await page.getByRole('button', { name: 'Never keep Poll' }).click();
+  await page.getByRole('button', { name: 'Never run Poll' }).click();
   await expect(page.getByRole('button', { name: 'Allow again: Poll' })).toBeVisible();
   await page.close();
-  await expect(guest.getByText('not answering')).toBeVisible({ timeout: 30_000 });
+  await expect(guest.getByText('unhealthy')).toBeVisible({ timeout: 30_000 });
   const guests = await accessibilityOf(guest);
   await guests.look('no answer');
   expect([...owners.wrong, ...guests.wrong]).toEqual([]);
@@ -116,7 +116,7 @@ test('the link to an app works for a visitor in the neighbouring group', async (
     const id = await hostSample((await cluster.donorsAndSubmitter(1)).submitter.page, 'SQL database');
     const { page } = await cluster.join(`/apps/${id}`);
     await expect((await typeCall(page, 'select 6 * 7')).getByRole('cell')).toHaveText('42');
-    await expect(page.getByRole('region', { name: 'Who keeps it' })).toContainText('in another group');
+    await expect(page.getByRole('region', { name: 'Keepers' })).toContainText('in another group');
   } finally {
     await close();
   }

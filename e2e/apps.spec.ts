@@ -170,7 +170,7 @@ test('of a group that is cut in two, one side answers and the other says why not
   const others = donors.filter((donor) => donor !== alone).map(({ page }) => page);
   await cut([alone.page], others);
   await Promise.all([
-    expect(called(alone.page, id, 'lost')).rejects.toThrow(/Not enough of the people who keep this app can be reached/),
+    expect(called(alone.page, id, 'lost')).rejects.toThrow(/majority of the app's keepers is unreachable/),
     expect(called(others[0]!, id, 'meanwhile')).resolves.toBe(2),
   ]);
   await heal([alone.page, ...others]);

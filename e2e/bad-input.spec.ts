@@ -130,12 +130,12 @@ test('the form says what is wrong with its input', async ({ cluster }) => {
     .getByLabel('Input file')
     .setInputFiles({ name: 'picture.txt', mimeType: 'text/plain', buffer: Buffer.from([0x89, 0x50, 0, 0, 0, 1, 2, 3]) });
   await submit.click();
-  await expect(page.getByText('Line 1 holds a NUL byte').first()).toBeVisible();
+  await expect(page.getByText('Line 1 contains a NUL byte').first()).toBeVisible();
   // In the middle of a long file, where the page has not looked.
   const buffer = Buffer.from(`${'a line\n'.repeat(50_000)}\xe4\nmore\n`, 'latin1');
   await page.getByLabel('Input file').setInputFiles({ name: 'old.txt', mimeType: 'text/plain', buffer });
   await submit.click();
-  await expect(page.getByText('Line 50,001 is not text in UTF-8')).toBeVisible();
+  await expect(page.getByText('Line 50,001 is not valid UTF-8')).toBeVisible();
   await writeCode(page, '');
   await submit.click();
   await expect(page.getByText(/no code|code is empty|code/i).first()).toBeVisible();

@@ -31,7 +31,7 @@ test(
     expect(values.filter((value, item) => value !== 2 * item)).toEqual([]);
     expect(overview.caught).toMatchObject([{ identity: await identityOf(liar) }]);
     await page.goto(`${cluster.server.url}/jobs/${id}`);
-    await expect(page.getByText('gave other answers than everybody else')).toContainText(overview.caught![0]!.name);
+    await expect(page.getByText('returned results that other donors contradicted')).toContainText(overview.caught![0]!.name);
   },
 );
 
@@ -138,6 +138,6 @@ test.describe('a long program, checked by intervals', () => {
     const identity = await identityOf(faulty);
     const { card, ...found } = await check(cluster, faulty, 20);
     expect(found).toMatchObject({ checked: 'agreed', faults: [{ by: identity }], caught: [{ identity }] });
-    await expect(card).toContainText('reached another state');
+    await expect(card).toContainText('reached a different state');
   });
 });

@@ -139,9 +139,9 @@ test('the New job page suggests checkpoints after a trial with a long item', asy
   await writeCode(page, 'export default () => new Promise((done) => setTimeout(done, 10_500));');
   await page.getByLabel('Input', { exact: true }).fill('one');
   await page.getByRole('button', { name: 'Try on three items here' }).click();
-  await expect(page.getByLabel('Try it here')).toContainText('await task.checkpoint(state)', { timeout: 40_000 });
+  await expect(page.getByLabel('Trial run')).toContainText('await task.checkpoint(state)', { timeout: 40_000 });
   await writeCode(page, 'export default (item, task) => task.checkpoint(item);');
-  await expect(page.getByLabel('Try it here')).not.toContainText('task.checkpoint');
+  await expect(page.getByLabel('Trial run')).not.toContainText('task.checkpoint');
 });
 
 test('with a seed, Math.random and crypto repeat, also across a checkpoint', async ({ cluster }) => {

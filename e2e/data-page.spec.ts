@@ -45,7 +45,7 @@ test(
     const { page, profile } = submitter;
     await profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
     await goTo(page, 'Data');
-    await expect(page.getByRole('heading', { level: 1 })).toHaveText('You have put nothing here yet');
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText('You have not uploaded anything yet');
     const size = 5 * MiB + 4;
     await dropNoise(page, 'tide table.bin', size);
 
@@ -54,7 +54,7 @@ test(
     await expect(row.getByRole('button', { name: /^Health: (All \d+|Both) (slices|copies) are online/ })).toBeVisible({ timeout: 40_000 });
     await expect(row.locator('.cells b:not(.online)')).toHaveCount(0);
     expect(await row.locator('.cells .online').count()).toBeGreaterThanOrEqual(2);
-    await expect(page.getByRole('heading', { level: 1 })).toHaveText('Your object is well kept');
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText('Your object is safely stored');
     await row.getByRole('button', { name: 'Copy link' }).click();
     await expect(row.getByText('Copied')).toBeVisible();
     const link = await page.evaluate(() => navigator.clipboard.readText());
@@ -64,7 +64,7 @@ test(
     await expect(other.page.getByRole('heading', { name: 'tide table.bin' })).toBeVisible();
     await expect(other.page.getByText(/(\d+ of \d+|All \d+|Both) (slices|copies) are online/)).toBeVisible();
     const download = other.page.waitForEvent('download');
-    await other.page.getByRole('button', { name: 'Get' }).click();
+    await other.page.getByRole('button', { name: 'Save' }).click();
     const saved = await download;
     expect(saved.suggestedFilename()).toBe('tide table.bin');
     const bytes = await readFile((await saved.path())!);
@@ -80,7 +80,7 @@ test(
 
 test('a small text is shown when it is got, an empty file is an object too, and what nobody has is said to be so', async ({ cluster }) => {
   const { page } = await cluster.join('/data');
-  await page.getByLabel('Put a file').setInputFiles([
+  await page.getByLabel('Upload a file').setInputFiles([
     { name: 'hello.txt', mimeType: 'text/plain', buffer: Buffer.from('The tide came in at six. <b>Not bold.</b>') },
     { name: 'empty.dat', mimeType: '', buffer: Buffer.alloc(0) },
   ]);
@@ -92,13 +92,13 @@ test('a small text is shown when it is got, an empty file is an object too, and 
     ['empty.dat', 0],
   ] as const) {
     const download = page.waitForEvent('download');
-    await row(name).getByRole('button', { name: 'Get' }).click();
+    await row(name).getByRole('button', { name: 'Save' }).click();
     expect((await readFile((await (await download).path())!)).length).toBe(size);
     if (name === 'hello.txt') await expect(page.getByRole('figure', { name: /hello/ })).toContainText('<b>Not bold.</b>');
   }
   await page.getByLabel('Open a reference').fill('ab'.repeat(32));
   await page.getByRole('button', { name: 'Open', exact: true }).click();
-  await expect(page.getByRole('heading', { level: 1 })).toHaveText('This object cannot be found now', { timeout: 30_000 });
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Object not found', { timeout: 30_000 });
 });
 
 test('a file larger than the space allowed is refused in a sentence, before anything is sent', async ({ cluster }) => {
@@ -107,7 +107,7 @@ test('a file larger than the space allowed is refused in a sentence, before anyt
   await expect(page.getByText('of 4 MB allowed')).toBeVisible();
   await dropNoise(page, 'too much.bin', 6 * MiB);
   await expect(page.getByRole('alert')).toHaveText(
-    'too much.bin has 6 MB, more than the 4 MB this browser is allowed to use: allow more on the Donate page, or put a smaller file.',
+    'too much.bin is 6 MB, more than the 4 MB this browser is allowed to use: allow more on the Donate page, or upload a smaller file.',
   );
   await expect(page.getByRole('table', { name: 'My objects' })).toHaveCount(0);
 });
@@ -127,7 +127,7 @@ test('the browser is asked to keep the data when a file is put or donating start
   await expect(page.getByText('The browser may clear this when space runs short.')).toBeVisible();
   expect(await times(page)).toBe(0);
   await dropNoise(page, 'a.bin', 1024);
-  await expect(page.getByText('it was asked not to, and said no')).toBeVisible();
+  await expect(page.getByText('it declined to keep the data permanently')).toBeVisible();
   expect(await times(page)).toBe(1);
   await page.getByRole('button', { name: 'Ask again' }).click();
   await expect(page.getByText('Kept until you remove it.')).toBeVisible();
@@ -153,9 +153,9 @@ test('a full disk, a private window and a store cleared under the page are each 
     };
   });
   const fullPage = await full.tab(`${cluster.server.url}/data`);
-  await fullPage.getByLabel('Put a file').setInputFiles(files);
+  await fullPage.getByLabel('Upload a file').setInputFiles(files);
   await expect(fullPage.getByRole('alert')).toContainText('a.bin: ');
-  await expect(fullPage.getByRole('alert')).toContainText(/no more room|are full/);
+  await expect(fullPage.getByRole('alert')).toContainText(/quota for this site is full|Storage is full/);
 
   const secret = await cluster.profile();
   await secret.context.addInitScript(() => {
@@ -165,9 +165,9 @@ test('a full disk, a private window and a store cleared under the page are each 
   });
   const secretPage = await secret.tab(`${cluster.server.url}/data`);
   await expect(
-    secretPage.getByText('This browser keeps no data for this site, so you are somebody new each time you open it.'),
+    secretPage.getByText('This browser keeps no data for this site, so you get a new identity each time you open it.'),
   ).toBeVisible();
-  await secretPage.getByLabel('Put a file').setInputFiles(files);
+  await secretPage.getByLabel('Upload a file').setInputFiles(files);
   await expect(secretPage.getByRole('table', { name: 'My objects' })).toContainText('a.bin');
 
   const { page } = await cluster.join('/data');
@@ -176,6 +176,6 @@ test('a full disk, a private window and a store cleared under the page are each 
   await expect(page.getByRole('alert')).toContainText('Reload the page to keep data again');
   await page.getByRole('button', { name: 'Reload' }).click();
   await expect(page.getByText('Reload the page to keep data again')).toHaveCount(0);
-  await page.getByLabel('Put a file').setInputFiles(files);
+  await page.getByLabel('Upload a file').setInputFiles(files);
   await expect(page.getByRole('table', { name: 'My objects' })).toContainText('a.bin');
 });

@@ -28,7 +28,7 @@ test('a reported job runs here no more, and a denied one everywhere, with the re
 
     // Whoever reads and writes about a job has stopped it by that; here nothing yields, so it is stopped by hand.
     await donor.getByRole('button', { name: 'Stop donating' }).click();
-    await donor.getByRole('button', { name: 'Look at Suspicious' }).click();
+    await donor.getByRole('button', { name: 'View Suspicious' }).click();
     const dialog = donor.getByRole('dialog');
     await dialog.getByRole('button', { name: 'Report this job' }).click();
     await dialog.getByLabel('It makes money with my machine').check();
@@ -44,7 +44,7 @@ test('a reported job runs here no more, and a denied one everywhere, with the re
     await dialog.getByRole('button', { name: 'Close' }).click();
     await expect(donor.getByRole('button', { name: 'Allow again: Suspicious' })).toBeVisible();
     await donate(donor);
-    await expect(donor.getByText('none of those you chose to run')).toBeVisible();
+    await expect(donor.getByText('Your settings exclude all waiting jobs')).toBeVisible();
     const reports = await operator('reports');
     expect(reports).toContain('"Suspicious", reported by 1');
     expect(reports).toContain('It makes money with my machine – It looks for coins.');
@@ -56,7 +56,7 @@ test('a reported job runs here no more, and a denied one everywhere, with the re
     await submitter.goto(new URL(`/jobs/${job}`, submitter.url()).href);
     await expect(submitter.getByText(why)).toBeVisible({ timeout: 30_000 });
     await expect(submitter.getByRole('status').first()).toHaveText('failed');
-    await expect(donor.getByText(/has denied 1 job: none of it runs or is kept here/)).toBeVisible();
+    await expect(donor.getByText(/has denied 1 job: none of it runs or is stored here/)).toBeVisible();
     await newcomer.goto(new URL(`/jobs/${job}`, newcomer.url()).href);
     await expect(newcomer.getByText(why)).toBeVisible({ timeout: 30_000 });
   } finally {

@@ -13,7 +13,7 @@ test('what ran here can be read, never run again, and allowed again; receipts sa
   const job = await submitRange(submitter.page, 'To be read', busyCode(20), 100_000);
   await committed(submitter.page, job, 20);
 
-  await page.getByRole('button', { name: 'Look at To be read' }).click();
+  await page.getByRole('button', { name: 'View To be read' }).click();
   const dialog = page.getByRole('dialog');
   await expect(dialog.getByText('while (performance.now() < end);')).toBeVisible();
   const name = await submitter.page.evaluate(() => globalThis.lull.self.name);
@@ -25,14 +25,14 @@ test('what ran here can be read, never run again, and allowed again; receipts sa
   await expect.poll(running).toBe(0);
   const done = () => submitter.page.evaluate((id) => globalThis.lull.job(id)!.progress.committed, job);
   const before = await done();
-  await expect(page.getByText('none of those you chose to run')).toBeVisible();
+  await expect(page.getByText('Your settings exclude all waiting jobs')).toBeVisible();
   expect((await done()) - before).toBeLessThan(100);
   // Its submitter learns what it waits for: that some choice keeps it from that member, not which.
   await submitter.page.getByRole('link', { name: 'Jobs' }).first().click();
   await submitter.page.getByRole('link', { name: 'To be read' }).first().click();
   const why = /their owner chose not to run it/;
-  await expect(submitter.page.getByText(/^Nobody works on it just now/)).toHaveText(why, { timeout: 15_000 });
-  const members = submitter.page.getByRole('region', { name: 'Members and this job' });
+  await expect(submitter.page.getByText(/^No donor is working on the job/)).toHaveText(why, { timeout: 15_000 });
+  const members = submitter.page.getByRole('region', { name: 'Member activity' });
   await expect(members).toHaveText(why);
   await expect(members.getByRole('row')).toHaveCount(3);
 
@@ -50,6 +50,6 @@ test('what ran here can be read, never run again, and allowed again; receipts sa
   // Nothing of it is lost when the page is opened anew.
   await page.reload();
   await expect(page.getByRole('button', { name: `Unfollow: ${name}` })).toBeVisible();
-  await expect(page.getByRole('region', { name: 'What this machine did' }).getByText('To be read')).toBeVisible();
+  await expect(page.getByRole('region', { name: 'Donation history' }).getByText('To be read')).toBeVisible();
   await submitter.page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
 });

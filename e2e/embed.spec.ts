@@ -198,12 +198,12 @@ test('a signal calls a job off; a broken spec is refused with a sentence; bytes 
   }, busyCode(30));
   expect(seen.cancelled).toBe('cancelled');
   expect(seen.refusals).toEqual([
-    ['aborted', 'It was called off.'],
+    ['aborted', 'The operation was aborted.'],
     ['bad-input', 'The input is empty: there is nothing to run.'],
-    ['bad-input', expect.stringContaining('Inputs are a list')],
+    ['bad-input', expect.stringContaining('Inputs must be a list')],
     ['bad-input', 'Item 0 cannot be sent: a function.'],
     ['bad-input', expect.stringContaining('redundancy')],
-    ['not-found', expect.stringContaining('Nobody')],
+    ['not-found', expect.stringContaining('no online peer has it')],
   ]);
   expect(seen).toMatchObject({
     same: true,
@@ -263,7 +263,7 @@ test('only /embed may be framed', async ({ other }) => {
     frame.src = url;
     document.body.append(frame);
   }, `${cluster.server.url}/embed`);
-  await expect(page.frameLocator(`iframe[src$="/embed"]`).getByText('Pages of other sites')).toBeAttached();
+  await expect(page.frameLocator(`iframe[src$="/embed"]`).getByText('Other sites embed this page')).toBeAttached();
 });
 
 test('a page that embeds cannot donate, and reads neither the jobs of the person nor those of another embedding site', async ({
@@ -426,7 +426,7 @@ test('where no Lull answers, connecting ends in time and with a sentence; closin
   );
   expect(seen).toEqual({
     again: true,
-    nobody: expect.stringContaining('did not answer'),
+    nobody: expect.stringContaining('did not respond'),
     noAddress: expect.stringContaining('bad-input'),
     closed: 'aborted: The connection was closed.',
     frames: 0,

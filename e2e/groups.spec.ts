@@ -148,7 +148,7 @@ test(
       for (const page of [submitter, twin]) await page.getByRole('button', { name: 'Between groups' }).click();
       const clock = submitter.getByRole('group', { name: 'Clock of Between groups' });
       const clockThere = twin.getByRole('group', { name: 'Clock of Between groups' });
-      await expect(clock).toContainText(/Its clock here: .* events?, written by/);
+      await expect(clock).toContainText(/Local vector clock: .* events?, written by/);
       await submitter.screenshot({ path: info.outputPath('both-at-work.png'), fullPage: true });
 
       await cut(here, there);

@@ -86,7 +86,7 @@ test('the submitter and who had the data leave; from another browser that become
     lines.map((line, i) => [i, line.length]),
   );
   // Which of the two depends on how many were here when each was kept, and on whether repair has been by.
-  await expect(elsewhere.page.getByRole('region', { name: 'How the results are kept' })).toContainText(/all can be read|all are well kept/);
+  await expect(elsewhere.page.getByRole('region', { name: 'Result storage' })).toContainText(/all can be read|all are fully replicated/);
 
   // Taken once, taken for good: also when all the others leave.
   await Promise.all([c, d].map(({ profile }) => profile.kill()));
@@ -122,11 +122,11 @@ test('a private network is joined by its link and meets nobody else; one goes ba
   await Promise.all([founder, outside, another].map(({ page }) => seesMembers(page, 3)));
   const second = await founder.profile.tab(`${cluster.server.url}/jobs`);
 
-  await founder.page.getByLabel('Make a private network').fill('Class 10b');
-  await founder.page.getByRole('button', { name: 'Make it' }).click();
+  await founder.page.getByLabel('Create a private network').fill('Class 10b');
+  await founder.page.getByRole('button', { name: 'Create', exact: true }).click();
   const question = founder.page.getByRole('dialog');
-  await expect(question).toContainText('It donates to the public network now, and that stops.');
-  await question.getByRole('button', { name: 'Make and go there' }).click();
+  await expect(question).toContainText('This browser stops donating to the public network.');
+  await question.getByRole('button', { name: 'Create and switch' }).click();
   await expect(founder.page.getByRole('heading', { level: 1 })).toContainText('in Class 10b');
   await founder.page.evaluate(() => globalThis.lull.ready);
   // The profile's other tab has followed.
@@ -142,7 +142,7 @@ test('a private network is joined by its link and meets nobody else; one goes ba
   await asked.goto(link);
   await expect(asked.getByRole('dialog', { name: 'You are invited to a private network' })).toBeVisible();
   expect(asked.url()).toBe(`${cluster.server.url}/`);
-  await expect(asked.getByLabel('What you call it')).toHaveValue('Class 10b');
+  await expect(asked.getByLabel('Network name')).toHaveValue('Class 10b');
   await asked.keyboard.press('Escape');
   await asked.evaluate(() => globalThis.lull.ready);
   await expect(asked.getByText('private:')).toBeHidden();
@@ -162,7 +162,7 @@ test('a private network is joined by its link and meets nobody else; one goes ba
     expect(await each.evaluate((id) => globalThis.lull.job(id) ?? null, job)).toBeNull();
   }
   await outside.page.goto(`${cluster.server.url}/jobs/${job}`);
-  await expect(outside.page.getByRole('heading', { level: 1, name: 'This job is not to be found' })).toBeVisible();
+  await expect(outside.page.getByRole('heading', { level: 1, name: 'Job not found' })).toBeVisible();
 
   // One link leads to the network and the job, and asks for machines in use. Whoever is there already is at the job at once.
   await page.goto(`${cluster.server.url}/jobs/${job}`);
@@ -189,7 +189,7 @@ test('a private network is joined by its link and meets nobody else; one goes ba
   await outside.page.goto(toJob);
   const join = outside.page.getByRole('dialog').getByRole('button', { name: 'Join' });
   await join.click();
-  await expect(outside.page.getByRole('alert')).toHaveText('Say yes or no to what you are asked first.');
+  await expect(outside.page.getByRole('alert')).toHaveText('Choose Yes or No first.');
   await outside.page.getByRole('radio', { name: 'Yes.' }).check();
   await join.click();
   await expect(outside.page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
@@ -216,9 +216,9 @@ test('an identity is saved as a file and brought in from it; what is no such fil
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
   await expect(page.getByRole('alert')).toHaveText('Word 2, “abandonn”, is not in the list. Is it “abandon”?');
-  const choose = page.getByLabel('File of an identity');
+  const choose = page.getByLabel('Identity file');
   await choose.setInputFiles({ name: 'picture.png', mimeType: 'image/png', buffer: Buffer.from('PNG') });
-  await expect(page.getByRole('alert')).toHaveText('This is no file that Lull saved an identity in.');
+  await expect(page.getByRole('alert')).toHaveText('This is not a Lull identity file.');
   await choose.setInputFiles(await file.path());
   const question = page.getByRole('dialog', { name: `Become ${name}?` });
   await expect(question).toContainText(`The key of ${own} stays in this browser`);

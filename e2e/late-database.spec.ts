@@ -6,7 +6,7 @@ import { get, put } from './harness/objects.ts';
 test.use({ browsers: 'shared' });
 
 const openMs = 9_000;
-const notice = 'takes long to open';
+const notice = 'is slow to open';
 
 /** The next time that the page is loaded, and only then. */
 async function slowOnce(page: Page): Promise<void> {

@@ -110,6 +110,6 @@ test('a module from a stored set keeps its state through a move, and is reconfig
     const [result] = await it.results();
     return { stdout: ((await it.values())[0] as CommandResult).stdout, logs: JSON.stringify(result) };
   });
-  expect(logs).toContain('It goes on from here');
+  expect(logs).toContain('Resumed from a checkpoint');
   expect(stdout).toMatch(/^([1-9]\d*) \1$/);
 });

@@ -139,13 +139,13 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     await expect(words).toContainText('ThreeThree', { timeout: 60_000 });
 
     // A tree of four sequences, from as many of their columns drawn by the seed that is the item.
-    const trees = await submit('A program', '1\n2', async () => {
+    const trees = await submit('Program', '1\n2', async () => {
       await choose('Choose a program', 'Programs', sampleProgram);
       await write('Command line', 'nj --bootstrap {} seqs.fa');
-      await tabTo(page.locator('summary', { hasText: 'Files that every item reads' }));
+      await tabTo(page.locator('summary', { hasText: 'Shared files' }));
       await page.keyboard.press('Enter');
       const sequences = ['ACGTACGTAC', 'ACGTACGAAC', 'TCGAACGAAC', 'TCGAACGTTC'].map((bases, n) => `>s${n}\n${bases}\n`).join('');
-      await choose('Choose files', 'Files that every item reads', { name: 'seqs.fa', mimeType: '', buffer: Buffer.from(sequences) });
+      await choose('Choose files', 'Shared files', { name: 'seqs.fa', mimeType: '', buffer: Buffer.from(sequences) });
     });
     await expect(trees).toContainText(/\(.*s3.*\);/, { timeout: 60_000 });
   });
@@ -242,12 +242,12 @@ test('who cancels a job reads that its results go with the tab, and finds none l
   await page.goto(`${cluster.server.url}/jobs/${job}`);
   await committed(page, job, 5);
   await page.getByRole('button', { name: 'Cancel' }).click();
-  await expect(page.getByText('Download it before you leave or reload the page.')).toBeVisible();
+  await expect(page.getByText('Download them before you leave or reload the page.')).toBeVisible();
   // The other events are deleted in the background, and a reload would abort that. Only the cancellation stays.
   await expect.poll(() => storedEvents(page)).toBe(1);
   await page.reload();
   await expect(page.getByText('and no results are kept.')).toBeVisible();
-  await expect(page.getByText('Those of a cancelled job are not kept.')).toBeVisible();
+  await expect(page.getByText('The results of a cancelled job are deleted.')).toBeVisible();
 });
 
 test(

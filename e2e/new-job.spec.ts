@@ -28,27 +28,27 @@ test('the editor completes the task, says what it has not and how it is called; 
   await page.keyboard.type('export default ({ a, b }, it) => it.index + a * b;');
   await expect(wrong).toHaveCount(0);
 
-  await page.getByLabel('Kind of input').selectOption('A generator');
+  await page.getByLabel('Input type').selectOption('Generator');
   const input = page.getByLabel('Input', { exact: true });
   await input.fill('for (let a = 1; a <= args.most; a++) for (let b = 1; b <= a; b++) yield { a, b };');
-  await page.getByText('Arguments and a last step').click();
+  await page.getByText('Arguments and reduce step').click();
   await expect(page.getByLabel('Arguments', { exact: true })).toHaveAttribute('contenteditable', 'true');
   await page.getByLabel('Arguments', { exact: true }).click();
   await page.keyboard.type('{"most": 40');
   await page.getByRole('button', { name: 'Try on three items here' }).click();
-  await expect(page.getByLabel('Try it here')).toContainText('#819');
-  await page.getByText('Limits, priority and keeping').click();
+  await expect(page.getByLabel('Trial run')).toContainText('#819');
+  await page.getByText('Limits, priority, retention').click();
   const limits = [
-    page.getByLabel('Time for one item'),
+    page.getByLabel('Item timeout'),
     page.getByLabel('Memory'),
     page.getByLabel('Priority'),
-    page.getByLabel('Kept for'),
+    page.getByLabel('Retention'),
     page.getByLabel('Seed'),
   ];
   for (const [at, value] of ['0', '512', '5', '30', '42'].entries()) await limits[at]!.fill(value);
   await page.getByRole('button', { name: 'Submit job' }).click();
   await expect(limits[0]!).toBeFocused();
-  await expect(page.getByText('The time for one item is a number of minutes above 0')).toBeVisible();
+  await expect(page.getByText('The item timeout must be a positive number of minutes')).toBeVisible();
   await limits[0]!.fill('2');
   await page.getByRole('button', { name: 'Submit job' }).click();
   await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
@@ -73,9 +73,9 @@ test('a form outlives its tab, and is handed over once however one comes and goe
 
   const again = await profile.tab(`${cluster.server.url}/jobs/new`);
   await expect(again.getByText('You wrote a job in another tab, “Written yesterday”')).toBeVisible();
-  await again.getByRole('button', { name: 'Bring it back' }).click();
+  await again.getByRole('button', { name: 'Restore it' }).click();
   await expect(again.getByLabel('Input', { exact: true })).toHaveValue('a\nb');
-  await again.getByLabel('Kind of input').selectOption('A file');
+  await again.getByLabel('Input type').selectOption('File');
   await again
     .getByLabel('Input file')
     .setInputFiles({ name: 'large.txt', mimeType: 'text/plain', buffer: Buffer.alloc(30_000_000, 'a line\n') });

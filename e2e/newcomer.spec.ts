@@ -56,15 +56,15 @@ test('a newcomer with a keyboard maps 10 000 lines and takes a CSV home', async 
   await tabTo(page, /^Code$/);
   await page.keyboard.press('Control+a');
   await page.keyboard.type('export default (line) => ({ letters: line.length, twice: line + line });');
-  await tabTo(page, /^Kind of input$/);
-  await page.keyboard.type('A file');
+  await tabTo(page, /^Input type$/);
+  await page.keyboard.type('File');
   const choosing = page.waitForEvent('filechooser');
   await press(page, /^Input file$/);
   const lines = Array.from({ length: 10_000 }, (_, i) => `line ${i}${i % 7 === 0 ? ', "quoted"' : ''}`);
   await (await choosing).setFiles({ name: 'lines.txt', mimeType: 'text/plain', buffer: Buffer.from(`${lines.join('\n')}\n`) });
 
   await press(page, /^Try on three items here$/);
-  await expect(page.getByRole('region', { name: 'Try it here' }).getByText(/All 10.000 items would take/)).toBeVisible();
+  await expect(page.getByRole('region', { name: 'Trial run' }).getByText(/All 10.000 items would take/)).toBeVisible();
   await press(page, /^Submit job$/);
   await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({ timeout: 60_000 });
 

@@ -7,7 +7,7 @@ test('where the person lets sites keep nothing, a tab gives, computes and says t
 }) => {
   const profile = await cluster.profile({ forbidsSiteData: true });
   const page = await profile.tab(cluster.server.url);
-  await expect(page.getByText('This browser keeps no data for this site, so you are somebody new each time')).toBeVisible();
+  await expect(page.getByText('This browser keeps no data for this site, so you get a new identity each time')).toBeVisible();
   await page.getByRole('button', { name: 'Start donating' }).click();
   await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
   await donate(page);
@@ -23,7 +23,7 @@ test('a tab whose data the browser clears while it gives goes on giving', async 
   const { page } = donors[0]!;
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Storage.clearDataForOrigin', { origin: cluster.server.url, storageTypes: 'all' });
-  await expect(page.getByRole('alert')).toContainText('The browser has closed the data of this site');
+  await expect(page.getByRole('alert')).toContainText('The browser closed this site’s database');
   await seesMembers(submitter.page, 2);
   const job = await submitRange(submitter.page, 'After the clearing', busyCode(1), 20);
   await committed(submitter.page, job, 20);

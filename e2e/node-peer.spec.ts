@@ -38,7 +38,7 @@ test('an audited job starts a local donor for its audit, or waits and says why',
   const audited = [...squares, '--redundancy', 'audited'];
   const results = lull('results', (await shell.run(lull(...audited, '--detach'), withoutBrowser)).stdout.trim(), '--full');
   const waiting = shell.start(results, withoutBrowser);
-  await expect.poll(() => waiting.output.stderr, { timeout: 60_000 }).toContain('its audit, which cannot run here');
+  await expect.poll(() => waiting.output.stderr, { timeout: 60_000 }).toContain('an audit that cannot run on this machine');
   expect(waiting.output.stdout).toBe('');
   for (const { code, stdout } of [await shell.run(results), await waiting.ended, await shell.run(lull(...audited, '--full'))])
     expect([code, stdout.match(/"checked":"audited"/g)?.length]).toEqual([0, 3]);

@@ -28,7 +28,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
 
     await test.step('a donor reports a job', async () => {
       await committed(user, await submitRange(user, 'Suspicious', waitingCode(50), 100_000), 2);
-      await donor.getByRole('button', { name: 'Look at Suspicious' }).click();
+      await donor.getByRole('button', { name: 'View Suspicious' }).click();
       await donor.getByRole('button', { name: 'Report this job' }).click();
       await donor.getByLabel('It makes money with my machine').check();
       await donor.getByRole('button', { name: 'Send report' }).click();
@@ -37,7 +37,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
 
     await test.step('only the right key unlocks', async () => {
       await page.getByLabel('Key file').setInputFiles({ name: 'other.key', mimeType: 'text/plain', buffer: Buffer.from('1'.repeat(64)) });
-      await expect(page.getByRole('alert')).toContainText('not the key of this site');
+      await expect(page.getByRole('alert')).toContainText('does not belong to this site');
       await look('locked');
       await page.getByLabel('Key file').setInputFiles(join(directory, 'operator.key'));
     });
@@ -45,7 +45,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
     await test.step('the job is denied', async () => {
       await press('Deny Suspicious');
       await page.getByRole('dialog').getByLabel('Reason').fill('It mines coins.');
-      await press('Deny it');
+      await press('Add to deny list');
       await expect.poll(() => user.evaluate(() => globalThis.lull.jobs()[0]!.reason)).toContain('It mines coins.');
       expect(operator('list')).toContain('It mines coins.');
       await look('reports');
@@ -60,23 +60,23 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await press('Access');
       await press('Restrict');
       await page.getByLabel('How to get a credential').fill('Ask in room 4.');
-      await press('Require it');
+      await press('Require credential');
       await expect.poll(host).toMatch(/need a credential.*Ask in room 4/);
       await page.getByLabel('Public key').fill(await host());
-      await press('Give credential');
+      await press('Grant credential');
       await expect.poll(host).toBe('hosted');
-      await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeVisible();
+      await expect(donor.getByRole('region', { name: 'Apps running here' })).toBeVisible();
       await look('access');
     });
 
     await test.step('without the credential the app is suspended, and goes on once its code is approved', async () => {
       await expect.poll(callMine).toBe(1);
       await page.getByRole('button', { name: 'Revoke' }).click();
-      await press('Revoke it');
+      await press('Revoke credential');
       await expect.poll(problemOfMine).toContain('Suspended');
       expect(await callMine()).toContain('Suspended');
       await press('Code');
-      await page.getByLabel('Hash of the code').fill(await host());
+      await page.getByLabel('Code hash').fill(await host());
       await page.getByLabel('Note').fill('A counter');
       await press('Approve');
       await expect.poll(callMine).toBe(2);
@@ -94,7 +94,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await expect.poll(callMine).toBe(3);
       // Attempts to host that came before the restriction have left apps too.
       await user.evaluate(() => Promise.all(globalThis.lull.apps().map((app) => globalThis.lull.app(app.id).end())));
-      await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeHidden();
+      await expect(donor.getByRole('region', { name: 'Apps running here' })).toBeHidden();
     });
 
     await test.step('an app of the network is upgraded while it is called', async () => {
@@ -102,7 +102,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await page.getByRole('button', { name: 'Your own code' }).click();
       await page.getByLabel('Name').fill('Poll');
       await look('adding an app');
-      await press('Host it');
+      await press('Host app');
       await page.getByText('Code and upgrades').click();
       await writeCode(page, 'export const onCall = (vote, votes) => ({ tea: ++votes[vote], upgraded: true });');
       await look('an app');
@@ -121,8 +121,8 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await look('apps');
       await press('Manage Poll');
       await press('End');
-      await press('End it');
-      await expect(donor.getByRole('region', { name: 'Apps kept here' })).toBeHidden();
+      await press('End app');
+      await expect(donor.getByRole('region', { name: 'Apps running here' })).toBeHidden();
     });
 
     await press('Lock');

@@ -96,7 +96,7 @@ test('without a site or a browser, it says that Chromium is needed', async ({ sh
   const hide = browsers.map((path) => `mount --bind /dev/null '${path}'`);
   const submit = `PATH="$PWD/venv/bin" CHROMIUM= python -c 'import lull; lull.Executor().submit(abs, 1)'`;
   const { stderr } = await shell.run(['unshare', '--net', '--mount', 'sh', '-ec', ['ip link set lo up', ...hide, submit].join('\n')]);
-  expect(stderr).toMatch(/LullError: Could not start a gateway: .*Lull needs Chromium for this: install it/);
+  expect(stderr).toMatch(/LullError: Could not start a gateway: .*Chromium was not found: install it/);
 });
 
 // pip clones the last commit. Its build backend is the system's, because CI has no package index.

@@ -136,7 +136,7 @@ test(
 
     await page.getByRole('button', { name: 'Pause for an hour' }).click();
     await reaches('paused');
-    await page.getByRole('button', { name: 'Go on now' }).click();
+    await page.getByRole('button', { name: 'Resume now' }).click();
     await free(page);
 
     const second = await profile.tab(cluster.server.url);

@@ -123,8 +123,8 @@ test('jobs, checkpoints, apps and prepared programs of the last release continue
     expect(await valuesOf(page, python)).toEqual(["{'step': 7, 'pair': [1, 2]}"]);
     const [result] = (await collect(page, machine)).results;
     expect(result).toMatchObject({ value: { stdout: '1000000' } });
-    expect(result!.logs!.join()).toContain('It goes on from here');
-    expect(result!.logs!.join()).not.toContain('It failed');
+    expect(result!.logs!.join()).toContain('Resumed from a checkpoint');
+    expect(result!.logs!.join()).not.toContain('The item failed');
   });
 
   await test.step('the prepared program runs in a new job', async () => {

@@ -54,8 +54,8 @@ async function expectResumed(page: Page, job: string, program: ProgramName, args
   const [result] = (await collect(page, job)).results;
   const { stdout } = await ranInNode(await WebAssembly.compile(await readFile(await builtProgram(program))), ['tool', ...args], {});
   expect(result).toMatchObject({ value: { stdout } });
-  expect(result!.logs!.join()).toContain('It goes on from here');
-  expect(result!.logs!.join()).not.toContain('It failed');
+  expect(result!.logs!.join()).toContain('Resumed from a checkpoint');
+  expect(result!.logs!.join()).not.toContain('The item failed');
 }
 
 test('SQLite goes on after its donor is killed', { tag: '@soak' }, async ({ cluster }) => {

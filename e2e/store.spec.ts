@@ -138,7 +138,7 @@ test('a store says that it refuses results, which come back with their donor or 
   await start('64').says(joined);
   const reading = shell.start(cli('results', id));
   await reading.prints(`lull retry ${id} --unreadable`);
-  expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(/computed again: [23]\./);
+  expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(/queued for retry: [23]\./);
   // The same profile again, without the limit of its last run.
   shell.start(cli('donors', '1'));
   expect((await reading.ended).stdout === expected).toBe(true);
@@ -152,8 +152,8 @@ test('lull start --store serves a site whose Network page shows the store', asyn
   try {
     const page = await profile.tab(`http://localhost:${port}/network`);
     await page.getByRole('row').filter({ hasText: 'storing' }).getByRole('button').click();
-    await expect(page.getByText('It keeps jobs, files and results for every group, and computes nothing.')).toBeVisible();
-    await expect(page.getByText(/of 64 Mi?B kept for others/)).toBeVisible();
+    await expect(page.getByText('This store node stores jobs, files and results for every group, and does not compute.')).toBeVisible();
+    await expect(page.getByText(/of 64 Mi?B stored for others/)).toBeVisible();
   } finally {
     await profile.close();
   }

@@ -7,15 +7,15 @@ test('a table is shown as it is read, corrected with the keyboard, computed, and
   const { page } = await cluster.join('/jobs/new');
   await donate(page);
   await page.getByLabel('Name', { exact: true }).fill('Doses');
-  await page.getByLabel('Kind of input').focus();
-  await page.keyboard.type('A table');
+  await page.getByLabel('Input type').focus();
+  await page.keyboard.type('Table');
   await page.getByLabel('Input', { exact: true }).fill('Trial of May\n\nid;2020;dose\n007;1,234;a\n008;5,678;b\n009;9;c\nSum;15,912;\n');
-  const preview = page.getByRole('region', { name: 'The table as it is read' });
+  const preview = page.getByRole('region', { name: 'Table preview' });
   await expect(page.getByRole('list', { name: 'Notes on the table' })).toContainText('Trial of May');
 
   // What may mean two things is asked, and submitting leads there.
   await page.getByRole('button', { name: 'Submit job' }).click();
-  await expect(page.getByText('One thing is for you to say')).toBeVisible();
+  await expect(page.getByText('The table needs your decision')).toBeVisible();
   await page.getByRole('radio', { name: /A comma/ }).focus();
   await page.keyboard.press('Space');
   await expect(preview.getByRole('cell', { name: '1.234', exact: true })).toBeVisible();
@@ -43,8 +43,8 @@ test('a table is shown as it is read, corrected with the keyboard, computed, and
 
 test('a workbook asks for its sheet, and shows typed cells and notes', async ({ cluster }) => {
   const { page } = await cluster.join('/jobs/new', { browser: 'shared' });
-  await page.getByLabel('Kind of input').selectOption('table');
-  await page.getByLabel('A file with a table').setInputFiles(`${import.meta.dirname}/../web/text/testing/samples.xlsx`);
+  await page.getByLabel('Input type').selectOption('table');
+  await page.getByLabel('Table file').setInputFiles(`${import.meta.dirname}/../web/text/testing/samples.xlsx`);
   await page.getByRole('radio', { name: 'Samples' }).check();
   await expect(page.getByText('That is 2 items.')).toBeVisible();
   await expect(page.getByLabel('Type of ok')).toHaveValue('boolean');
@@ -56,9 +56,9 @@ test('a large table is read in a Worker, corrected, and submitted whole', async 
   const { page } = await cluster.join('/jobs/new', { browser: 'shared' });
   const rows = Array.from({ length: 30_000 }, (_, id) => `${id},a sample with a name that is long enough for two segments`);
   await page.getByLabel('Name', { exact: true }).fill('Large');
-  await page.getByLabel('Kind of input').selectOption('table');
+  await page.getByLabel('Input type').selectOption('table');
   const buffer = Buffer.from(['id,name', ...rows].join('\n'));
-  await page.getByLabel('A file with a table').setInputFiles({ name: 'large.csv', mimeType: 'text/csv', buffer });
+  await page.getByLabel('Table file').setInputFiles({ name: 'large.csv', mimeType: 'text/csv', buffer });
   await expect(page.getByText(/That is 30.000 items/)).toBeVisible();
   expect(page.workers().some((worker) => worker.url().includes('/tables-'))).toBe(true);
   const firstRow = page.getByRole('checkbox', { name: 'Row 2', exact: true });

@@ -8,9 +8,9 @@ const team = (page: Page) => page.getByRole('region', { name: 'Team' });
 test('a team is made and joined by its link, shows what both gave together and nothing else, and is left again', async ({ cluster }) => {
   const [maker, stranger] = [await cluster.join('/usage'), await cluster.join()];
   await maker.profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
-  await team(maker.page).getByLabel('Make a team').fill('Night owls');
-  await team(maker.page).getByRole('button', { name: 'Make it' }).click();
-  await expect(team(maker.page)).toContainText('Nothing was given in its name yet');
+  await team(maker.page).getByLabel('Create a team').fill('Night owls');
+  await team(maker.page).getByRole('button', { name: 'Create', exact: true }).click();
+  await expect(team(maker.page)).toContainText('This team has not donated yet');
   await team(maker.page).getByRole('button', { name: 'Invite' }).click();
   await maker.page.getByRole('button', { name: 'Copy team link' }).click();
   const link = await maker.page.evaluate(() => navigator.clipboard.readText());
@@ -20,7 +20,7 @@ test('a team is made and joined by its link, shows what both gave together and n
   const page = await friend.tab(link);
   // The key does not stay in the address.
   expect(new URL(page.url()).hash).toBe('');
-  await expect(page.getByLabel('What you call it')).toHaveValue('Night owls');
+  await expect(page.getByLabel('Team name')).toHaveValue('Night owls');
   await page.getByRole('button', { name: 'Join the team' }).click();
   await expect(team(page)).toContainText('Your team: Night owls');
 
@@ -43,7 +43,7 @@ test('a team is made and joined by its link, shows what both gave together and n
   expect(expected).toBeGreaterThan(0);
   expect(expected).toBeLessThan(items);
   for (const each of [maker.page, page]) {
-    await expect(team(each)).toContainText(new RegExp(`Together you gave ${expected} items in \\d+ parts to 1 job\\.`));
+    await expect(team(each)).toContainText(new RegExp(`Together you contributed ${expected} items in \\d+ parts to 1 job\\.`));
     await expect(team(each).getByRole('row')).toHaveCount(3);
   }
 

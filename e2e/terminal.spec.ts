@@ -146,7 +146,7 @@ test('what is wrong is said before anybody is troubled, with exit code 2; a site
   torn.child.stdin.end('1\n{"a":\n');
   const nowhere = lull('status', 'f'.repeat(64), '--url', 'http://127.0.0.1:9');
   expect(await torn.exitCode).toBe(2);
-  expect(torn.complaints()).toContain('Line 2 is no JSON');
+  expect(torn.complaints()).toContain('Line 2 is not valid JSON');
   expect(await nowhere.exitCode).toBe(3);
   expect(nowhere.complaints()).toContain('No site is running at');
 });

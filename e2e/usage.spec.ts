@@ -55,7 +55,7 @@ test("an app's page says when its answers change", async () => {
     // Each look takes one sample.
     for (let n = 0; n < 30; n++) await app.call(n < 25 ? 1_000 : 9_000).then(app.findings);
   }, id);
-  await expect(taker.getByRole('region', { name: 'What stands out' })).toContainText('give nine times as much output as before', {
+  await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText('give nine times as much output as before', {
     timeout: 20_000,
   });
   await taker.evaluate((of) => globalThis.lull.app(of).end(), id);
@@ -90,10 +90,10 @@ test('givers and taker have the same statement of a compiled program, and can sa
   for (const giver of givers) await expect.poll(() => usageAt(giver, { of, files: true })).toEqual(taken);
 
   await taker.goto(`${cluster.server.url}/jobs/${of}`);
-  await taker.getByText('What it used').click();
+  await taker.getByText('Resource usage').click();
   await expect(taker.getByRole('group', { name: 'Usage by file' })).toContainText('/primates.fasta');
   await taker.getByRole('link', { name: 'Thanks' }).click();
-  await taker.getByText('Who used what').click();
+  await taker.getByText('Usage statements').click();
   const [download] = await Promise.all([taker.waitForEvent('download'), taker.getByRole('button', { name: 'Save as CSV' }).click()]);
   expect(await readFile(await download.path(), 'utf8')).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
 });
@@ -149,7 +149,7 @@ test('a slow donor is named on the page, and its last part moves before a lease 
   const job = await submitRange(taker, 'Waits', 'export default () => new Promise((done) => setTimeout(done, 300));', 130);
   await taker.goto(`${cluster.server.url}/jobs/${job}`);
   const name = await slow.evaluate(() => globalThis.lull.self.name);
-  await expect(taker.getByRole('region', { name: 'What stands out' })).toContainText(
+  await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(
     `items with ${name} take nine times as long as elsewhere`,
     { timeout: 45_000 },
   );

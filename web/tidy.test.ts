@@ -78,36 +78,36 @@ const rooms: readonly {
   { room: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
   {
     room: 'platform',
-    files: /^web\/kernel\/(platform|service|group-caller|outdated-tab|store-nodes|store-copies)\.ts$/,
+    files: /^web\/kernel\/(platform|service|group-caller|outdated-tab|store-nodes|store-node-backups)\.ts$/,
     uses: ['lib', 'protocol'],
   },
   { room: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
   {
     room: 'managers',
-    files: /^web\/kernel\/(dispatcher|uri-manager|security-manager|loader|network\/.*)(\.ts)?$/,
+    files: /^web\/kernel\/(dispatcher|uri-manager|security-manager|boot-loader|network\/.*)(\.ts)?$/,
     uses: ['lib', 'protocol', 'platform'],
   },
   {
     room: 'kernel',
-    files: /^web\/kernel\/(kernel|service-catalogue|memory-storage|carry-over)\.ts$/,
+    files: /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration)\.ts$/,
     uses: ['lib', 'protocol', 'platform', 'services', 'managers'],
   },
-  { room: 'site data', files: /^web\/adapters\/site-data\.ts$/, uses: [] },
+  { room: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
   {
     room: 'adapters',
     files: /^web\/adapters\//,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter'],
   },
   { room: 'sim', files: /^web\/sim\//, uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'] },
-  { room: 'build', files: /^web\/build\//, uses: [] },
+  { room: 'build', files: /^web\/build\//, uses: ['lib', 'worker'] },
   { room: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
   { room: 'text', files: /^web\/text\//, uses: ['lib'] },
-  { room: 'seeding', files: /^worker\/(item-random|seeded-globals)\.ts$/, uses: [] },
+  { room: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
   { room: 'python', files: /^web\/python\//, uses: [] },
   { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
   { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'] },
   { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
-  { room: 'starter', files: /^web\/kernel-starter\.ts$/, uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'] },
+  { room: 'starter', files: /^web\/startup\/kernel-starter\.ts$/, uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'] },
   {
     room: 'node',
     files: /^web\/node\//,
@@ -127,10 +127,10 @@ const rooms: readonly {
   },
   {
     room: 'main',
-    files: /^web\/[a-z-]+\.tsx?$/,
+    files: /^web\/(startup\/)?[a-z-]+\.tsx?$/,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed', 'starter'],
   },
-  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding', 'build'] },
+  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
   { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
 ];
 const roomOf = (file: string) => rooms.find(({ files }) => files.test(file));
@@ -195,7 +195,7 @@ test('the architecture page draws the dependencies of the services, without thos
 });
 
 test('the kernel imports only packages that do nothing by themselves', () => {
-  const pure = new Set(['valibot', '@msgpack/msgpack', 'saxes', '@noble/hashes/sha2.js']);
+  const pure = new Set(['valibot', '@msgpack/msgpack', 'saxes', '@noble/hashes/sha2.js', '@noble/hashes/hmac.js']);
   const wrong = code
     .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
     .flatMap(importsOf)

@@ -5,7 +5,7 @@ import { rolldown } from 'rolldown';
 import { moduleUrl } from '../../web/terminal/assets.ts';
 import type { Attack } from './attacks.ts';
 
-const folder = fileURLToPath(new URL('../../web/terminal/stand-ins/', import.meta.url));
+const folder = fileURLToPath(new URL('../../web/terminal/bundler/shims/', import.meta.url));
 
 /** Every file of the folder, so that a new stand-in is attacked too. Leaves `registerScript` in `standIns`. */
 export async function standInsCode(): Promise<string> {

@@ -45,8 +45,8 @@ export async function pages(server: Server): Promise<void> {
     const buffer = Buffer.from(['id,dose,name', ...Array.from({ length: tableRows }, (_, i) => `${i},${i / 7},sample ${i}`)].join('\n'));
     const file = join(folder, 'large.csv');
     await writeFile(file, buffer);
-    await page.getByLabel('Kind of input').selectOption('table');
-    const chooser = await page.getByLabel('A file with a table').elementHandle();
+    await page.getByLabel('Input type').selectOption('table');
+    const chooser = await page.getByLabel('Table file').elementHandle();
     await measure(`a table of ${tableRows.toLocaleString('en')} rows`, async () => {
       await chooser!.setInputFiles(file);
       await page.locator('.table-preview').waitFor();

@@ -9,7 +9,7 @@ export async function hostSample(page: Page, name: string): Promise<string> {
 }
 
 export async function pressHost(page: Page): Promise<string> {
-  await page.getByRole('button', { name: 'Host it' }).click();
+  await page.getByRole('button', { name: 'Host app' }).click();
   await expect(page).toHaveURL(/\/apps\/[0-9a-f]{64}$/, { timeout: 90_000 });
   return page.url().slice(-64);
 }

@@ -2,7 +2,7 @@ import type { Cancel } from '../kernel/platform.ts';
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
-import type { KernelHost } from '../sdk/lull.ts';
+import type { KernelHost } from '../sdk/host/kernel-host.ts';
 
 /** Calls `listener` whenever jobs, members or groups may have changed, across restarts of the kernel. */
 export function watchChanges(kernel: Pick<KernelHost, 'onKernel'>, listener: () => void): Cancel {

@@ -108,7 +108,7 @@ test('a denied identity loses its links and its stored data, and cannot connect'
   await group.crash(submitter);
   const again = await group.start('submitter', { operator: desk });
   const why = async () => (await group.summary(again, job))?.reason;
-  await group.clock.until(async () => (await why())?.includes('denied everything of whoever submitted it') === true, soonMs, 'the reason');
+  await group.clock.until(async () => (await why())?.includes('denied all work from this submitter') === true, soonMs, 'the reason');
 });
 
 test('a list spreads between tabs without the server, also to tabs that join later', async () => {
@@ -140,10 +140,10 @@ test('a forged or older list is refused and reported, and stored lists survive a
 
   desk.list = await signedList(4, []);
   await group.clock.until(() => state()!.refused.length === 1, 2 * denyListFetchEveryMs, 'the older list refused');
-  expect(state()!.refused[0]).toMatchObject({ by: null, why: 'It is older than the one here: version 4, not 5.' });
+  expect(state()!.refused[0]).toMatchObject({ by: null, why: 'Version 4 is older than the current version 5.' });
   desk.list = await signedList(6, [], testSigner('somebody else'));
   await group.clock.until(() => state()!.refused.length === 2, 2 * denyListFetchEveryMs, 'the forged list refused');
-  expect(state()!.refused[1]!.why).toBe('It is not signed by the operator of this site.');
+  expect(state()!.refused[1]!.why).toBe("The list is not signed by this site's operator.");
   expect(state()!.entries).toEqual(entries);
 
   await group.crash(peer);

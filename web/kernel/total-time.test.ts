@@ -18,7 +18,7 @@ test('a job that exceeds its processor time ends everywhere with that reason, ke
   const { group, submitter, donors } = await groupOf('total time');
   const job = await group.submit(submitter, 10_000, undefined, true, { totalMs: 20_000 });
   const summary = await group.ended(submitter, job, 120_000);
-  const reason = 'It has used the 20 seconds of processor time that it was given.';
+  const reason = 'The job reached its processor time limit of 20 seconds.';
   expect([summary.state, summary.reason]).toEqual(['failed', reason]);
   // Work in flight at the end overshoots by a few parts at most.
   expect(summary.committed * itemMs).toBeGreaterThanOrEqual(18_000);

@@ -100,7 +100,7 @@ test('a store that has lost its disk has no vote, and joins as a new member', as
   for (const tab of [leader!, wiped!]) await group.crash(tab);
   await start(stale!.name);
   const fresh = await start('donor anew', { identityOf: wiped!.name });
-  await expect(done(app.call('all'))).rejects.toThrow(/Not enough of the people/);
+  await expect(done(app.call('all'))).rejects.toThrow(/keepers is unreachable/);
   await start(leader!.name);
   await clock.until(() => app.info!.members.includes(fresh.peer) && app.info!.members.length === 3, 30_000);
   expect(await done(owner.lull.app(app.id).call('all'))).toEqual(['first', 'second']);
@@ -164,8 +164,8 @@ test('a stranger who claims to keep the app while no keeper is online gets neith
   const [again, caller] = [await start('owner'), await start('caller')];
   const claim = unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
   for (const { peer } of [again, caller]) unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', claim, { peer })));
-  await expect(done(caller.lull.app(app.id).call('secret'))).rejects.toThrow(/Not enough of the people/);
-  await expect(done(again.lull.app(app.id).restart())).rejects.toThrow(/Nobody who keeps this app is online/);
+  await expect(done(caller.lull.app(app.id).call('secret'))).rejects.toThrow(/keepers is unreachable/);
+  await expect(done(again.lull.app(app.id).restart())).rejects.toThrow(/No keeper of this app is online/);
   expect(calls).toEqual([]);
   for (const { name } of donors) await start(name);
   expect(await done(caller.lull.app(app.id).call('all'))).toEqual(upTo(30));
@@ -199,7 +199,7 @@ test('a certificate is valid only for its holder, and the owner shortens its cha
   const told = unwrap(await done(donor.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
   unwrap(await done(donor.bus.ask(appsContract, 'apps', 'query', { app: told.app })));
   const stolen = await done(donor.bus.ask(appsContract, 'certificates', 'update', { app: app.id, certificate }));
-  expect(stolen).toMatchObject({ fault: { message: 'That certificate does not go back to the owner.' } });
+  expect(stolen).toMatchObject({ fault: { message: 'The certificate chain does not lead to the owner of the app.' } });
   expect(certificate.links.length).toBeGreaterThan(1);
   await start('owner');
   await clock.advance(35_000);
@@ -246,7 +246,7 @@ test('a restart is refused while no log is online, then uses the best log and fe
   await done(app.call(31));
   for (const tab of [owner, ahead!, best!, ...rest]) await group.crash(tab);
   const again = (await start('owner')).lull.app(app.id);
-  await expect(done(again.restart())).rejects.toThrow(/Nobody who keeps this app is online/);
+  await expect(done(again.restart())).rejects.toThrow(/No keeper of this app is online/);
   const [guest] = [await start(stale!.name), await start(best!.name)];
   await done(again.restart());
   expect(await done(again.call(32))).toBe(32);
@@ -430,7 +430,7 @@ test('unread variables survive sleep, and new settings that would lose them are 
   await clock.until(() => app.info!.asleep, 90_000);
   expect(app.info).toMatchObject({ problem: '', warning: expect.stringMatching(/^Calls change `count`/) });
   expect(await done(app.call('peek'))).toBe(1);
-  await expect(done(app.configure({ args: 1 }))).rejects.toThrow(/outside `state`.*goes on as it was/);
+  await expect(done(app.configure({ args: 1 }))).rejects.toThrow(/outside `state`.*left unchanged/);
   expect(await done(app.call('peek'))).toBe(1);
   await done(app.upgrade('mended'));
   await clock.until(() => app.info!.problem === '', 35_000);
@@ -498,5 +498,5 @@ test('a donor without spare storage is not chosen, and one who lowers the limit 
   await clock.until(async () => (await logKeys(before)).length === 0, 30_000);
   expect(await done(app.call('all'))).toEqual([1]);
   await limitStorage(world, primary(), 0);
-  await expect(done(owner.lull.host('second'))).rejects.toThrow(/storage to spare/);
+  await expect(done(owner.lull.host('second'))).rejects.toThrow(/free storage/);
 });

@@ -29,7 +29,7 @@ test('an upgrade and new settings reach all replicas under load, including later
 test('a version that does not start is refused, and the old one keeps running', async () => {
   const { app, done, underLoad, donors } = await hosted(2);
   await underLoad(async () => {
-    await expect(done(app.upgrade('unloadable'))).rejects.toThrow(/SyntaxError.*goes on as it was/);
+    await expect(done(app.upgrade('unloadable'))).rejects.toThrow(/SyntaxError.*left unchanged/);
     await expect(done(app.upgrade('choosy'))).rejects.toThrow(/not my kind of list/);
   });
   await expect(done(donors[0]!.lull.app(app.id).upgrade('mine'))).rejects.toThrow(/Only the owner/);
@@ -69,7 +69,7 @@ test('a pass that names an invited key without its signature is refused', async 
   await done(app.allow('somebody', key));
   const request = { app: app.id, call: 0, pass: { key, signature: new Uint8Array(64) } };
   const answer = await done(donors[0]!.bus.ask(appsContract, 'calls', 'create', request, { buffers: [Uint8Array.of(0)] }));
-  expect(answer).toMatchObject({ fault: { message: 'That pass was made for somebody else.' } });
+  expect(answer).toMatchObject({ fault: { message: 'The pass was issued to a different identity.' } });
 });
 
 test('an idle app sleeps without a sandbox, and wakes with its state and usage even after its primary has left', async () => {
@@ -103,7 +103,7 @@ test('in a partitioned group, one side responds and the other reports why it can
   );
   const [cutOff, answered] = await done(Promise.allSettled([there.call('lost'), app.call('meanwhile')]));
   expect(answered).toMatchObject({ value: 2 });
-  expect(cutOff).toMatchObject({ reason: { code: 'unreachable', message: expect.stringMatching(/Not enough of the people/) } });
+  expect(cutOff).toMatchObject({ reason: { code: 'unreachable', message: expect.stringMatching(/keepers is unreachable/) } });
   group.network.heal();
   await clock.until(() => there.info!.problem === '' && app.info!.members.length === 3, 60_000);
   expect(await done(there.call('all'))).toEqual(['before', 'meanwhile']);
@@ -179,7 +179,7 @@ test('a fresh tab of a distant group calls the app, follows a take-over, and lea
   await group.crash(crashed);
   expect(await clock.finish(there.call('second'), 3_000)).toBe(2);
   for (const donor of donors) if (donor !== crashed) await group.crash(donor);
-  await expect(done(there.call('third'))).rejects.toThrow(/Not enough of the people/);
+  await expect(done(there.call('third'))).rejects.toThrow(/keepers is unreachable/);
 }, 60_000);
 
 test('the owner lists, moves, upgrades and ends the app from a fresh tab of a distant group', async () => {

@@ -106,12 +106,12 @@ describe('put', () => {
   it('rejects with a message when a segment cannot be stored', async () => {
     const { bus } = world({
       'blocks puts insert': () => {
-        throw new FaultError('storage', 'The 5 MiB that Lull may store here are full.');
+        throw new FaultError('storage', 'Storage is full: Lull may use 5 MiB here.');
       },
     });
     await expect(putObject(bus, whole, 0)).rejects.toMatchObject({
       code: 'storage',
-      message: 'A segment could not be stored: The 5 MiB that Lull may store here are full.',
+      message: 'A segment could not be stored: Storage is full: Lull may use 5 MiB here.',
     });
   });
 });
@@ -156,7 +156,7 @@ describe('get', () => {
       'blocks segments get': () => {
         throw new FaultError(
           'not-found',
-          'Too few of those who hold this part of the data are here now: it can be read when more of them, or whoever put it, are back.',
+          'Too few holders of this part of the data are online. Try again when more of them, or the uploader, are back.',
         );
       },
     });

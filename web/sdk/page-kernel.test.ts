@@ -50,7 +50,7 @@ describe('PageKernel', () => {
       return answering('second', () => ({}));
     });
     await vi.waitFor(() => expect(asked).toEqual(['first']));
-    unanswered.reject(new Error('Nothing here is called "blocks".'));
+    unanswered.reject(new Error('Unknown service "blocks".'));
     const meanwhile = ask();
     begun.resolve();
     expect([await next, await before, await meanwhile]).toMatchObject([true, { ok: true }, { ok: true }]);

@@ -16,7 +16,7 @@ it('admits concurrent submissions up to the quota, and refuses the rest before a
   };
   const jobs = Array.from({ length: 10_000 }, () => room.take(work));
   expect(begun).toBe(jobsInFlightPerIdentityMax - 10);
-  await expect(jobs.at(-1)).rejects.toMatchObject({ code: 'overloaded', message: expect.stringContaining('at most 700 jobs under way') });
+  await expect(jobs.at(-1)).rejects.toMatchObject({ code: 'overloaded', message: expect.stringContaining('at most 700 active jobs') });
   handedOver.resolve();
   await Promise.allSettled(jobs);
   await room.take(work);
@@ -26,6 +26,6 @@ it('counts ended jobs until they expire', async () => {
   const room = new RoomForJobs(() => all('done', jobsPerIdentityMax));
   await expect(room.take(async () => undefined)).rejects.toMatchObject({
     code: 'overloaded',
-    message: expect.stringContaining('more are taken when some expire'),
+    message: expect.stringContaining('Wait for some to expire'),
   });
 });

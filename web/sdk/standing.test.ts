@@ -62,8 +62,8 @@ it('a waiting job reports how many members each constraint excludes, from any me
   const silent = await group.clock.finish(job.standing());
   expect(silent.members.find(({ peer }) => peer === helper.kernel.self.peer)).toMatchObject({
     answered: false,
-    why: 'It has not answered.',
+    why: 'This member has not responded.',
   });
-  expect(silent.sentence).toContain('1: not answering');
-  await group.clock.until(() => lull.metrics().sentence.includes('not answering'), 10_000, 'the suspicion');
+  expect(silent.sentence).toContain('1: not responding');
+  await group.clock.until(() => lull.metrics().sentence.includes('not responding'), 10_000, 'the suspicion');
 });

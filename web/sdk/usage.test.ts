@@ -14,7 +14,6 @@ import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import { usageContract, type Statement } from '../kernel/protocol/contracts/usage.ts';
 import { readEvent } from '../kernel/services/ledger/signed.ts';
-import { testDigest } from '../kernel/testing/test-crypto.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../kernel/testing/test-group.ts';
 import { catchUpAll } from './catch-up-all.ts';
 import { findingsOf } from './findings.ts';
@@ -47,7 +46,7 @@ test('donors, the submitter and a newcomer read the same statement, however it i
   const { group, taker, ann, usage, run } = await groupOf('sums');
   const team = { key: 'ab'.repeat(32), name: 'Lab', network: 'public' };
   await ann.kernel.bus.ask(schedulerContract, 'team', 'replace', {
-    mark: await teamMarkOf(testDigest.sha256, bytesOfHex(team.key), ann.kernel.self.identity),
+    mark: teamMarkOf(bytesOfHex(team.key), ann.kernel.self.identity),
   });
   await run(10);
   const { total } = await usage(taker);
@@ -191,7 +190,7 @@ test("after a cancel all peers have the submitter's statement, and only the subm
   const statement = decodeWire(buffers[0]!) as Statement;
   const inflated = encodeWire({ ...statement, lines: [...statement.lines, ...statement.lines] });
   expect(await send(of, inflated)).toMatchObject({ fault: { message: expect.stringContaining('not signed') } });
-  expect(await send(other, buffers[0]!)).toMatchObject({ fault: { message: expect.stringContaining('not of this job') } });
+  expect(await send(other, buffers[0]!)).toMatchObject({ fault: { message: expect.stringContaining('does not belong to this job') } });
   expect(await usage(ann, { of })).toEqual(taken);
 });
 

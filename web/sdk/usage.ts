@@ -1,5 +1,4 @@
 // Implements lull.usage(): aggregates the lines of usage statements, and prices them.
-import { sha256 } from '@noble/hashes/sha2.js';
 import * as v from 'valibot';
 import { bytesOfHex } from '../kernel/lib/bytes.ts';
 import { jobId } from '../kernel/lib/ids.ts';
@@ -51,7 +50,7 @@ export async function usageOf(bus: Bus, rates: Rates | null, options: UsageOptio
   if (statements.some(({ unread, lines }) => unread !== undefined && mayMatch(lines))) complete = false;
   for (const statement of statements)
     for (const line of statement.lines.filter(isAsked)) {
-      const { id, name } = by === 'team' ? await teamOf(line, teams) : labelOf(by, statement, line);
+      const { id, name } = by === 'team' ? teamOf(line, teams) : labelOf(by, statement, line);
       sums.set(id, { id, name, used: addUsed(sums.get(id)?.used ?? { unmetered: 0 }, line.used) });
       total = addUsed(total, line.used);
       if (statement.pending > 0 && line.used.unmetered !== 0) complete = false;
@@ -83,9 +82,9 @@ function teamIn(link: string): Team {
   return team;
 }
 
-async function teamOf({ giver, team: mark }: UsageLine, teams: readonly Team[]): Promise<Label> {
+function teamOf({ giver, team: mark }: UsageLine, teams: readonly Team[]): Label {
   for (const [place, { key, name }] of teams.entries())
-    if (mark !== undefined && mark === (await teamMarkOf(async (bytes) => sha256(bytes), bytesOfHex(key), giver)))
+    if (mark !== undefined && mark === teamMarkOf(bytesOfHex(key), giver))
       return { id: String(place), name: name || `Team ${place + 1}` };
   return { id: '', name: 'Everybody else' };
 }

@@ -12,7 +12,7 @@ test('collects lines across chunk boundaries into batches of bounded size', asyn
   expect(await saved(Buffer.from('ant\rbee\r'), Buffer.from('\ncicada\r'))).toEqual({ lines: ['ant', 'bee', 'cicada'], last: true });
   expect(await saved(Buffer.from('\uFEFFZoë\r\nAnna\r\n', 'utf16le'))).toEqual({ lines: ['Zoë', 'Anna'], last: true });
   await expect(saved(Buffer.from('Zoe\nAnna\n', 'utf16le'))).rejects.toThrow('UTF-16 without a byte-order mark');
-  await expect(saved(Buffer.from('Anna\nZoë\n', 'latin1'))).rejects.toThrow('Line 2 is not text in UTF-8');
+  await expect(saved(Buffer.from('Anna\nZoë\n', 'latin1'))).rejects.toThrow('Line 2 is not valid UTF-8');
 
   const many = new GatheredLines(chunks(...Array.from({ length: 10 }, () => '1\n'.repeat(20_000))), false);
   const sizes: number[] = [];

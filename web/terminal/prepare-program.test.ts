@@ -9,7 +9,7 @@ import { prepareProgram } from './prepare-program.ts';
 const program = Buffer.from('0061736d01000000010401600000030201000503010001071302066d656d6f72790200065f737461727400000a040102000b', 'hex');
 
 test.each([
-  ['is no WebAssembly module', Buffer.from('#!/bin/sh')],
+  ['is not a WebAssembly module', Buffer.from('#!/bin/sh')],
   ['is already prepared', withFacts(program, { version: 1, globals: [], counter: '', memory: null })],
   ['wasm-opt was not found on the PATH', program],
 ])('rejects an unsuitable program: %s', async (sentence, bytes) => {

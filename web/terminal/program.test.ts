@@ -71,5 +71,5 @@ test('the program of a command is found as a shell would find it, or at the path
   await expect(program('run', 'tree {} | oak | elm')).rejects.toThrow(
     'Cannot find oak.wasm or elm.wasm in the working folder or on the PATH. Specify the location: --program oak=path/to/it.wasm --program elm=path/to/it.wasm',
   );
-  await expect(program('run', `${folder}/linux {}`)).rejects.toThrow('linux is no WebAssembly module.');
+  await expect(program('run', `${folder}/linux {}`)).rejects.toThrow('linux is not a WebAssembly module.');
 });

@@ -78,7 +78,7 @@ test('an item is an argument, a file in the working folder, or standard input', 
 
   const row = await opened(`B={beta} ${command('print(sys.argv[1:], os.environ["B"])', '"--name={the name}" {beta}')}`);
   expect((await run(row, { beta: 0.5, 'the name': 'x y', more: 1 })).stdout).toBe("['--name=x y', '0.5'] 0.5\n");
-  await expect(run(row, { beta: 0.5 })).rejects.toThrow('asks for {the name}, and a row has beta');
+  await expect(run(row, { beta: 0.5 })).rejects.toThrow('uses {the name}, but the columns are beta');
   await expect(run(row, 5)).rejects.toThrow('no row of a table');
 });
 
@@ -117,7 +117,7 @@ test('a failing program fails its item with the tail of its output', async () =>
 });
 
 test('a command that cannot run is refused before the first item', async () => {
-  await expect(opened('pyton {}')).rejects.toThrow('The command runs "pyton", and what is there is called python, nj.');
+  await expect(opened('pyton {}')).rejects.toThrow('The command runs "pyton", but the only programs provided are: python, nj.');
   await expect(opened('python {} | less')).rejects.toThrow('The command runs "less"');
 });
 

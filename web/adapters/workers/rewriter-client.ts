@@ -5,7 +5,7 @@ import { hexOf } from '../../kernel/lib/bytes.ts';
 import type { Rewriter, Rewritten } from '../../rewriter/rewriter.ts';
 // The URL changes with the rewriter and with Binaryen, so it serves as the cache's version.
 // oxlint-disable-next-line import/default -- Vite gives it one
-import script from '../../rewriter/rewriter.ts?worker&url';
+import script from '../../rewriter/rewriter-worker.ts?worker&url';
 import { databases } from '../site-data.ts';
 import { webDigest } from '../web-crypto.ts';
 

@@ -15,7 +15,7 @@ it('totals the last hour by activity and by reason for idling', () => {
   expect(stretchesOf(said).map(({ label, tone, ms }) => [label, tone, ms / momentMs])).toEqual([
     ['in use by you', 'dusk', 2],
     ['computing', 'tide', 1],
-    ['not quiet for long enough yet', 'dusk', 1],
+    ['not idle long enough yet', 'dusk', 1],
     ['no work', 'mute', 1],
     ['not donating', 'none', 1],
   ]);

@@ -81,7 +81,7 @@ describe('the Donate page', () => {
       0,
       '',
     );
-    expect(said.sentence).toBe('This machine runs on its battery, and you chose not to compute then.');
+    expect(said.sentence).toBe('This machine is on battery, and your settings do not allow computing on battery.');
     expect(said.otherReasons).toEqual(['Somebody is using this machine, so Lull waits.']);
     expect(said.ring.below).toBe('until that changes');
   });

@@ -103,7 +103,7 @@ describe('draft validation', () => {
     const rows = { ...text('table', 'beta,gamma\n1,2'), runtime: 'wasi', files: [tree] } as const;
     expect(said({ ...rows, code: { ...emptyDraft.code, wasi: 'tree {beta}' } })).toEqual([]);
     expect(said({ ...rows, code: { ...emptyDraft.code, wasi: 'tree {alpha}' } })[0]).toContain(
-      'asks for {alpha}, and a row has beta, gamma',
+      'uses {alpha}, but the columns are beta, gamma',
     );
     expect(program('tree {}', [{ ...tree, problem: 'is a library.' }])).toEqual(['Code: tree is a library.']);
   });

@@ -65,6 +65,6 @@ describe('trial items', () => {
   });
   it('are refused with a message if the data is not text', async () => {
     const file = new File([Uint8Array.of(0x50, 0x4b, 0, 0)], 'a.zip');
-    await expect(threeItems({ file, chunkBytes: null }, noObject, noItems)).rejects.toThrow('Line 1 holds a NUL byte');
+    await expect(threeItems({ file, chunkBytes: null }, noObject, noItems)).rejects.toThrow('Line 1 contains a NUL byte');
   });
 });

@@ -81,7 +81,7 @@ describe('importing files', () => {
 
   it('reports why a program cannot run', async () => {
     const { files } = await take({ 'a.wasm': 'MZ\u0090' });
-    expect(files[0]!.problem).toMatch(/^is no WebAssembly module/);
+    expect(files[0]!.problem).toMatch(/^is not a WebAssembly module/);
   });
 
   it('accepts a program with its loader script, or code with a module that it reads', async () => {

@@ -129,7 +129,7 @@ function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number
       yLabel="minutes"
       height={200}
       zero
-      sayX={(x) => (x === 0 ? 'today' : dayName.format(at + x * 86_400_000))}
+      formatX={(x) => (x === 0 ? 'today' : dayName.format(at + x * 86_400_000))}
     />
   );
 }

@@ -10,7 +10,7 @@ import { macBytes, proofBytes } from '../protocol/hello.ts';
 import type { Self } from '../service.ts';
 import { MemoryNetwork } from '../testing/memory-transport.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
-import { testDigest, testSigner } from '../testing/test-crypto.ts';
+import { testSigner } from '../testing/test-crypto.ts';
 import { testPlatform } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { handshake, type HandshakeOptions, type Proven } from './handshake.ts';
@@ -223,7 +223,7 @@ async function keyedHello(
   role: 'dialler' | 'dialled' = link.dialled ? 'dialler' : 'dialled',
 ) {
   const plainHello = decodeWire((await hello(link, platform.signer, self)).subarray(1)) as { hello: Uint8Array };
-  const mac = await hmacSha256(testDigest.sha256, key, macBytes(link.binding, role, self.peer, link.remote, plainHello.hello));
+  const mac = hmacSha256(key, macBytes(link.binding, role, self.peer, link.remote, plainHello.hello));
   return sent({ ...plainHello, mac });
 }
 

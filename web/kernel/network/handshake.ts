@@ -182,7 +182,7 @@ async function signHello(link: Link, platform: Platform, self: Self, options: Ha
   const role = link.dialled ? 'dialler' : 'dialled';
   const proof = await platform.signer.sign(proofBytes(link.binding, role, self.peer, link.remote, hello));
   if (options.networkKey === undefined) return whole(encodeWire({ t: 'hello', hello, proof }));
-  const mac = await hmacSha256(platform.digest.sha256, options.networkKey, macBytes(link.binding, role, self.peer, link.remote, hello));
+  const mac = hmacSha256(options.networkKey, macBytes(link.binding, role, self.peer, link.remote, hello));
   return whole(encodeWire({ t: 'hello', hello, proof, mac }));
 }
 
@@ -223,7 +223,7 @@ async function judge(message: Uint8Array, link: Link, platform: Platform, self: 
   const role = link.dialled ? 'dialled' : 'dialler';
   if (options.networkKey !== undefined) {
     const covered = macBytes(link.binding, role, hello.peer, self.peer, signed.output.hello);
-    const due = await hmacSha256(platform.digest.sha256, options.networkKey, covered);
+    const due = hmacSha256(options.networkKey, covered);
     if (signed.output.mac === undefined || !equalBytes(signed.output.mac, due))
       return refused('network', 'The other tab could not prove that it has the key of this network.');
   }

@@ -215,7 +215,7 @@ describe('a ledger', () => {
     const [ada, bob] = await group.of('ada', 'bob');
     const jobs: JobId[] = [];
     for (let i = 0; i < jobsInFlightPerIdentityMax; i++) jobs.push(await group.createJob(ada!, 1));
-    const sentence = 'One submitter has at most 700 jobs under way at once: wait until some have ended, or cancel some.';
+    const sentence = 'A submitter can have at most 700 active jobs. Wait for some to finish, or cancel some.';
     await expect(group.createJob(ada!, 1)).rejects.toThrow(sentence);
     await group.clock.until(() => group.agree(jobs.slice(-3)), 30_000);
     const manifest = manifestOf(1, { submitter: ada!.platform.signer.identity, nonce: 'f'.repeat(32), createdAt: 0, expires: 3_600_000 });
