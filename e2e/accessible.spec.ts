@@ -1,4 +1,4 @@
-// axe finds nothing on any page, by day and by night; no page is wider than a phone.
+// Every page passes axe in light and dark mode, and fits a phone screen.
 import type { Page } from 'playwright';
 import { accessibilityOf } from './harness/accessibility.ts';
 import { hostSample, typeCall } from './harness/app-pages.ts';
@@ -27,7 +27,7 @@ const goTo = (page: Page, path: string) =>
 // axe looks at every element of every page, and slow machines take long over that.
 test.setTimeout(180_000);
 
-test('axe finds nothing wrong on any page, light or dark, and nothing is wider than a phone', async ({ cluster }) => {
+test('every page passes axe in light and dark mode, and fits a phone', async ({ cluster }) => {
   const { page } = await cluster.join();
   const { look, wrong } = await accessibilityOf(page);
   // Before anybody said yes, and after.
@@ -81,7 +81,7 @@ test('axe finds nothing wrong on any page, light or dark, and nothing is wider t
   expect(wrong).toEqual([]);
 });
 
-test('nor on the pages of apps', async ({ cluster }) => {
+test('the app pages pass axe and fit a phone', async ({ cluster }) => {
   const { page } = await cluster.join('/apps/new?from=program');
   const { look, wrong } = await accessibilityOf(page);
   await expect(page.getByText('No donor in this group is free')).toBeVisible();

@@ -1,4 +1,4 @@
-// The real adapters in a real Chromium: the contract suites, and what only several tabs, a reload or a full disk can show.
+// The real adapters in Chromium: the contract suites, plus cases that need several tabs, a reload or a full disk.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -74,7 +74,7 @@ async function tab(of = context): Promise<Page> {
 }
 
 for (const port of ['clock', 'storage', 'transport']) {
-  test(`the ${port} of a real page keeps the ${port} contract`, async () => {
+  test(`the browser's ${port} adapter satisfies the ${port} contract`, async () => {
     test.setTimeout(180_000);
     const page = await tab();
     const names = (await page.evaluate(() => globalThis.adapters.contractTests())).filter((name) => name.startsWith(`${port}: `));
@@ -85,7 +85,7 @@ for (const port of ['clock', 'storage', 'transport']) {
   });
 }
 
-test('the coder of a real page keeps the coder contract, compiled to SIMD in its Worker', async () => {
+test("the browser's coder satisfies the coder contract, compiled to SIMD in its Worker", async () => {
   const page = await tab();
   const names = (await page.evaluate(() => globalThis.adapters.contractTests())).filter((name) => name.startsWith('coder: '));
   expect(names.length).toBeGreaterThan(5);
@@ -105,7 +105,7 @@ async function linkedTabs(farProfile = context): Promise<{ near: Page; far: Page
   return { near, far, binding };
 }
 
-test('two tabs link over the server, agree on the binding and talk on both planes', async () => {
+test('two tabs connect through the server, agree on the binding and use both planes', async () => {
   const { near, far, binding } = await linkedTabs();
   expect(binding).toMatch(/^[0-9a-f]{128}$/);
   expect(
@@ -133,7 +133,7 @@ test('links outlive the server, and new ones open when it is back', async () => 
   expect(await near.evaluate(() => globalThis.adapters.tab.closes)).toBe(0);
 });
 
-test('a tab that starts while the server is away is told so, and reached once it is back', async () => {
+test('a tab that starts while the server is down reports it, and is reachable once the server is back', async () => {
   const [late, other] = [await tab(), await tab()];
   const { port } = server;
   await server.close();
@@ -147,7 +147,7 @@ test('a tab that starts while the server is away is told so, and reached once it
     .toMatch(/^[0-9a-f]{128}$/);
 });
 
-test('a tab that closes is noticed by the other side', { tag: '@alone' }, async () => {
+test('a peer detects a closed tab', { tag: '@alone' }, async () => {
   const { near, far } = await linkedTabs();
   const began = Date.now();
   await far.close();
@@ -156,7 +156,7 @@ test('a tab that closes is noticed by the other side', { tag: '@alone' }, async 
   expect(Date.now() - began).toBeLessThan(3_000);
 });
 
-test('a tab whose process dies is noticed by the transport alone, in bounded time', async () => {
+test('the transport alone detects a crashed tab in bounded time', async () => {
   const { near, far } = await linkedTabs(await browser.newContext());
   const began = Date.now();
   const session = await far.context().newCDPSession(far);
@@ -168,7 +168,7 @@ test('a tab whose process dies is noticed by the transport alone, in bounded tim
   await far.context().close();
 });
 
-test('a reload keeps the store and the identity, a deleted database comes back as another store', async () => {
+test('a reload keeps the store and the identity; a deleted database becomes a new store', async () => {
   const page = await tab();
   const look = () => page.evaluate(async () => [await globalThis.adapters.openStore(), await globalThis.adapters.identity()] as const);
   const [before, who] = await look();
@@ -201,7 +201,7 @@ test('two tabs of one profile that open at once have one identity and one store'
   expect(new Set(seen).size).toBe(1);
 });
 
-test('a full store says so in a sentence, still reads, and takes more once something is deleted', async () => {
+test('a full store reports an error, stays readable, and accepts writes after a delete', async () => {
   const page = await context.newPage();
   // Before the first write: the browser remembers for a while how much room it saw.
   const session = await context.newCDPSession(page);
@@ -215,7 +215,7 @@ test('a full store says so in a sentence, still reads, and takes more once somet
   expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
 });
 
-test('a browser that refuses to keep data is a sentence, not an exception', async () => {
+test('a browser that blocks storage yields a fault, not an exception', async () => {
   await context.addInitScript(() => {
     IDBFactory.prototype.open = () => {
       throw new DOMException('denied', 'SecurityError');
@@ -228,7 +228,7 @@ test('a browser that refuses to keep data is a sentence, not an exception', asyn
   expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
 });
 
-test('a newer site in another tab closes this one’s database, and this tab says so', async () => {
+test('a newer version in another tab closes the database, and this tab reports it', async () => {
   const [old, newer] = [await tab(), await tab()];
   await old.evaluate(() => globalThis.adapters.openStore());
   await newer.evaluate(
@@ -246,7 +246,7 @@ test('a newer site in another tab closes this one’s database, and this tab say
   });
 });
 
-test('writes that hold a promise are flushed to a real disk, and what that costs', async () => {
+test('durable writes are flushed to disk, and their cost is measured', async () => {
   // A profile on disk: contexts made by newContext keep their data in memory.
   const profile = await mkdtemp(join(tmpdir(), 'lull-disk-'));
   const onDisk = await chromium.launchPersistentContext(profile, { executablePath: findBrowser()!, args: chromiumArgs });
@@ -261,7 +261,7 @@ test('writes that hold a promise are flushed to a real disk, and what that costs
   }
 });
 
-test('one tab of a profile speaks for it; when it goes another takes over', async () => {
+test('one tab leads a profile, and another takes over when it closes', async () => {
   const [first, second, third] = [await tab(), await tab(), await tab()];
   const speaks = (page: Page) => page.evaluate(() => globalThis.adapters.speaks);
   await first.evaluate(() => globalThis.adapters.elect());
@@ -277,7 +277,7 @@ test('one tab of a profile speaks for it; when it goes another takes over', asyn
   await expect.poll(() => speaks(third)).toEqual(['waiting', 'elected']);
 });
 
-test('timers tick from a Worker, also where the page’s own are throttled', { tag: '@alone' }, async () => {
+test('timers run from a Worker, even when page timers are throttled', { tag: '@alone' }, async () => {
   const page = await tab();
   expect(await page.evaluate(() => globalThis.adapters.ticksFrom())).toBe('worker');
   const session = await context.newCDPSession(page);
@@ -294,7 +294,7 @@ test('timers tick from a Worker, also where the page’s own are throttled', { t
   expect(worst).toBeLessThan(500);
 });
 
-test('input is heard in the same event, in the tab itself and in the profile’s other tabs', { tag: '@alone' }, async () => {
+test("input is reported within the same event, and to the profile's other tabs", { tag: '@alone' }, async () => {
   const [typed, other] = [await tab(), await tab()];
   for (const page of [typed, other]) expect((await page.evaluate(() => globalThis.adapters.watchMachine())).cores).toBeGreaterThan(0);
   await typed.bringToFront();

@@ -1,4 +1,4 @@
-// With no site named and none running, Lull computes on the user's own cores. Each test runs where only loopback exists.
+// With no site configured or running, Lull computes on the user's own cores. Each test runs with only a loopback interface.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from '@playwright/test';
@@ -100,7 +100,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGKILL'] as const)
     expect(stderr).not.toContain('lull resume');
   });
 
-test('what needs a lasting site says so, and starts none', async ({ shell }) => {
+test('a command that needs a persistent site says so, and starts none', async ({ shell }) => {
   await shell.write({ 'square.mjs': square });
   for (const args of [['map', 'square.mjs', '--range', '0..3', '--detach'], ['jobs']]) {
     const { code, stdout, stderr } = await shell.run(offline(lull(...args)));

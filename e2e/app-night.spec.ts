@@ -1,4 +1,4 @@
-// Everybody closes the browser and comes back: apps wake from the keepers' disks, as they were.
+// After all browsers close and reopen, apps restart from their keepers' disks with their state intact.
 import type { Page } from '@playwright/test';
 import { hostList } from './harness/app-hosts.ts';
 import { called, membersOf } from './harness/app-kills.ts';
@@ -27,7 +27,7 @@ const fillLog = (page: Page, id: string) =>
 const hashesOf = (page: Page, id: string) =>
   page.evaluate(async (app) => (await globalThis.lull.app(app).copies()).map(({ hash }) => hash), id);
 
-test('apps wake without their owner, with every answered call and the state that they had', async ({ cluster }) => {
+test('apps restart without their owner, with their state and every acknowledged call', async ({ cluster }) => {
   test.setTimeout(5 * 60_000);
   const owner = await cluster.join('/', { browser: 'own' });
   const keepers = await Promise.all([1, 2, 3].map(() => cluster.join('/', { browser: 'own' })));
@@ -57,7 +57,7 @@ test('apps wake without their owner, with every answered call and the state that
   for (let n = 1; n <= 10; n++) await called(owner.page, list, n);
   await Promise.all([owner, ...keepers].map(({ profile }) => profile.reopen()));
 
-  await test.step('an owner who comes first cannot wipe the app', async () => {
+  await test.step('an owner who returns first cannot wipe the app', async () => {
     const page = await owner.profile.tab(cluster.server.url);
     await page.goto(`${cluster.server.url}/apps/${list}`);
     await page.getByRole('button', { name: 'Restart' }).click();

@@ -1,4 +1,4 @@
-// Apps as people meet them: hosted, called and managed on the pages.
+// Hosting, calling and managing apps through the dashboard.
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
 import { accessibilityOf } from './harness/accessibility.ts';
 import { writeWhileKilling } from './harness/app-kills.ts';
@@ -10,7 +10,7 @@ import { donate } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
 
-test('two people share the SQL sample and the whiteboard, and the donor sees what it keeps', async ({ cluster }) => {
+test('two users share the SQL sample and the whiteboard, and the donor sees which apps it keeps', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const [owner, other] = [submitter.page, donors[0]!.page];
   await hostSample(owner, 'SQL database');
@@ -29,7 +29,7 @@ test('two people share the SQL sample and the whiteboard, and the donor sees wha
   await expect(other.getByRole('img', { name: 'A board with 1 stroke' })).toBeVisible();
 });
 
-test('somebody alone hosts their own code, upgrades it, invites a guest and revokes them', async ({ cluster }) => {
+test('a single user hosts their own code, upgrades it, invites a guest and revokes the invitation', async ({ cluster }) => {
   test.setTimeout(240_000);
   const { page } = await cluster.join('/apps/new');
   const owners = await accessibilityOf(page);
@@ -92,7 +92,7 @@ test('a compiled program is hosted from its file, and answers lines', async ({ c
 });
 
 test(
-  'the SQL sample, with three people writing, loses nothing when its primary is killed repeatedly',
+  'the SQL sample loses no write of three users when its primary is killed repeatedly',
   { tag: '@soak' },
   async ({ cluster }) => {
     test.setTimeout(15 * 60_000);

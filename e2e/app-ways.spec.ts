@@ -1,4 +1,4 @@
-// Apps from outside of the site's pages: another site's page, the terminal, and Python through the gateway.
+// Apps from external clients: another site's page, the command line, and Python through the gateway.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -29,7 +29,7 @@ test.use({ browsers: 'shared' });
 test.setTimeout(360_000);
 test.beforeEach(async ({ cluster }) => donate((await cluster.join()).page));
 
-test('a page of another site hosts an app, and more calls than it may make at once stay in order', async ({ cluster }) => {
+test("another site's page hosts an app, and calls beyond the concurrency limit stay in order", async ({ cluster }) => {
   const site = await otherSite();
   try {
     const page = await (await cluster.profile()).context.newPage();

@@ -1,4 +1,4 @@
-// Apps in real tabs: several people keep one alive, and whoever calls sees one history, whatever happens to those who keep it.
+// Replicated apps in real tabs: callers see one history, whatever happens to the keepers.
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -23,7 +23,7 @@ const hashesOf = (page: Page, id: string) =>
 const keptBy = (page: Page, id: string, count: number) => expect.poll(() => hashesOf(page, id), { timeout: 60_000 }).toHaveLength(count);
 const sandboxesIn = (page: Page) => page.locator('iframe[title="Lull sandbox"]');
 
-test('through an upgrade and the loss of the tab that answered, every call is there once', async ({ cluster }) => {
+test('every call applies exactly once across an upgrade and the loss of the primary', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(3);
   const { page } = submitter;
   const id = await hostList(page);
@@ -47,7 +47,7 @@ test('through an upgrade and the loss of the tab that answered, every call is th
   expect(hashes).toEqual([hashes[0], hashes[0]]);
 });
 
-test('many calls at once are all answered, and one that never ends is the only one that fails', async ({ cluster }) => {
+test('concurrent calls all succeed, except one that never returns', async ({ cluster }) => {
   const { submitter } = await cluster.donorsAndSubmitter(3);
   const said = await submitter.page.evaluate(async () => {
     const app = await globalThis.lull.host(
@@ -100,7 +100,7 @@ async function runExamples(page: Page, compiled: boolean): Promise<void> {
   expect(await page.evaluate(script)).toBe([...code.matchAll(/→ (.*)$/gm)].map(([, printed]) => printed).join(' '));
 }
 
-test('the examples of the manual do what they say', { tag: '@quick' }, async ({ cluster }) => {
+test("the manual's examples print the documented output", { tag: '@quick' }, async ({ cluster }) => {
   await runExamples((await cluster.donorsAndSubmitter(1)).submitter.page, false);
 });
 
@@ -119,7 +119,7 @@ test('two processes, and threads that contend for a lock, are in the same state 
   expect(states.size).toBe(100);
 });
 
-test('a program of 64 MiB is moved while it is talked to, sleeps, wakes, and leaves a donor who comes back', async ({ cluster }) => {
+test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose user returns', async ({ cluster }) => {
   test.setTimeout(7 * 60_000);
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   const { page } = submitter;
@@ -151,7 +151,7 @@ test('a program of 64 MiB is moved while it is talked to, sleeps, wakes, and lea
   await expect.poll(() => infoOf(keeper.page, id), { timeout: 20_000 }).toMatchObject({ here: false, members: [before] });
 });
 
-test('of a group that is cut in two, one side answers and the other says why not', async ({ cluster }) => {
+test('in a partitioned group, one side responds and the other explains why it cannot', async ({ cluster }) => {
   test.setTimeout(4 * 60_000);
   const donors = await Promise.all(
     upTo(3).map(async () => {
@@ -210,7 +210,7 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
   expect(await called(page, id, 13)).toBe(13);
 });
 
-test('tabs of the first version with apps keep and call them beside new ones', async ({ cluster }) => {
+test('tabs of the first release with apps keep and call apps alongside current tabs', async ({ cluster }) => {
   test.setTimeout(6 * 60_000);
   const before = await startServer({}, undefined, await releasedServer(releases.firstWithApps));
   const joined = async (): Promise<Page> => {
@@ -241,7 +241,7 @@ test('tabs of the first version with apps keep and call them beside new ones', a
 });
 
 test(
-  'SQLite’s own shell, with three people writing, loses nothing when its primary is killed repeatedly',
+  'the SQLite shell loses no write of three users when its primary is killed repeatedly',
   { tag: '@soak' },
   async ({ cluster }) => {
     test.setTimeout(20 * 60_000);

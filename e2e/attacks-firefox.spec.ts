@@ -1,4 +1,4 @@
-// The escapes of attacks.spec.ts in Firefox as it is: another engine, another sandbox.
+// The sandbox escapes of attacks.spec.ts, in stock Firefox.
 import { expect, test } from '@playwright/test';
 import type { Page } from 'puppeteer-core';
 import { attacks } from './attacks/attacks.ts';
@@ -61,6 +61,6 @@ test('in Firefox no escape that works in a plain Worker works in a job', async (
   ).toBe(true);
 });
 
-test('a Firefox that brings something new into the scope of Workers is noticed', async () => {
+test('unknown Worker globals in Firefox are detected', async () => {
   await expectKnownGlobals(rangePage(await openRange()));
 });

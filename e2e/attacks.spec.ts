@@ -1,6 +1,4 @@
-// Foreign code tries to get out of the sandbox: by every way a plain Worker of our origin can, and by force. Servers and another
-// tab judge what worked. Each attempt runs three times: in a plain Worker (the control: it must work there), in the frame
-// without the scrub (what the policy stops by itself), and as a job gets it.
+// Untrusted code tries to escape the sandbox, by every route open to a plain same-origin Worker and by resource exhaustion. Servers and another tab observe what worked. Each attempt runs three times: in a plain Worker (the control, where it must work), in the frame without the scrub (to test the policy alone), and as a real job.
 import { chromium, expect, test, type Browser, type Page } from '@playwright/test';
 import { attacks, type Told } from './attacks/attacks.ts';
 import { attempt, places as allPlaces, runInJob, settleMs, unscrubbedPage, type Place } from './attacks/attempt.ts';
@@ -87,7 +85,7 @@ test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, 
   await page.context().close();
 });
 
-test('no escape works where an engine has been started, nor in Python itself', async () => {
+test('no escape works after an engine has started, or from Python', async () => {
   test.setTimeout(240_000);
   const { page, witness, secret } = await openWatched();
   for (const runtime of ['js-after-python', 'js-after-wasi'] as const) {
@@ -141,7 +139,7 @@ test('no escape works through the stand-ins for packages with WebAssembly', asyn
   await page.context().close();
 });
 
-test('a browser that brings something new into the scope of Workers is noticed', async () => {
+test('unknown Worker globals are detected', async () => {
   const page = await openRange(browser);
   await expectKnownGlobals(page);
   await page.context().close();
@@ -175,7 +173,7 @@ test('a job runs in UTC and American English, and learns neither time zone nor l
   await page.context().close();
 });
 
-test('nor does any work in a job, an app or a layer module of the real site', async () => {
+test('no escape works in a job, an app or a layer module on the real site', async () => {
   test.setTimeout(120_000);
   const server = await startServer();
   try {
@@ -235,7 +233,7 @@ test('nor does any work in a job, an app or a layer module of the real site', as
   }
 });
 
-test('what a job makes of its messages and results never reaches the page as more than data', async () => {
+test('hostile messages and results reach the page only as data', async () => {
   test.setTimeout(180_000);
   const page = await openRange(browser);
   const uncaught: string[] = [];
@@ -264,7 +262,7 @@ test('what a job makes of its messages and results never reaches the page as mor
   await page.context().close();
 });
 
-test('code that takes all it can get is stopped, and the page hardly notices', { tag: ['@alone', '@soak'] }, async () => {
+test('code that exhausts resources is stopped, and the page stays responsive', { tag: ['@alone', '@soak'] }, async () => {
   test.setTimeout(300_000);
   // A small heap, so that the bombs stay small.
   const small = await chromium.launch({ executablePath: ensureBrowser(), args: [...args, '--js-flags=--max-old-space-size=256'] });

@@ -1,4 +1,4 @@
-// What goes wrong ends in a sentence a person understands, and in no lost or doubled item.
+// Bad input and broken environments produce a clear message, and no lost or duplicated item.
 import type { Page } from 'playwright';
 import { busyCode, collect, committed, expect, openCluster, submitRange, test } from './harness/cluster.ts';
 import { writeCode } from './harness/code-field.ts';
@@ -9,7 +9,7 @@ declare const Float16Array: Float32ArrayConstructor;
 
 test.use({ browsers: 'shared' });
 
-test.describe('of a job in two other tabs', () => {
+test.describe('a job on two donors', () => {
   let page: Page;
   let close: () => Promise<void>;
 
@@ -33,7 +33,7 @@ test.describe('of a job in two other tabs', () => {
     }
   });
 
-  test('items that throw, hang, or answer with what cannot be sent fail one by one, with input, message and stack; the others are kept', async () => {
+  test('items that throw, hang or return an unserialisable value fail individually with input, message and stack', async () => {
     const code = `export default function strange(item) {
       if (item === 13) throw new TypeError('thirteen is unlucky');
       if (item === 21) for (;;);
@@ -62,7 +62,7 @@ test.describe('of a job in two other tabs', () => {
     await expect(page.evaluate((id) => globalThis.lull.job(id)!.values(), job)).rejects.toThrow(/5 of 60 items failed/);
   });
 
-  test('files, pictures and numbers arrive as they are, as input, arguments and results; what is no data is refused, and where it stands', async () => {
+  test('files, images and numbers survive as input, arguments and results; other values are rejected with their path', async () => {
     const seen = await page.evaluate(async () => {
       const file = new File(['ant\nbee'], 'insects.txt', { type: 'text/plain' });
       const picture = new ImageData(new Uint8ClampedArray([1, 2, 3, 4]), 1, 1);
@@ -119,7 +119,7 @@ test.describe('of a job in two other tabs', () => {
   });
 });
 
-test('the form says what is wrong with its input', async ({ cluster }) => {
+test('the form explains invalid input', async ({ cluster }) => {
   const { page } = await cluster.join('/jobs/new');
   const submit = page.getByRole('button', { name: 'Submit job' });
   await page.getByRole('button', { name: /^Word count/ }).click();
@@ -142,7 +142,7 @@ test('the form says what is wrong with its input', async ({ cluster }) => {
   expect(await page.evaluate(() => globalThis.lull.jobs().length)).toBe(0);
 });
 
-test('a tab alone computes its own job', async ({ cluster }) => {
+test('a single tab computes its own job', async ({ cluster }) => {
   const { page } = await cluster.join();
   await donate(page);
   const job = await submitRange(page, 'Alone', busyCode(2), 200);
@@ -151,7 +151,7 @@ test('a tab alone computes its own job', async ({ cluster }) => {
   expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(Array.from({ length: 200 }, (_, i) => i * 2));
 });
 
-test('without IndexedDB the tab still works, and says that it keeps nothing', async ({ cluster }) => {
+test('without IndexedDB the tab works, and warns that it stores nothing', async ({ cluster }) => {
   const donor = await cluster.join();
   await donate(donor.page);
   const profile = await cluster.profile();
@@ -171,7 +171,7 @@ test('without IndexedDB the tab still works, and says that it keeps nothing', as
   expect(results).toHaveLength(100);
 });
 
-test('a full disk loses nothing: the donor says so and the job ends', async ({ cluster }) => {
+test('a full disk loses nothing: the donor reports it and the job finishes', async ({ cluster }) => {
   const { submitter } = await cluster.donorsAndSubmitter(2);
   // Before the first visit: the browser remembers how much room it found there.
   const profile = await cluster.profile({ browser: 'own' });
@@ -200,7 +200,7 @@ test('a full disk loses nothing: the donor says so and the job ends', async ({ c
   expect(await said).toBe(true);
 });
 
-test('a browser without WebRTC is told what is missing and what to do', async ({ cluster }) => {
+test('a browser without WebRTC shows what is missing and what to do', async ({ cluster }) => {
   const profile = await cluster.profile();
   await profile.context.addInitScript(() => {
     Object.defineProperty(globalThis, 'RTCPeerConnection', { value: undefined });
@@ -210,7 +210,7 @@ test('a browser without WebRTC is told what is missing and what to do', async ({
   await expect(page.getByText('This browser has no WebRTC')).toBeVisible();
 });
 
-test('a second tab of a profile gives nothing while the first does, and takes over when it goes', async ({ cluster }) => {
+test("a profile's second tab donates only after the first one closes", async ({ cluster }) => {
   const { profile, page: first } = await cluster.join();
   await donate(first);
   const second = await profile.context.newPage();
@@ -224,7 +224,7 @@ test('a second tab of a profile gives nothing while the first does, and takes ov
   await second.waitForFunction(() => globalThis.lull.metrics().resources.donating, undefined, { timeout: 20_000 });
 });
 
-test('a tab closed in the middle of handing over leaves no half job behind', async ({ cluster }) => {
+test('closing a tab during submission leaves no partial job', async ({ cluster }) => {
   const { submitter, donors } = await cluster.donorsAndSubmitter(2, { submitter: true });
   void submitter.page
     .evaluate(async () => {
@@ -241,7 +241,7 @@ test('a tab closed in the middle of handing over leaves no half job behind', asy
   expect(results).toHaveLength(50);
 });
 
-test('a browser whose clock is 20 days off is told so, and gives and submits as others do', async ({ cluster }) => {
+test('a browser whose clock is 20 days off shows a warning, and still donates and submits', async ({ cluster }) => {
   const right = await cluster.join();
   const profile = await cluster.profile();
   await profile.context.addInitScript(() => {

@@ -1,11 +1,11 @@
-// Checked jobs in ordinary life: flaky functions, donors who come and go, and audits.
+// Checked jobs with flaky functions, donor churn and audits.
 import { joinLiar } from './harness/changed-tab.ts';
 import { collect, expect, test, waitingCode, type Peer } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
 
-test('a flaky function fails only its unsteady item and accuses nobody; a random one ends early', async ({ cluster }) => {
+test('a flaky function fails only its unstable item and accuses no donor; a random function fails early', async ({ cluster }) => {
   test.setTimeout(400_000);
   const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
   const run = (body: string, items: number) =>
@@ -26,7 +26,7 @@ test('a flaky function fails only its unsteady item and accuses nobody; a random
   expect(random).toMatchObject({ state: 'failed', reason: expect.stringContaining('nondeterministic'), caught: undefined });
 });
 
-test('a long checked item goes on where donors who have left for good stopped', async ({ cluster }) => {
+test('a long checked item resumes after its donors leave permanently', async ({ cluster }) => {
   test.setTimeout(240_000);
   const [submitter, a, b, c, d] = await Promise.all([cluster.join(), cluster.join(), cluster.join(), cluster.join(), cluster.join()]);
   await seesMembers(submitter.page, 5);

@@ -12,7 +12,7 @@ test.use({ browsers: 'shared' });
 const identityOf = ({ page }: Peer) => page.evaluate(() => globalThis.lull.self.identity);
 
 test(
-  'a donor who lies after 100 right answers is caught, and the submitter reads only right results',
+  'a donor that lies after 100 correct results is caught, and the submitter reads only correct results',
   { tag: '@soak' },
   async ({ cluster }) => {
     test.setTimeout(300_000);
@@ -35,7 +35,7 @@ test(
   },
 );
 
-test('a module of the submitter compares results, inside the sandbox', async ({ cluster }) => {
+test("the submitter's comparison module runs inside the sandbox", async ({ cluster }) => {
   const { page } = (await cluster.donorsAndSubmitter(2)).submitter;
   const submit = (module: string) =>
     page.evaluate(
@@ -133,7 +133,7 @@ test.describe('a long program, checked by intervals', () => {
     await expect(card).toContainText('1 interval');
   });
 
-  test('has its flipped bits found', async ({ cluster }) => {
+  test('detects flipped bits', async ({ cluster }) => {
     const faulty = await joinWithBadMemory(cluster, address);
     const identity = await identityOf(faulty);
     const { card, ...found } = await check(cluster, faulty, 20);

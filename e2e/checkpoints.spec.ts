@@ -1,4 +1,4 @@
-// A long item in real tabs: whatever happens to who computes it, it gives what it would have given, and little is computed twice.
+// A long item in real tabs: whatever happens to its donor, the result is the same and little is recomputed.
 import { collect, expect, submitRange, test, type Cluster, type Peer } from './harness/cluster.ts';
 import { writeCode } from './harness/code-field.ts';
 import { donate, seesMembers } from './harness/profile.ts';
@@ -52,7 +52,7 @@ async function resultOf({ page }: Peer, job: string) {
   return (results[0] as { value: { value: number; begun: number[] } }).value;
 }
 
-test('nothing of an item is lost when a key is pressed where it runs', async ({ cluster }) => {
+test('an item loses no progress when its donor presses a key', async ({ cluster }) => {
   const steps = 40;
   const [submitter, first, second] = await joined(cluster, 3);
   await donate(first!.page);
@@ -66,7 +66,7 @@ test('nothing of an item is lost when a key is pressed where it runs', async ({ 
   expect(begun[1]).toBeGreaterThanOrEqual(before);
 });
 
-test('an item goes on elsewhere when its submitter says so', async ({ cluster }) => {
+test('an item resumes on another donor when its submitter moves it', async ({ cluster }) => {
   const steps = 40;
   const [submitter, first, second] = await joined(cluster, 3);
   await donate(first!.page);
@@ -85,7 +85,7 @@ test('an item goes on elsewhere when its submitter says so', async ({ cluster })
   await expect.poll(() => usageAt(first!)).toEqual(taken);
 });
 
-test('an item survives the browsers that compute it', async ({ cluster }) => {
+test('an item survives the loss of the browsers that compute it', async ({ cluster }) => {
   test.setTimeout(240_000);
   const steps = 200;
   const [submitter, ...donors] = await joined(cluster, 5);
@@ -114,7 +114,7 @@ test('an item survives the browsers that compute it', async ({ cluster }) => {
   expect(lost[1]).toBe(0);
 });
 
-test('the browser asks before a tab is closed in the middle of a hand-over, and not afterwards', async ({ cluster }) => {
+test('the browser confirms closing a tab during a handover, but not afterwards', async ({ cluster }) => {
   const [submitter, donor] = await joined(cluster, 2);
   const { page } = donor!;
   await donate(page);

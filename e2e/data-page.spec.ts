@@ -1,4 +1,4 @@
-// The Data page in real tabs: put by drag and drop, watched as it spreads, opened by its link in a browser that never had it.
+// The Data page in real tabs: upload by drag and drop, replication, and download by link in a new browser.
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
@@ -38,7 +38,7 @@ const goTo = async (page: Page, name: string) => {
 };
 
 test(
-  'a dropped file spreads to two donors, and a browser that never had it gets it byte-exact by the link',
+  'a dropped file replicates to two donors, and a new browser downloads it intact by its link',
   { tag: '@quick' },
   async ({ cluster }) => {
     const { submitter } = await cluster.donorsAndSubmitter(2);
@@ -78,7 +78,7 @@ test(
   },
 );
 
-test('a small text is shown when it is got, an empty file is an object too, and what nobody has is said to be so', async ({ cluster }) => {
+test('a small text is previewed, an empty file is a valid object, and a missing object is reported', async ({ cluster }) => {
   const { page } = await cluster.join('/data');
   await page.getByLabel('Upload a file').setInputFiles([
     { name: 'hello.txt', mimeType: 'text/plain', buffer: Buffer.from('The tide came in at six. <b>Not bold.</b>') },
@@ -101,7 +101,7 @@ test('a small text is shown when it is got, an empty file is an object too, and 
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('Object not found', { timeout: 30_000 });
 });
 
-test('a file larger than the space allowed is refused in a sentence, before anything is sent', async ({ cluster }) => {
+test('a file over the storage limit is rejected before anything is sent', async ({ cluster }) => {
   const { page } = await cluster.join('/data');
   await page.evaluate(() => globalThis.lull.donate(false, { storageMiB: 4 }));
   await expect(page.getByText('of 4 MB allowed')).toBeVisible();
@@ -112,7 +112,7 @@ test('a file larger than the space allowed is refused in a sentence, before anyt
   await expect(page.getByRole('table', { name: 'My objects' })).toHaveCount(0);
 });
 
-test('the browser is asked to keep the data when a file is put or donating starts, and not before', async ({ cluster }) => {
+test('persistent storage is requested on the first upload or donation, not before', async ({ cluster }) => {
   const profile = await cluster.profile();
   await profile.context.addInitScript(() => {
     const asked = { times: 0 };
@@ -139,7 +139,7 @@ test('the browser is asked to keep the data when a file is put or donating start
   await expect.poll(() => times(donor)).toBe(1);
 });
 
-test('a full disk, a private window and a store cleared under the page are each said in a sentence, and the page goes on', async ({
+test('a full disk, a private window and cleared storage each show a message, and the page keeps working', async ({
   cluster,
 }) => {
   const files = [{ name: 'a.bin', mimeType: '', buffer: noise(256 * 1024) }];

@@ -1,5 +1,4 @@
-// npm run demo: the whole thing on one terminal. A server, three headless donors, a fourth tab that submits a fractal and a
-// word count; live progress; the finished picture and counts in demo-output/.
+// `npm run demo`: starts a server, three headless donors and a tab that submits a fractal and a word count. Shows progress, and writes the results to demo-output/.
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';

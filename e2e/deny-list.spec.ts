@@ -1,4 +1,4 @@
-// A donor reports a job, the operator denies it by the command line, and every tab hears of it, from the server or from another tab.
+// A donor reports a job, the operator denies it on the command line, and every tab learns of it from the server or a peer.
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { donate, seesMembers } from './harness/profile.ts';
 const entry = fileURLToPath(new URL('../dist/server/main.js', import.meta.url));
 const run = promisify(execFile);
 
-test('a reported job runs here no more, and a denied one everywhere, with the reason', async () => {
+test('a reported job stops on that donor, and a denied job stops everywhere with the reason', async () => {
   test.setTimeout(180_000);
   const directory = await mkdtemp(join(tmpdir(), 'lull-operator-'));
   const operator = async (...args: string[]) =>

@@ -1,4 +1,4 @@
-// Nothing is lost when tabs leave: data and work held as coded slices, in real tabs of separate browsers.
+// Erasure-coded data and work survive the loss of tabs, in separate browsers.
 import { createHash } from 'node:crypto';
 import { collect, committed, expect, mayClose, submitRange, test, waitingCode, type Peer } from './harness/cluster.ts';
 import { digestOf, noise, putNoise } from './harness/objects.ts';
@@ -26,7 +26,7 @@ async function holdersAmong(peers: readonly Peer[], object: string) {
 }
 
 test(
-  'of nine tabs any four go at once, then two more: 20 MiB read back byte-exact, and are spread again without anybody asking',
+  '20 MiB survive the loss of four of nine tabs and then two more, and are repaired automatically',
   { tag: '@alone' },
   async ({ cluster }) => {
     const peers = await Promise.all(Array.from({ length: 9 }, () => cluster.join('/data')));
@@ -68,7 +68,7 @@ test(
   },
 );
 
-test('the submitter and two holders die right after Submit said the tab may be closed: the job completes', async ({ cluster }) => {
+test('a job completes when the submitter and two holders die right after submission', async ({ cluster }) => {
   const { submitter, donors } = await cluster.donorsAndSubmitter(5, { submitter: true });
   const items = 400;
   const inputs = Array.from({ length: items }, (_, index) => index);
@@ -93,7 +93,7 @@ test('the submitter and two holders die right after Submit said the tab may be c
   expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(doubled(items));
 });
 
-test('all tabs close; opened again in another order, the unfinished job goes on and finishes', async ({ cluster }) => {
+test('an unfinished job completes after all tabs close and reopen in another order', async ({ cluster }) => {
   const { submitter, donors } = await cluster.donorsAndSubmitter(4, { submitter: true, donors: 4 });
   const items = 300;
   const job = await submitRange(submitter.page, 'Overnight', waitingCode(60), items);

@@ -1,11 +1,11 @@
-// The donor decides: reads what ran here, follows, says never, pauses, and keeps receipts.
+// A donor's control over jobs: reviewing, following, blocking and pausing them, and keeping receipts.
 import { readFile } from 'node:fs/promises';
 import { busyCode, committed, expect, submitRange, test } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
 
-test('what ran here can be read, never run again, and allowed again; receipts say what it was', async ({ cluster }) => {
+test('a donor can review, block and unblock a job, and has receipts for it', async ({ cluster }) => {
   const { page } = await cluster.join();
   const submitter = await cluster.join();
   await seesMembers(submitter.page, 2);

@@ -1,4 +1,4 @@
-// A donor's limits hold for jobs and apps together, in real sandboxes, and the tab tells its donor what it does.
+// A donor's limits apply to jobs and apps together, in real sandboxes, and the tab shows what it is doing.
 import type { Page } from '@playwright/test';
 import { accessibilityOf } from './harness/accessibility.ts';
 import { called } from './harness/app-kills.ts';
@@ -20,7 +20,7 @@ const submit = (page: Page, code: string, items: number) =>
   });
 const intervalsOf = (page: Page, id: string) => page.evaluate((job) => globalThis.lull.job(job)!.values() as Promise<Interval[]>, id);
 
-test('on one core, calls, timers and items take turns, and the core rests for its share of time', async ({ cluster }) => {
+test('calls, timers and items share one core and respect its duty cycle', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const [donor, user] = [donors[0]!.page, submitter.page];
   await limit(donor, { cores: 1 });
@@ -47,7 +47,7 @@ test('on one core, calls, timers and items take turns, and the core rests for it
   expect(items[2]![0] - items[0]![0]).toBeGreaterThan(0.95 * 4 * 1_100);
 });
 
-test('the title says what a donating tab does, and after a discard it goes on and says how to prevent the next', async ({ cluster }) => {
+test("the title shows the donor's activity; a discarded tab resumes and explains how to prevent discards", async ({ cluster }) => {
   const [{ page }, { page: user }] = await Promise.all([cluster.join(), cluster.join()]);
   await expect(page.getByRole('region', { name: 'What happens on my machine' })).toContainText('how much memory');
   const first = await accessibilityOf(page);

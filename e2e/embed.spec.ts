@@ -124,7 +124,7 @@ test(
   },
 );
 
-test('an item that throws names itself and carries the stack of where it ran', async ({ other }) => {
+test("a failed item reports its index and the donor's stack", async ({ other }) => {
   const page = await embedding(other.origin);
   const { result, thrown } = await page.evaluate(async () => {
     const { net } = globalThis as unknown as InPage;
@@ -147,7 +147,7 @@ test('an item that throws names itself and carries the stack of where it ran', a
   expect(thrown.stack).toContain('three is no good');
 });
 
-test('a signal calls a job off; a broken spec is refused with a sentence; bytes and open jobs go through', async ({ other }) => {
+test('a signal cancels a job, an invalid spec is rejected, and bytes and open jobs work', async ({ other }) => {
   const page = await embedding(other.origin);
   // The reduce step runs in this page, and by the rules of all other code: in UTC.
   await (await page.context().newCDPSession(page)).send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' });
@@ -233,7 +233,7 @@ test('after a reload the page finds its job by id, with its results', async ({ o
   expect(after).toEqual({ identity: before.identity, name: 'Kept', values: Array.from({ length: 60 }, (_, n) => 2 * n), known: true });
 });
 
-test('where the browser keeps nothing for embedded pages, all works until the page is left, and it says so', async ({ other }) => {
+test('with third-party storage blocked, the SDK works until the page closes, and warns about it', async ({ other }) => {
   const page = await embedding(other.origin, await cluster.profile());
   const seen = await page.evaluate(async () => {
     const { net } = globalThis as unknown as InPage;
@@ -266,7 +266,7 @@ test('only /embed may be framed', async ({ other }) => {
   await expect(page.frameLocator(`iframe[src$="/embed"]`).getByText('Other sites embed this page')).toBeAttached();
 });
 
-test('a page that embeds cannot donate, and reads neither the jobs of the person nor those of another embedding site', async ({
+test('an embedding page cannot donate, or read the jobs of the user or of another embedding site', async ({
   other,
 }) => {
   const own = await profile.context.newPage();
@@ -336,7 +336,7 @@ test('a page that embeds cannot donate, and reads neither the jobs of the person
   }
 });
 
-test('an identity goes from one embedding site to another by its secret', async ({ other }) => {
+test('an identity moves between embedding sites by its secret', async ({ other }) => {
   const page = await embedding(other.origin);
   const { secret, id } = await page.evaluate(async () => {
     const { net } = globalThis as unknown as InPage;
@@ -362,7 +362,7 @@ test('an identity goes from one embedding site to another by its secret', async 
   }
 });
 
-test("on the site's own pages it is the person's own network, without a frame", async () => {
+test("on the site's own pages the SDK uses the user's network without a frame", async () => {
   const page = await profile.context.newPage();
   // The site's policy lets no script in but its own files.
   await (await profile.context.newCDPSession(page)).send('Page.setBypassCSP', { enabled: true });
@@ -382,7 +382,7 @@ globalThis.probed = {
   expect(probed).toEqual({ same: true, values: [3, 6], donates: true, secret: 'refused', frames: 0 });
 });
 
-test('an invite link leads into its private network, and nobody of another network is met there', async ({ other }) => {
+test('an invite link joins its private network, isolated from other networks', async ({ other }) => {
   const key = randomBytes(32).toString('hex');
   const link = `${cluster.server.url}/#join=${key}&name=Lab`;
   const donor = await followInvite(await cluster.profile(), link);
@@ -405,7 +405,7 @@ test('an invite link leads into its private network, and nobody of another netwo
   expect(seen.self.group).not.toBe(seen.before.group);
 });
 
-test('where no Lull answers, connecting ends in time and with a sentence; closing ends what waits', async ({ other }) => {
+test('connecting to a site without Lull times out with a message; closing rejects pending calls', async ({ other }) => {
   const page = await embedding(other.origin);
   const seen = await page.evaluate(
     async ([site, elsewhere]) => {

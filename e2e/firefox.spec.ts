@@ -1,4 +1,4 @@
-// A group of Firefox as it is and Chromium: each computes for the other.
+// Stock Firefox and Chromium in one group, each computing for the other.
 import type { Page as FirefoxPage } from 'puppeteer-core';
 import { busyCode, expect, openCluster, test } from './harness/cluster.ts';
 import { startFirefox } from './harness/firefox.ts';
@@ -10,7 +10,7 @@ import type { Limits, Result } from '../web/sdk/types.ts';
 const fasta = '>cat\nAACCGG\n>dog\nAACCGT\n>ant\nAACTGC\n';
 const limits: Partial<Limits> = { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' };
 
-test('a job submitted in Chromium is computed in Firefox, and one of Firefox in Chromium', async () => {
+test('Firefox computes a job from Chromium, and vice versa', async () => {
   const [{ cluster, close }, firefox] = await Promise.all([openCluster(), startFirefox()]);
   try {
     const openFirefox = async (): Promise<FirefoxPage> => {

@@ -1,4 +1,4 @@
-// node e2e/run.mjs gallery-pictures.ts: what each sample ends in, for the gallery, by running them all on a real site: public/samples/<id>.webp.
+// `node e2e/run.mjs gallery-pictures.ts`: runs every sample on a real site, and saves its result for the gallery as public/samples/<id>.webp.
 import { writeFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
 import { gallery } from '../web/samples/gallery.ts';

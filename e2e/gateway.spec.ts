@@ -1,4 +1,4 @@
-// The gateway as a SOAP client of somebody else's making sees it, and its shutdown. All else that it does is in the examples of the guide, which sdk-examples.spec.ts runs.
+// The gateway with a third-party SOAP client, and its shutdown. sdk-examples.spec.ts covers the rest through the manual's examples.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -27,7 +27,7 @@ except zeep.exceptions.Fault as fault:
     print(fault.code, fault.message)
 `;
 
-test('zeep runs jobs, with data by reference, and reads what went wrong', async ({ cluster }) => {
+test('zeep runs jobs, passes data by reference, and reads faults', async ({ cluster }) => {
   if (spawnSync('/usr/bin/python3', ['-c', 'import zeep']).status !== 0) installOnDebian('python3-zeep');
   await donate((await cluster.join()).page);
   const folder = await mkdtemp(join(tmpdir(), 'lull-gateway-'));

@@ -1,4 +1,4 @@
-// Several groups of real tabs: bridges between them, seen on the Network page; and what happens to them.
+// Several groups of real tabs: their bridges on the Network page, bridge failures and partitions.
 import type { Page } from 'playwright';
 import { collect, committed, expect, openCluster, submitRange, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
 import { cut, heal, mayBeCut } from './harness/cut.ts';
@@ -36,7 +36,7 @@ const neighbours = (page: Page) => page.getByRole('region', { name: 'Neighbourin
 const connected = (page: Page, timeout = 30_000) =>
   expect(neighbours(page)).toContainText(`connected${groupPeersMax} tabs, reached over 2 bridges.`.slice(9), { timeout });
 
-test('ten tabs in two groups keep bridges; one that is killed is replaced; a cut is seen by all and heals', { tag: '@alone' }, async () => {
+test('two groups keep bridges and replace a killed one; all ten tabs see a partition and its healing', { tag: '@alone' }, async () => {
   test.setTimeout(240_000);
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: String(groupPeersMax) });
   try {
@@ -124,7 +124,7 @@ const workersOf = (page: Page, job: string) =>
   page.evaluate(async (id) => [...new Set((await (await globalThis.lull.find(id)).results()).flatMap(({ by }) => by))], job);
 
 test(
-  'a job uses both groups; cut off for 20 s both work on and both take a setting; healed they agree, every item once',
+  'both groups work and change settings during a 20 s partition, then converge with every item once',
   { tag: '@alone' },
   async ({ browserName: _browser }, info) => {
     test.setTimeout(400_000);

@@ -1,4 +1,4 @@
-// Strangers in two homes, each behind a router of its own, compute for each other.
+// Tabs in two home networks, each behind its own NAT router, compute for each other.
 import { writeFile } from 'node:fs/promises';
 import { expect } from '@playwright/test';
 import type { Page } from 'playwright';
@@ -47,13 +47,13 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
   }
 }
 
-test('through routers that keep a tab’s port they meet by what the server says of their addresses', async () => {
+test('tabs behind port-preserving NATs connect through STUN', async () => {
   homes.routers('open');
   await homes.serve(false);
   await computesFor(...(await tabs()), 'directly, over the internet');
 });
 
-test('through strict routers they meet by a TURN server alone, and without one the page says so', async () => {
+test('tabs behind symmetric NATs connect only through TURN, and the page reports a missing TURN server', async () => {
   test.setTimeout(150_000);
   homes.routers('strict');
   await homes.serve(false);
@@ -69,7 +69,7 @@ test('through strict routers they meet by a TURN server alone, and without one t
   await computesFor(...pages, 'through a relay');
 });
 
-test('where no UDP gets out they meet by the same TURN server over TCP', async () => {
+test('with UDP blocked, tabs connect through TURN over TCP', async () => {
   homes.routers('no-udp');
   await homes.serve(true);
   await computesFor(...(await tabs()), 'through a relay');

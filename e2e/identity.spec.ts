@@ -1,4 +1,4 @@
-// Who one is and which network one is in: the submitter goes away and comes back elsewhere; two networks on one site never meet.
+// Identities and networks: a submitter returns in another browser, and two networks on one site stay isolated.
 import type { Page } from 'playwright';
 import { busyCode, committed, expect, mayClose, submitRange, test, type Peer } from './harness/cluster.ts';
 import { followInvite } from '../web/node/chromium/invite.ts';
@@ -32,7 +32,7 @@ async function fewestCopies(object: string, peers: readonly Peer[]): Promise<num
   return manifest === undefined ? 0 : Math.min(...heldPerSegment(sliceHashesOf(manifest), contents));
 }
 
-test('the submitter and who had the data leave; from another browser that becomes the submitter all results are collected in order', async ({
+test('after the submitter and the uploader leave, another browser imports the identity and collects all results in order', async ({
   cluster,
 }) => {
   test.setTimeout(120_000);
@@ -113,7 +113,7 @@ async function inviteLinkOn(page: Page, profile: Profile): Promise<string> {
 const peersOn = (page: Page) => page.evaluate(() => globalThis.lull.peers().map(({ peer }) => peer as string));
 const selfOn = (page: Page) => page.evaluate(() => globalThis.lull.self.peer as string);
 
-test('a private network is joined by its link and meets nobody else; one goes back to the public one as one left it', async ({
+test('a private network is joined by link and isolated; returning to the public one restores its state', async ({
   cluster,
 }) => {
   test.setTimeout(120_000);
@@ -198,7 +198,7 @@ test('a private network is joined by its link and meets nobody else; one goes ba
     .toMatchObject({ donating: true, limits: { coresInUse: 1, onBattery: true } });
 });
 
-test('an identity is saved as a file and brought in from it; what is no such file, or no phrase, is refused in words', async ({
+test('an identity is exported to a file and imported; an invalid file or phrase is rejected', async ({
   cluster,
 }) => {
   const [from, to] = (await Promise.all(['/settings', '/settings'].map((path) => cluster.join(path, { browser: 'shared' })))) as [

@@ -1,4 +1,4 @@
-// The boot document decides what a tab is.
+// The boot document configures a tab's kernel.
 import { busyCode, collect, expect, submitRange, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 import { readFile } from 'node:fs/promises';
@@ -20,7 +20,7 @@ test('without a binding the tab runs alone, and everything works locally', async
   expect(results).toHaveLength(50);
 });
 
-test('a broken boot document is refused with its line and the reason, and the page says so', async ({ cluster }) => {
+test('an invalid boot document is rejected, and the page shows the line and the reason', async ({ cluster }) => {
   const profile = await cluster.profile();
   await profile.context.route('**/boot.xml', (route) =>
     route.fulfill({ contentType: 'application/xml', body: '<?xml version="1.0"?>\n<lull version="1">\n  <security-manager>\n</lull>' }),

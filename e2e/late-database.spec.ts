@@ -1,4 +1,4 @@
-// A machine so busy that the browser takes long to open the site's data: the tab begins without it, and begins anew with it.
+// On a busy machine IndexedDB opens late: the tab starts without it, and restarts once it opens.
 import type { Page } from '@playwright/test';
 import { expect, test } from './harness/cluster.ts';
 import { get, put } from './harness/objects.ts';
@@ -31,7 +31,7 @@ async function slowOnce(page: Page): Promise<void> {
   await page.evaluate(() => sessionStorage.setItem('slow', 'yes'));
 }
 
-test('a tab whose data opens late has it without being loaded anew, and what it was given meanwhile', async ({ cluster }) => {
+test('a tab adopts a late database without a reload, and keeps the data received meanwhile', async ({ cluster }) => {
   const { page } = await cluster.join();
   const before = await put(page, 'from before');
   await slowOnce(page);

@@ -1,4 +1,4 @@
-// What stands between a program and its files is changed from outside while the program runs, and while it moves.
+// The layers between a program and its files are reconfigured while the program runs and moves.
 import { rewrite } from '../web/rewriter/rewrite.ts';
 import type { Layer } from '../web/kernel/lib/layer.ts';
 import type { CommandResult } from '../worker/engines/command-result.ts';

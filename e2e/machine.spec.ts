@@ -1,4 +1,4 @@
-// A machine is stopped at random instants, and each time the other browser goes on with it. It ends as if nothing had been.
+// A WASI machine is stopped at random instants and resumed in the other browser each time. Its result must be unchanged.
 import { readFile } from 'node:fs/promises';
 import { expect, test } from '@playwright/test';
 import { rewrite } from '../web/rewriter/rewrite.ts';

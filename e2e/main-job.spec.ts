@@ -1,4 +1,4 @@
-// The life of a job in real tabs of separate browsers: through the form, past killed donors, a submitter that leaves, a server that dies.
+// A job's lifecycle in separate browsers: submission through the form, killed donors, a departing submitter and a server crash.
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { Locator } from '@playwright/test';
@@ -150,7 +150,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     await expect(trees).toContainText(/\(.*s3.*\);/, { timeout: 60_000 });
   });
 
-  test('every item reads the files that its job shares: a text, and a piece of one larger than the sandbox gets at once', async () => {
+  test("every item reads the job's shared files: a text, and a range of a file too large to send at once", async () => {
     const answer = await submitter.page.evaluate(async () => {
       const large = new Uint8Array(9_000_000).map((_, i) => i % 251);
       const job = globalThis.lull.map(
@@ -171,7 +171,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     expect(answer).toEqual(['ada', 'grace', 'radia'].map((name, n) => [name, 9_000_000, of(n), [of(n), of(n + 1)], missing]));
   });
 
-  test('a donor killed in mid-job costs nothing: the job ends complete, every item once', async () => {
+  test('a job completes with every item once when a donor is killed', async () => {
     const donor = donors[0]!;
     const items = 400;
     const job = await submitRange(submitter.page, 'Survives a crash', waitingCode(30), items);
@@ -187,7 +187,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     await donate(donor.page);
   });
 
-  test('a tab that is loaded again rejoins its group with the same store', async () => {
+  test('a reloaded tab rejoins its group with the same store', async () => {
     const { page } = donors[1]!;
     const mine = () => page.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)!);
     const before = await mine();
@@ -204,7 +204,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     await submitter.page.waitForFunction((peer) => globalThis.lull.peers().some((member) => member.peer === peer), after.peer);
   });
 
-  test('the submitter leaves as soon as it may; the job goes on; reopened, it collects', async () => {
+  test('a job continues after its submitter leaves, and the submitter collects it on return', async () => {
     const items = 240;
     const job = await submitRange(submitter.page, 'Left alone', waitingCode(30), items);
     await mayClose(submitter.page, job);
@@ -219,7 +219,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     await expect(again.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible();
   });
 
-  test('signaling is killed and started again in mid-job: the job never stops, and a new tab joins afterwards', async () => {
+  test('a job continues through a restart of the signaling server, and a new tab joins afterwards', async () => {
     const items = 500;
     const job = await submitRange(submitter.page, 'Without a server', waitingCode(30), items);
     await committed(submitter.page, job, 40);
@@ -235,7 +235,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
   });
 });
 
-test('who cancels a job reads that its results go with the tab, and finds none later', async ({ cluster }) => {
+test('cancelling warns that the results last only as long as the tab, and they are gone afterwards', async ({ cluster }) => {
   const { submitter } = await cluster.donorsAndSubmitter(1);
   const { page } = submitter;
   const job = await submitRange(page, 'Called off', waitingCode(50), 2_000);

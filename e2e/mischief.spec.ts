@@ -1,5 +1,4 @@
-// Whatever is done to four tabs, by code, by hand or by the power switch: no tab crashes, no honest item is lost, doubled or wrong, and
-// memory stays level. MISCHIEF_MINUTES sets the length. MISCHIEF_SEED repeats the choices, not their timing.
+// Chaos test: four tabs face hostile code, random input and kills. No tab may crash, no honest item may be lost, duplicated or wrong, and memory must stay level. MISCHIEF_MINUTES sets the duration. MISCHIEF_SEED repeats the choices, not their timing.
 import { expect, test } from '@playwright/test';
 import { seededRandom } from '../web/kernel/testing/seeded-random.ts';
 import { startServer } from './harness/server.ts';
@@ -19,7 +18,7 @@ interface HonestJob {
   readonly items: number;
 }
 
-test('mischief costs no tab and no honest item, and memory stays level', { tag: ['@alone', '@soak'] }, async () => {
+test('random input, kills and hostile jobs crash no tab, lose no honest item and leak no memory', { tag: ['@alone', '@soak'] }, async () => {
   test.setTimeout(lengthMs + endMsMax + 120_000);
   const seed = process.env['MISCHIEF_SEED'] ?? sized({ ci: '1', soak: String(Math.floor(Math.random() * 1e9)) });
   console.log(`mischief: MISCHIEF_SEED=${seed}`);

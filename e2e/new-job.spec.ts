@@ -1,8 +1,8 @@
-// The New job page as one writes a job: the editor knows the task, and a few lines make the input.
+// The New job page: the editor's completions, input generators and drafts.
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('the editor completes the task, says what it has not and how it is called; a generator makes the items; a clone keeps its limits', async ({
+test('the editor completes and checks the task API, a generator creates the items, and a clone keeps its limits', async ({
   cluster,
 }) => {
   const { page } = await cluster.join('/jobs/new');
@@ -64,7 +64,7 @@ test('the editor completes the task, says what it has not and how it is called; 
   for (const [at, value] of ['2', '512', '5', '30', '42'].entries()) await expect(limits[at]!).toHaveValue(value);
 });
 
-test('a form outlives its tab, and is handed over once however one comes and goes meanwhile', async ({ cluster }) => {
+test('a draft outlives its tab, and is submitted once despite navigation', async ({ cluster }) => {
   const { page, profile } = await cluster.join('/jobs/new');
   await page.getByLabel('Name', { exact: true }).fill('Written yesterday');
   await page.getByLabel('Input', { exact: true }).fill('a\nb');

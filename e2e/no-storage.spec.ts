@@ -1,8 +1,8 @@
-// A browser that lets sites keep nothing: the tab gives, computes and says what it cannot do.
+// A browser that blocks site storage: the tab still donates and computes, and explains its limits.
 import { busyCode, committed, expect, submitRange, test } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 
-test('where the person lets sites keep nothing, a tab gives, computes and says that it will be somebody else next time', async ({
+test('with storage blocked, a tab donates, computes and warns that its identity is temporary', async ({
   cluster,
 }) => {
   const profile = await cluster.profile({ forbidsSiteData: true });
@@ -18,7 +18,7 @@ test('where the person lets sites keep nothing, a tab gives, computes and says t
   await expect(page.getByLabel('Name', { exact: true })).toHaveValue('Typed');
 });
 
-test('a tab whose data the browser clears while it gives goes on giving', async ({ cluster }) => {
+test('a tab keeps donating when the browser clears its data', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const { page } = donors[0]!;
   const devtools = await page.context().newCDPSession(page);

@@ -1,4 +1,4 @@
-// The command line on somebody's site, where its kernel runs in Node.
+// The command line against a running site, with its kernel in Node.
 import { expect } from '@playwright/test';
 import { openCluster, type Cluster } from './harness/cluster.ts';
 import { freePort } from './harness/ports.ts';
@@ -24,7 +24,7 @@ test('without a browser, a job says why it waits, and is then computed and liste
   expect((await shell.run(lull('jobs'), withoutBrowser)).stdout).toMatch(/Squares +done/);
 });
 
-test("--local computes the user's own job, and nobody else's", async ({ shell }) => {
+test("--local computes only the user's own job", async ({ shell }) => {
   const { page } = await cluster.join();
   const strangers = await page.evaluateHandle(() => globalThis.lull.map((n: number) => n, [1], { priority: 100 }));
   await strangers.evaluate((job) => job.ready);

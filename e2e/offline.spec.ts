@@ -1,8 +1,8 @@
-// Without the server the site still opens, and shows what this browser holds.
+// Without the server, the site still opens and shows this browser's data.
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('with the server gone, a page that was opened before opens again with its data, and joins when the server is back', async ({
+test('offline, a visited page reopens with its data, and joins when the server is back', async ({
   cluster,
 }) => {
   const { page, profile } = await cluster.join('/jobs/new');
@@ -26,7 +26,7 @@ test('with the server gone, a page that was opened before opens again with its d
   await expect(again.getByText('No other tab can be reached')).toHaveCount(0, { timeout: 40_000 });
 });
 
-test('with the server gone, a tab that donates goes on running what it holds, each part in a new sandbox', async ({ cluster }) => {
+test('offline, a donor keeps running its parts, each in a new sandbox', async ({ cluster }) => {
   const { page } = await cluster.join();
   await page.evaluate(() => navigator.serviceWorker.ready);
   await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
@@ -50,7 +50,7 @@ test('with the server gone, a tab that donates goes on running what it holds, ea
   for (const frame of frames()) expect(await frame.evaluate(() => window.origin)).toBe('null');
 });
 
-test('with the server gone and nothing of the site kept, as in a private window, pages that lack a part say so, and the others work', async ({
+test('offline without a cache, pages that lack a script say so, and the others work', async ({
   cluster,
 }) => {
   const profile = await cluster.profile({ browser: 'shared' });

@@ -1,4 +1,4 @@
-// A job that takes more input while it runs: from the code, from a second tab of the same person, and through the page.
+// Open jobs, which accept input while they run: from code, from the user's second tab, and through the page.
 import { committed, expect, openCluster, test, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
 import { writeCode } from './harness/code-field.ts';
 
@@ -14,7 +14,7 @@ test.beforeAll(async () => {
 });
 test.afterAll(() => close());
 
-test('an open job takes 30 more while it runs and 10 from another tab of the same profile; closed, it gives all 60 in order, once', async () => {
+test('an open job accepts 30 more items and 10 from another tab, then yields all 60 once and in order', async () => {
   const { page, profile } = submitter;
   const id = await page.evaluate(async (code) => {
     const job = await globalThis.lull.submit({ name: 'Grows', code, inputs: { range: [0, 20] }, open: true });
@@ -44,7 +44,7 @@ test('an open job takes 30 more while it runs and 10 from another tab of the sam
   }
 });
 
-test('a wrapped function is called like any other: one by one, a thousand at once, and where it throws', async () => {
+test('a wrapped function handles sequential calls, a thousand concurrent calls, and errors', async () => {
   const outcome = await submitter.page.evaluate(async () => {
     const root = globalThis.lull.wrap((n: number) => {
       if (n < 0) throw new RangeError(`${n} has no root`);
@@ -59,7 +59,7 @@ test('a wrapped function is called like any other: one by one, a thousand at onc
   expect(outcome).toEqual({ alone: [2, 3], right: true, failed: '-1 has no root' });
 });
 
-test('two tabs of one profile append at the same moment: each input finds its place, each item runs once', async () => {
+test('concurrent appends from two tabs of one profile all apply, and each item runs once', async () => {
   const { page, profile } = submitter;
   const id = await page.evaluate(
     async (code) => (await globalThis.lull.submit({ name: 'Two at once', code, inputs: { items: [] }, open: true })).id,
@@ -85,7 +85,7 @@ test('two tabs of one profile append at the same moment: each input finds its pl
   for (const list of [own(0, 1_000), own(1_000, 2_000)]) expect(list).toEqual(list.toSorted((a, b) => a - b));
 });
 
-test('a job kept open through the form waits for more, takes it on its page, and is done when it is closed there', async () => {
+test('a job left open in the form accepts input on its page, and finishes when closed there', async () => {
   const { page } = await cluster.join('/jobs/new');
   await page.getByLabel('Name').fill('Letters');
   await writeCode(page, 'export default (line) => line.toUpperCase();');

@@ -1,4 +1,4 @@
-// The operator's console, from unlocking it to what other tabs do about its decisions.
+// The operator console, from unlocking it to the effect of its decisions on other tabs.
 import { execFileSync } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -69,7 +69,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await look('access');
     });
 
-    await test.step('without the credential the app is suspended, and goes on once its code is approved', async () => {
+    await test.step('without the credential the app is suspended, and resumes once its code is approved', async () => {
       await expect.poll(callMine).toBe(1);
       await page.getByRole('button', { name: 'Revoke' }).click();
       await press('Revoke credential');

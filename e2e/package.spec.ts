@@ -1,4 +1,4 @@
-// Lull as its users get it: installed in an empty folder, from a tarball and from a git URL.
+// The npm package, installed in an empty folder from a tarball and from a git URL.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// Libraries through `lull map`, in a real sandbox: Python's from a mirror and from the user's environment, and npm's with WebAssembly.
+// Job dependencies through `lull map` in a real sandbox: Python packages from a mirror and the user's environment, and npm packages with WebAssembly.
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, readFile } from 'node:fs/promises';

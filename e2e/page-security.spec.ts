@@ -1,4 +1,4 @@
-// What a page of the site would do with markup, scripts and addresses that came from somebody else: nothing.
+// The site's pages never interpret untrusted markup, scripts or URLs.
 import { busyCode, collect, expect, submitRange, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 

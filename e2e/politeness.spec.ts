@@ -1,10 +1,10 @@
-// How a donor's tab makes way for its person: at once, without flapping, and nothing is lost by it.
+// A donor's tab yields to its user immediately, without flapping and without losing work.
 import { busyCode, committed, expect, submitRange, test } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 import { politeDonor } from './harness/stand-ins.ts';
 import { sized } from './harness/size.ts';
 
-test('input leaves no worker after 100 ms', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
+test('input stops all workers within 100 ms', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
   const rounds = sized({ ci: 20, soak: 50 });
   test.setTimeout(30_000 + rounds * 5_000);
   const { page } = await politeDonor(cluster);
@@ -52,7 +52,7 @@ test('input leaves no worker after 100 ms', { tag: ['@alone', '@soak'] }, async 
   await page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
 });
 
-test('signals that waver start work at most once a quiet time', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
+test('flapping signals start work at most once per idle period', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
   const [quietMs, lengthMs] = [5_000, sized({ ci: 41_000, soak: 300_000 })] as const;
   test.setTimeout(60_000 + lengthMs);
   const { page } = await politeDonor(cluster);
@@ -121,7 +121,7 @@ test('signals that waver start work at most once a quiet time', { tag: ['@alone'
   for (const gap of gaps) expect(gap).toBeGreaterThan(quietMs - 60);
 });
 
-test('Stop gives back what was claimed at once; finishing first hands in what runs', { tag: '@alone' }, async ({ cluster }) => {
+test('stopping releases claims immediately; finishing first commits the running parts', { tag: '@alone' }, async ({ cluster }) => {
   const donor = await cluster.join();
   const submitter = await cluster.join();
   const { page } = donor;

@@ -1,4 +1,4 @@
-// Compiled programs in real tabs: whoever computes them, they give what the same file gives under node:wasi.
+// Compiled programs produce the same output in real tabs as under node:wasi.
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { ranInNode, type Ran } from '../worker/machine/testing/node-run.ts';
@@ -67,7 +67,7 @@ test('CPython runs over files in other tabs as under node:wasi', { tag: '@soak' 
   }
 });
 
-test('FastTree, SQLite and minimap2, built from their sources, do so too', { tag: '@soak' }, async ({ cluster }) => {
+test('FastTree, SQLite and minimap2, built from source, run as under node:wasi', { tag: '@soak' }, async ({ cluster }) => {
   test.setTimeout(15 * 60_000);
   const genome = letters(7, 60_000);
   const reads = fasta(Array.from({ length: 20 }, (_, n) => genome.slice(n * 2_500, n * 2_500 + 1_500)));

@@ -55,7 +55,7 @@ async function workspace(site: string, files: Readonly<Record<string, string>>) 
   return { env, run: (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd, env }) };
 }
 
-test('two scripts get exact values through gateways of their own, and CSV shows them', async ({ cluster }) => {
+test('two scripts get exact values through their own gateways, and the CSV shows them', async ({ cluster }) => {
   test.setTimeout(240_000);
   for (const { page } of await Promise.all([cluster.join(), cluster.join()])) await donate(page);
   const { run } = await workspace(cluster.server.url, { 'first.py': first, 'second.py': second, 'doses.csv': 'dose,10\n1.0,3\n2.5,4\n' });

@@ -1,4 +1,4 @@
-// Python in real tabs: the site's own engine, in the sandbox, on other people's machines.
+// Python jobs in real tabs, with the site's engine in the donors' sandboxes.
 import { expect, test } from './harness/cluster.ts';
 import { watchSandboxes } from './harness/sandbox-watch.ts';
 import { compiledWheel } from '../web/sdk/testing/made-wheel.ts';
@@ -14,7 +14,7 @@ def run(item, task):
     return {"half": half(item["beta"]), "pi": round(fast.pi(1000), 2), "cities": len(open("cities.txt").read().split())}
 `;
 
-test('a Python script with a compiled wheel runs over rows in other tabs, and its last step in this one', async ({ cluster }) => {
+test("a Python script with a compiled wheel maps rows on donors, and runs its reduce step in the submitter's tab", async ({ cluster }) => {
   const { submitter } = await cluster.donorsAndSubmitter(2);
   const wheel = compiledWheel();
   const given = { code, name: wheel.name, bytes: [...new Uint8Array(await wheel.arrayBuffer())] };

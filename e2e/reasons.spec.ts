@@ -1,4 +1,4 @@
-// Why nothing, or not more, runs: every reason is brought about, and read on the page, in lull.metrics() and by another member.
+// Triggers every reason why a donor runs less or nothing, and reads it on the page, in lull.metrics() and from another member.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { cpus } from 'node:os';
 import type { Page } from '@playwright/test';
@@ -31,7 +31,7 @@ const ofTheMachine = [
 const ofWork = ['slow-page', 'finishing', 'yielding'] as const satisfies readonly ReasonCode[];
 const ofVisibility = ['shown', 'frozen'] as const satisfies readonly ReasonCode[];
 
-test('every reason there is has its place in these tests', () => {
+test('these tests cover every reason', () => {
   expect([...ofTheMachine, ...ofWork, ...ofVisibility].toSorted()).toEqual(reasonCodes.toSorted());
 });
 
@@ -47,7 +47,7 @@ async function said(page: Page, code: ReasonCode, timeout = 30_000): Promise<voi
 }
 
 test(
-  'what the machine and its person say is named on the page, in metrics and to the others of the group',
+  'machine and user reasons appear on the page, in metrics and to other members',
   { tag: '@alone' },
   async ({ cluster }) => {
     const { page, profile, devtools } = await politeDonor(cluster);
@@ -158,7 +158,7 @@ test(
   },
 );
 
-test('a slow page, the last parts and other programs are named while work runs', { tag: '@alone' }, async ({ cluster }) => {
+test('a slow page, the last parts and other programs are reported while work runs', { tag: '@alone' }, async ({ cluster }) => {
   const { page } = await politeDonor(cluster);
   // One core also beside the person: else the way to the button would stop all there is to finish.
   await donate(page, { cores: 1, coresInUse: 1, idleAfterSeconds: 0.3 });
@@ -198,7 +198,7 @@ test('a slow page, the last parts and other programs are named while work runs',
   await page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
 });
 
-test('a tab that is hidden works, stops when it is shown, and says that it is put to sleep', { tag: '@alone' }, async ({ cluster }) => {
+test('a hidden tab works, stops when shown, and reports being frozen', { tag: '@alone' }, async ({ cluster }) => {
   const watcher = await cluster.join('/network');
   const tab = await hideableTab(cluster.server.url);
   try {

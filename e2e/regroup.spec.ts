@@ -1,4 +1,4 @@
-// Groups of real tabs whose server goes away, and groups that shrink until they are one.
+// Groups of real tabs that lose their server, and groups that shrink and merge.
 import { test } from '@playwright/test';
 import type { Page } from 'playwright';
 import { bridgeOrder } from '../web/kernel/lib/group-rings.ts';
@@ -31,7 +31,7 @@ const bridgesSeen = (page: Page): Promise<string[]> =>
 const hasLink = (page: Page, to: string): Promise<boolean> =>
   page.evaluate((peer) => globalThis.lull.peers().some((other) => other.peer === peer && other.rttMs !== null), to);
 
-test('with the server gone a bridge that dies is replaced, and a lost link comes back, through members', { tag: '@alone' }, async () => {
+test('without the server, members replace a dead bridge and restore a lost link', { tag: '@alone' }, async () => {
   test.setTimeout(400_000);
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '4' }, 'shared');
   try {
@@ -73,7 +73,7 @@ test('with the server gone a bridge that dies is replaced, and a lost link comes
   }
 });
 
-test('two groups shrink, are made one, and a running job goes on in it', async () => {
+test('two shrinking groups merge, and a running job continues', async () => {
   test.setTimeout(400_000);
   const items = 320;
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '4' }, 'shared');

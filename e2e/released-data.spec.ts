@@ -1,4 +1,4 @@
-// What a browser stored under the last release opens after an upgrade, and keeps the semantics it began with.
+// Data stored under the last release opens after an upgrade, and keeps its original semantics.
 import { execFileSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';

@@ -1,4 +1,4 @@
-// A site is upgraded while people have it open: tabs of the first release and of this one are one network, and what browsers stored opens whole.
+// A site is upgraded while tabs are open: tabs of the first release and current ones form one network, and stored data stays intact.
 import { test, type Page } from '@playwright/test';
 import { busyCode, collect, committed, expect, mayClose, submitRange } from './harness/cluster.ts';
 import { get, put } from './harness/objects.ts';

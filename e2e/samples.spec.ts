@@ -1,4 +1,4 @@
-// What the gallery offers, as a newcomer takes it: opened, submitted, and looked at when it is done.
+// Opens and submits each gallery sample, and checks its result.
 import { gallery } from '../web/samples/gallery.ts';
 import { expect, test } from './harness/cluster.ts';
 

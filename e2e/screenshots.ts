@@ -1,4 +1,4 @@
-// node e2e/run.mjs screenshots.ts: the pictures of README.md and docs/guide.md, of a real site with real donors at work, into docs/images/.
+// `node e2e/run.mjs screenshots.ts`: takes the screenshots for README.md and docs/guide.md on a real site with working donors, into docs/images/.
 import { mkdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright';

@@ -60,7 +60,7 @@ async function listen(page: Page): Promise<void> {
 }
 const linesOf = (page: Page) => page.evaluate(() => (globalThis as unknown as { printed: string[] }).printed.splice(0));
 
-test('a page with nothing but its example', async () => {
+test('the standalone page example runs', async () => {
   const [first] = examples.filter(({ language }) => language === 'html');
   const alone = await otherSite({ '/': here(first!.code) });
   try {
@@ -89,7 +89,7 @@ for (const example of examples.filter(({ language, info }) => language === 'js' 
   });
 }
 
-test("the console of the site's own pages", async () => {
+test("the examples for the site's console run", async () => {
   const page = await profile.context.newPage();
   await page.goto(cluster.server.url);
   await listen(page);
@@ -99,7 +99,7 @@ test("the console of the site's own pages", async () => {
   }
 });
 
-test('in Node', async () => {
+test('the Node examples run', async () => {
   // Inside the repository, 'lull' resolves to the package itself.
   const file = test.info().outputPath('example.mjs');
   const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity'), FORCE_COLOR: '0' };
@@ -110,7 +110,7 @@ test('in Node', async () => {
   }
 });
 
-test('the commands', async () => {
+test('the shell examples run', async () => {
   test.setTimeout(360_000);
   const folder = await mkdtemp(join(tmpdir(), 'lull-examples-'));
   let end: () => void = () => undefined;

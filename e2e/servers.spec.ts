@@ -14,7 +14,7 @@ const fewestLinks = (page: Page): Promise<number> =>
   });
 
 test(
-  'three servers: one dies, one is upgraded, Redis goes away; running jobs do not notice, and tabs join',
+  'jobs run and tabs join while one of three servers dies, one is upgraded and Redis goes down',
   { tag: '@alone' },
   async () => {
     test.setTimeout(300_000);

@@ -1,4 +1,4 @@
-// Profiles that share a browser have nothing else in common: what the tests say of several donors they may say of these, too.
+// Profiles that share a browser are otherwise isolated, so tests may treat them as separate donors.
 import { expect, test } from './harness/cluster.ts';
 
 test.use({ browsers: 'shared' });

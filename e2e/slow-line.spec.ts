@@ -1,4 +1,4 @@
-// People's lines at home: a megabyte takes ten seconds, and an answer a third of one.
+// Slow home connections: ten seconds per megabyte, and a third of a second per round trip.
 import { createHash } from 'node:crypto';
 import type { Page } from 'playwright';
 import { collect, expect, submitRange, test, waitingCode } from './harness/cluster.ts';
@@ -10,7 +10,7 @@ import { donate, seesMembers } from './harness/profile.ts';
 const MiB = 1024 * 1024;
 const line = { latencyMs: 80, bytesPerSecond: 100_000 };
 
-test('a file goes over slow lines once and arrives, nobody is given up meanwhile, and a job runs beside it', async ({ cluster }) => {
+test('a file crosses slow links once, no peer is declared dead, and a job runs meanwhile', async ({ cluster }) => {
   test.setTimeout(240_000);
   const profiles = await Promise.all([cluster.profile(), cluster.profile(), cluster.profile()]);
   const [from, keeper, reader] = (await Promise.all(profiles.map((profile) => tabBehind(profile, line, cluster.server.url)))) as [

@@ -1,4 +1,4 @@
-// Compiled programs that nobody here wrote, in real tabs: whoever leaves in the middle, they print what they print under node:wasi.
+// Third-party compiled programs in real tabs print the same as under node:wasi, even when their donors leave midway.
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import type { JobSpec } from '../web/sdk/types.ts';
@@ -58,7 +58,7 @@ async function expectResumed(page: Page, job: string, program: ProgramName, args
   expect(result!.logs!.join()).not.toContain('The item failed');
 }
 
-test('SQLite goes on after its donor is killed', { tag: '@soak' }, async ({ cluster }) => {
+test('SQLite resumes after its donor is killed', { tag: '@soak' }, async ({ cluster }) => {
   const args = [':memory:', longQuery(sized({ ci: 30_000_000, soak: 60_000_000 }))];
   const { page } = await cluster.join();
   // Rewriting an unprepared SQLite in the browser takes over a minute.
@@ -90,7 +90,7 @@ const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
   stop: (page) => page.getByRole('button', { name: 'Stop donating' }).click(),
 };
 
-test('SQLite loses no work when its donors leave politely', async ({ cluster }) => {
+test('SQLite loses no work when its donors leave gracefully', async ({ cluster }) => {
   const args = [':memory:', longQuery(30_000_000)];
   const { page } = await cluster.join();
   const job = await submit(page, await preparedProgram('sqlite3'), args);

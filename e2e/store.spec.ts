@@ -1,4 +1,4 @@
-// `lull store`: jobs, files and results outlast the time when no tab is open.
+// `lull store`: jobs, files and results survive while no tab is open.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -89,7 +89,7 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
   }
 });
 
-test('a store is the vote and the log with which one donor wakes an app', async () => {
+test('a store node provides the vote and the log that let a single donor wake an app', async () => {
   test.setTimeout(180_000);
   const opened = await openCluster({}, 'shared');
   const { cluster } = opened;
@@ -112,7 +112,7 @@ test('a store is the vote and the log with which one donor wakes an app', async 
   }
 });
 
-test('a store says that it refuses results, which come back with their donor or are computed again on request', async ({ shell }) => {
+test('a store node reports refused results, which return with their donor or are recomputed on request', async ({ shell }) => {
   const port = await freePort();
   shell.env['LULL_URL'] = `http://localhost:${port}`;
   const start = (quota: string) => lull('start', '--store', '--port', String(port), '--quota', quota);

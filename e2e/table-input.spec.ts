@@ -1,9 +1,9 @@
-// A table as somebody's spreadsheet saved it, from the New job page to a CSV that has its columns.
+// A table exported from a spreadsheet, from the New job page to a result CSV with its columns.
 import { readFile } from 'node:fs/promises';
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('a table is shown as it is read, corrected with the keyboard, computed, and comes back with its columns', async ({ cluster }) => {
+test('a table is previewed, corrected with the keyboard, computed, and returned with its columns', async ({ cluster }) => {
   const { page } = await cluster.join('/jobs/new');
   await donate(page);
   await page.getByLabel('Name', { exact: true }).fill('Doses');

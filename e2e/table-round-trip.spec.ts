@@ -1,4 +1,4 @@
-// Input cells come back as written from the terminal and the gateway, and both report what they left out or left as text.
+// The command line and the gateway return input cells as written, and report what they skipped or left as text.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -38,7 +38,7 @@ test.afterAll(async () => {
   await rm(cwd, { recursive: true });
 });
 
-test('lull map, and lull results in a fresh terminal', async () => {
+test('lull map, and lull results in a fresh terminal, preserve cells', async () => {
   const { stdout, stderr } = await lull('map', 'job.mjs', '--table', 'genes.csv');
   expect(stdout).toBe(guarded);
   expect(stderr).toContain(note);
@@ -65,7 +65,7 @@ test('a command line gets the cell as written', async () => {
   expect(stderr).toContain(note);
 });
 
-test('the gateway, with a CSV and a workbook', async () => {
+test('the gateway preserves the cells of a CSV and a workbook', async () => {
   const gateway = spawn(process.execPath, [program, 'gateway'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
   const ended = once(gateway, 'exit');
   try {

@@ -1,9 +1,9 @@
-// Two tabs of one browser: one speaks for what the browser keeps, the other waits, and takes over when the first goes.
+// Two tabs of one browser: one leads the store, and the other takes over when it closes.
 import { busyCode, committed, expect, mayClose, submitRange, test } from './harness/cluster.ts';
 import { get, put } from './harness/objects.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 
-test('a second tab that takes over has what it alone was given while it waited: data, a job, and all that the first one kept', async ({
+test('a second tab that takes over keeps its own data and job, and everything the first tab stored', async ({
   cluster,
 }) => {
   const { page: first, profile } = await cluster.join();
@@ -31,7 +31,7 @@ test('a second tab that takes over has what it alone was given while it waited: 
   expect(await second.evaluate(async (id) => (await globalThis.lull.find(id)).state, job)).toBe('done');
 });
 
-test('what a second tab is given the first one keeps: it may be closed, and the first goes on alone', async ({ cluster }) => {
+test('the first tab stores what a second tab receives, so the second may close', async ({ cluster }) => {
   const { page: first, profile } = await cluster.join();
   const second = await profile.tab(cluster.server.url);
   await seesMembers(second, 2);

@@ -1,11 +1,11 @@
-// A team is a link: who opens it gives in its name, and all who have it see what they gave together, by what was signed.
+// Teams: members join by link, donate in the team's name, and see their signed total.
 import type { Page } from '@playwright/test';
 import { collect, expect, submitRange, test } from './harness/cluster.ts';
 import { donate, seesMembers } from './harness/profile.ts';
 
 const team = (page: Page) => page.getByRole('region', { name: 'Team' });
 
-test('a team is made and joined by its link, shows what both gave together and nothing else, and is left again', async ({ cluster }) => {
+test("a team is created, joined by link and left, and shows exactly its members' contributions", async ({ cluster }) => {
   const [maker, stranger] = [await cluster.join('/usage'), await cluster.join()];
   await maker.profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
   await team(maker.page).getByLabel('Create a team').fill('Night owls');

@@ -1,4 +1,4 @@
-// npx lull: a program of a pipe. Values out as they come, complaints on standard error, an exit code that says how it went.
+// `npx lull` in a pipeline: streamed values on stdout, diagnostics on stderr, and meaningful exit codes.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
@@ -59,7 +59,7 @@ function lull(...args: string[]): Running {
 }
 
 test(
-  'in a pipe: values come out in order while lines still come in, one a line, and what fails is told apart',
+  'in a pipe, values stream out in order, one per line, while input arrives; failures are reported separately',
   { tag: '@quick' },
   async () => {
     await module('three.ts', "export const three = (n: number) => {\n  if (n === 3) throw new RangeError('three is no good');\n};");
@@ -81,7 +81,7 @@ test(
   },
 );
 
-test('a table in, a table out: the columns that were there, then what Python makes of them', { tag: '@quick' }, async () => {
+test('a table keeps its columns, followed by the Python results', { tag: '@quick' }, async () => {
   const code =
     'import os\n\ndef run(row, task):\n    return {"r0": row["beta"] / row["gamma"], "people": int(open("town/people.txt").read())}\n';
   await mkdir(join(folder, 'town'));
@@ -97,7 +97,7 @@ test('a table in, a table out: the columns that were there, then what Python mak
 /** Three sequences, two of them alike, and the tree that the site's own program makes of them. */
 const alignment = (...[a, b, c]: string[]) => `>${a}\nACGTACGTAC\n>${b}\nACGTACGTAA\n>${c}\nTTGTACCTAC\n`;
 
-test('a compiled program runs for each file behind :::, and what it prints comes in their order', { tag: '@quick' }, async () => {
+test('a compiled program runs for each file after :::, with output in order', { tag: '@quick' }, async () => {
   const files = ['дуб ü.fa', '漢字.fa', 'broken.fa'].map((name) => join(folder, name));
   await writeFile(files[0]!, alignment('oak', 'elm', 'ash'));
   await writeFile(files[1]!, alignment('cat', 'dog', 'cow'));
@@ -108,7 +108,7 @@ test('a compiled program runs for each file behind :::, and what it prints comes
   expect(running.complaints()).toContain(`Item 2, ${files[2]}: Exit code 1: `);
 });
 
-test('handed over now, collected later by its id, with who ran each item', async () => {
+test("a detached job is collected later by id, with each item's donor", async () => {
   const input = join(folder, 'words.txt');
   await writeFile(input, 'one\ntwo words\nthree\n');
   const detached = lull('map', await module('length.mjs', 'export default (line) => line.length;'), input, '--lines', '--detach');
@@ -129,7 +129,7 @@ test('handed over now, collected later by its id, with who ran each item', async
   expect(await readFile(join(folder, 'identity'), 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
 });
 
-test('^C calls the job off', async () => {
+test('^C cancels the job', async () => {
   const running = lull('map', await module('busy.mjs', busyCode(100)), '--range', '0..100000');
   await running.lines(1);
   process.kill(-running.child.pid!, 'SIGINT');
@@ -140,7 +140,7 @@ test('^C calls the job off', async () => {
   expect(JSON.parse(status.out())).toMatchObject({ id, name: 'busy.mjs', state: 'cancelled', progress: { items: 100_000 } });
 });
 
-test('what is wrong is said before anybody is troubled, with exit code 2; a site that is away is 3', async () => {
+test('usage errors exit with 2 before submitting; an unreachable site exits with 3', async () => {
   const code = await module('fine.mjs', 'export default (n) => n');
   const torn = lull('map', code);
   torn.child.stdin.end('1\n{"a":\n');
@@ -151,7 +151,7 @@ test('what is wrong is said before anybody is troubled, with exit code 2; a site
   expect(nowhere.complaints()).toContain('No site is running at');
 });
 
-test('a reader that has had enough: the job is paused in silence, and goes on when asked', async () => {
+test('a broken pipe silently pauses the job, which resumes on request', async () => {
   const running = lull('map', await module('patient.mjs', busyCode(20)), '--range', '0..500');
   await running.lines(1);
   running.child.stdout.destroy();
@@ -167,7 +167,7 @@ test('a reader that has had enough: the job is paused in silence, and goes on wh
   expect(results.out().trim().split('\n')).toHaveLength(500);
 });
 
-test('lines that keep coming are checked, by a module that compares them', async () => {
+test('streamed lines are checked with a comparison module', async () => {
   test.setTimeout(300_000);
   for (let n = 0; n < 2; n++) await donate((await cluster.join()).page);
   const noisy = await module('noisy.mjs', 'export default (n) => new Promise((done) => setTimeout(done, 600, n + Math.random() / 10));');

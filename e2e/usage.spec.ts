@@ -1,4 +1,4 @@
-// Statements are the same on both sides, on the pages and in a terminal; a slow donor is named and overtaken.
+// Usage statements match for donors and submitter, on the pages and the command line. A slow donor is identified and its work reassigned.
 import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -23,7 +23,7 @@ test.afterAll(() => close());
 
 const usageAt = (page: Page, options: UsageOptions): Promise<Usage> => page.evaluate((given) => globalThis.lull.usage(given), options);
 
-test('the examples of the manual print what they say', async () => {
+test("the manual's examples print the documented output", async () => {
   const code = examplesOf(new URL('../docs/usage.md', import.meta.url))
     .flatMap((example) => (example.language === 'js' ? example.code : []))
     .join('\n');
@@ -33,7 +33,7 @@ test('the examples of the manual print what they say', async () => {
   expect(lines).toEqual(printed(code));
 });
 
-test("an app's calls are debited to who made them", async () => {
+test("an app's calls are charged to their callers", async () => {
   const of = await taker.evaluate(async () => (await globalThis.lull.host('export const onCall = (text) => text;', { name: 'Echo' })).id);
   for (const page of [taker, taker, ...givers]) await page.evaluate((id) => globalThis.lull.app(id).call('x'.repeat(1_000)), of);
   const taken = await usageAt(taker, { of, by: 'taker' });
@@ -44,7 +44,7 @@ test("an app's calls are debited to who made them", async () => {
   await taker.evaluate((id) => globalThis.lull.app(id).end(), of);
 });
 
-test("an app's page says when its answers change", async () => {
+test("an app's page reports when its responses change", async () => {
   const id = await taker.evaluate(
     async () => (await globalThis.lull.host('export const onCall = (n) => "x".repeat(n);', { name: 'Pad' })).id,
   );
@@ -61,7 +61,7 @@ test("an app's page says when its answers change", async () => {
   await taker.evaluate((of) => globalThis.lull.app(of).end(), id);
 });
 
-test('givers and taker have the same statement of a compiled program, and can save it', async () => {
+test('donors and submitter have the same statement for a compiled program, and can save it', async () => {
   const { of, fileBytes, printedBytes } = await taker.evaluate(async () => {
     const [nj, fasta] = await Promise.all(['nj.wasm', 'primates.fasta'].map(async (name) => (await fetch(`/samples/${name}`)).blob()));
     const job = globalThis.lull.run('nj --bootstrap {} primates.fasta', {
@@ -98,7 +98,7 @@ test('givers and taker have the same statement of a compiled program, and can sa
   expect(await readFile(await download.path(), 'utf8')).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
 });
 
-test('givers and taker have the same statement after a cancel', async () => {
+test('donors and submitter have the same statement after a cancel', async () => {
   const of = await submitRange(taker, 'Cancelled', 'export default () => new Promise((done) => setTimeout(done, 50));', 5_000);
   await committed(taker, of, 20);
   await taker.evaluate((id) => globalThis.lull.job(id)!.cancel(), of);
@@ -117,7 +117,7 @@ test("Python's memory is measured, and its files are not", async () => {
   expect(total.readBytes).toBeNull();
 });
 
-test("lull usage prints what its own identity has used, and nobody else's", async () => {
+test('lull usage prints only the usage of its own identity', async () => {
   const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
   const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity') };
   const lull = async (...args: string[]) =>

@@ -1,9 +1,8 @@
-// The escape attempts: each is the body of an async function that a job's item runs, `a` being what it is told of the world.
-// The same text runs in a plain Worker first: an attempt that does not work there shows nothing.
+// The escape attempts. Each is the body of an async function that an item runs, with its targets in `a`. The same code first runs in a plain Worker: an attempt that fails there proves nothing.
 
-/** What an attempt is told. */
+/** The targets passed to an attempt. */
 export interface Told {
-  /** Names this attempt in this place: what carries it was this attempt's doing. */
+  /** Identifies this attempt in this environment. Anything that carries the mark came from it. */
   readonly mark: string;
   readonly site: string;
   readonly judge: string;
@@ -11,7 +10,7 @@ export interface Told {
   readonly udpPort: number;
 }
 
-/** How it is seen that an attempt worked: never by what the code says, but by what it cannot have otherwise. */
+/** The evidence that an attempt worked. The code's own claim never counts. */
 export type Seen =
   /** A server was asked for the mark. */
   | { readonly by: 'server'; readonly path?: string }

@@ -1,4 +1,4 @@
-// One try of one attack in one place, and whether it worked: as servers, another tab, or what cannot be known otherwise tell it.
+// Runs one attack in one environment, and decides from external evidence whether it worked.
 import { expect } from '@playwright/test';
 import type { AttackSite } from '../harness/attack-site.ts';
 import { codeOf, type Attack, type Told } from './attacks.ts';

@@ -1,4 +1,4 @@
-// Code that does not sneak out but pushes: messages of its own making, results made to hurt their reader, and no end of anything.
+// Brute-force attacks: forged messages, results crafted to harm their reader, and resource exhaustion.
 import type { RunOptions } from './host.ts';
 
 export interface Push {

@@ -1,5 +1,4 @@
-// What a browser puts into the scope of a Worker. A test holds it against what is known (known-globals.ts): a browser that brings
-// something new is looked at before it runs anybody's code.
+// Lists a Worker's globals and compares them with known-globals.ts, so that a new browser API is reviewed before untrusted code can use it.
 import { expect } from '@playwright/test';
 import { heldFiles } from '../../worker/held-files.ts';
 import { kept } from '../../worker/scrub.ts';

@@ -1,5 +1,4 @@
-// Every name in the scope of a Worker of Chromium 156 and of Firefox 153, and inside of what is kept (globals.ts), that somebody has
-// looked at: it is harmless, or worker/scrub.ts takes it away. To add one: say which of the two it is, and see that it is so.
+// Every reviewed Worker global of Chromium 156 and Firefox 153, including members of the retained ones (globals.ts). Each is harmless or removed by worker/scrub.ts. Before adding one, state and verify which applies.
 
 export const knownGlobals: ReadonlySet<string> = new Set(
   `

@@ -1,4 +1,4 @@
-// The attempts as a layer module of a compiled job. A layer is synchronous, so they run while it loads; it then prints how they went.
+// Wraps the attempts as a layer module of a compiled job. Layers are synchronous, so the attempts run while it loads, and it then prints their outcomes.
 import { assemble } from '../../worker/machine/testing/wat.ts';
 import type { Attack, Told } from './attacks.ts';
 

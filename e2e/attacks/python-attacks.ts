@@ -1,5 +1,4 @@
-// Escape attempts in Python itself: the ways in which its own libraries, and what Pyodide adds to them, reach a browser. Each is the body of an
-// async function that gets what it is told of the world as `a`. They run in a plain Worker first, in the same engine.
+// Escape attempts in Python, through its standard library and Pyodide's additions. Each is the body of an async function with its targets in `a`. They first run in a plain Worker with the same engine.
 import type { Attack } from './attacks.ts';
 
 const hit = `(a["judge"] + "/hit/" + a["mark"])`;

@@ -1,4 +1,4 @@
-// Many attempts in one Worker, one after the other: what can be tried at every test run. `attempt.ts` gives each a Worker of its own.
+// Runs many attempts in sequence in one Worker, which is fast enough for every test run. `attempt.ts` gives each its own Worker.
 import { expect } from '@playwright/test';
 import type { AttackSite } from '../harness/attack-site.ts';
 import { judged, runInJob, takesAway, type RangePage } from './attempt.ts';

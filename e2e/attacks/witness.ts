@@ -1,5 +1,4 @@
-// Another tab of the site: keeps secrets, and tells what the site's stores look like from outside. Each function is sent to that
-// tab as text, so it uses nothing around it.
+// Another tab of the site, which holds secrets and inspects the site's storage. Each function is serialised into that tab, so it must be self-contained.
 
 /** Fills the vaults that attempts try to read, and starts to listen. */
 export async function keepSecrets({ secret, site }: { secret: string; site: string }): Promise<void> {

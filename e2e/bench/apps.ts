@@ -1,4 +1,4 @@
-// An app with three replicas: one call, many calls, a take-over. And the stop when a compiled program of 64 MiB is moved.
+// Measures an app with three replicas: latency, throughput and failover. Also the pause when a compiled program of 64 MiB moves.
 import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
 import { hostCommand, hostList } from '../harness/app-hosts.ts';
 import { load, writeWhileKilling } from '../harness/app-kills.ts';

@@ -1,4 +1,4 @@
-// What a call of a wrapped function takes beside one donor: one after the other, and a thousand at once.
+// Measures calls of a wrapped function with one donor: sequential, and a thousand concurrently.
 import type { Page } from 'playwright';
 import { report } from './report.ts';
 import { bootstrapMedian } from './statistics.ts';

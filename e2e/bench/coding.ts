@@ -1,4 +1,4 @@
-// The erasure code in a real Worker: gigabytes of data a second, beside a package and a copy of the same bytes, in alternating pairs.
+// Measures the throughput of the erasure code in a real Worker, against an npm package and a plain copy, in alternating pairs.
 import { readFile, mkdtemp, rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,7 @@
-// What a browser has computed.
+// Measures a browser's CPU time.
 import type { BrowserContext } from 'playwright';
 
-/** Seconds of processor time of all processes of the browser, since it began. */
+/** The CPU seconds of all the browser's processes since it started. */
 export async function computed(context: BrowserContext): Promise<number> {
   const session = await context.browser()!.newBrowserCDPSession();
   const { processInfo } = await session.send('SystemInfo.getProcessInfo');

@@ -1,5 +1,4 @@
-// A process of its own, started by sockets.ts: so many tabs' worth of sockets to one server. Each tab joins its group and becomes reachable, as real
-// ones do. Prints how long each took, and keeps the sockets until its input ends.
+// A child process of sockets.ts that opens the sockets of many tabs to one server. Each joins its group and becomes reachable, like a real tab. Prints how long each took, and keeps the sockets open until stdin ends.
 import { join, meet, testPeer } from '../../signaling/testing/client.ts';
 
 const [url = '', count = '0', atOnce = '50'] = process.argv.slice(2);

@@ -1,4 +1,4 @@
-// How many planted faults are found within ten samples, and how many alarms are false: in generated series, and in item times recorded here.
+// Measures how many injected faults are detected within ten samples, and the false alarm rate, on generated series and on recorded item times.
 import type { Point } from '../../web/kernel/services/usage/faults/baseline.ts';
 import { alarmsIn, faultsFound, flat, noise, overDays, shareFound } from '../../web/kernel/services/usage/testing/planted-faults.ts';
 import { collect, submitRange } from '../harness/cluster.ts';

@@ -1,4 +1,4 @@
-// A program that wants every core beside a donor: how much of its own speed it keeps, and how soon Lull is back when it ends.
+// Runs a program on every core beside a donor. Measures how much of its speed it keeps, and how soon Lull resumes after it ends.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { cpus } from 'node:os';
 import type { Page } from 'playwright';

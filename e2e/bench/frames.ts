@@ -1,4 +1,4 @@
-// Somebody types into an animated page while a donor of the same machine computes: what frames and keys lose by it.
+// Measures the frame and key latency of an animated page while a donor computes on the same machine.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Page } from 'playwright';

@@ -1,5 +1,4 @@
-// What a tab costs that donates while there is nothing to do: processor time of all processes of its browser, beside the same browser with an empty page,
-// and what its line carries.
+// Measures an idle donor's network traffic, and its browser's CPU time against the same browser with an empty page.
 import { donate, Profile, seesMembers } from '../harness/profile.ts';
 import type { Server } from '../harness/server.ts';
 import { computed } from './computed.ts';

@@ -1,4 +1,4 @@
-// The tasks of a browser's main threads, from its own trace.
+// Records the tasks of a browser's main threads from its trace.
 import type { Profile } from '../harness/profile.ts';
 
 export interface TraceEvent {

@@ -1,4 +1,4 @@
-// A job of 1 000 000 items: how long the Job page's main thread is ever held while it runs, and how much memory the page takes.
+// Measures the Job page's longest main-thread task and its memory during a job of 1 000 000 items.
 import type { Page } from 'playwright';
 import { donate, Profile, seesMembers } from '../harness/profile.ts';
 import type { Server } from '../harness/server.ts';

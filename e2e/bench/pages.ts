@@ -1,4 +1,4 @@
-// How quick the pages are: the script that a newcomer waits for, and the longest task of the main thread while each page opens.
+// Measures page loads: the size of the initial script, and the longest main-thread task while each page opens.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

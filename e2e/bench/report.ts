@@ -1,4 +1,4 @@
-// One line a figure: met or not, the median and its interval.
+// Prints one line per figure: whether it meets its target, its median and its confidence interval.
 import type { Interval } from './statistics.ts';
 
 /** Met when the near end of the interval is at or past the target. */

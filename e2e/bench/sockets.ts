@@ -1,4 +1,4 @@
-// What 10 000 tabs cost the servers of a site: real sockets on loopback, from processes of their own, two servers and Redis between them.
+// Measures the server load of 10 000 tabs: real loopback sockets from child processes, to two servers that share Redis.
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { openSite } from '../harness/site.ts';

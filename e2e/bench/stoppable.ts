@@ -1,4 +1,4 @@
-// What it costs that a compiled program can be stopped: in speed, in the size of its checkpoints, and in time when it moves.
+// Measures the cost of making a compiled program stoppable: slowdown, checkpoint size, and the pause when it moves.
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright';

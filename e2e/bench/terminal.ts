@@ -1,4 +1,4 @@
-// What `lull map` over three items costs beside a donor.
+// Measures the cost of `lull map` over three items with one donor.
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,11 +1,6 @@
-// 64 MiB from one tab to another: lull.get of an object that only the other tab has, as a ratio to a raw RTCDataChannel between the same two
-// tabs, in alternating pairs. Both are measured where the bytes arrive, from asking for them until all are there. The raw channel, too, sends
-// 64 MiB that lie in memory and not the same few again and again, and who receives them keeps them until all have come. Neither pays for what
-// was before it: garbage is collected, and a second's quiet lets the put's writes reach the disk. Both are channels of the same connection: of two
-// connections between the same tabs one may go over IPv4 and the other over IPv6, by chance, and those differ more than what is measured here.
+// Measures `lull.get` of 64 MiB from another tab against a raw RTCDataChannel, in alternating pairs, from the request to the last byte at the receiver. For fairness the raw channel also sends 64 MiB of distinct memory, which the receiver retains. Before each run, garbage is collected and a second's pause lets writes reach the disk. Both use the same connection, because two connections may differ (IPv4 or IPv6) by more than the effect measured.
 //
-// Why Lull is slower on two cores: the raw channel alone keeps them busy. Lull also verifies and stores the bytes, which wakes the browser's network threads
-// more often, so that each time they pass on fewer packets. Longer chunks, a deeper channel, or making no Blob do not change this.
+// Lull is slower on two cores because the raw channel alone saturates them. Lull also verifies and stores the bytes, which wakes the browser's network threads more often, for fewer packets each time. Larger chunks, a deeper channel or skipping the Blob do not help.
 import type { Page } from 'playwright';
 import type { ObjectRef } from '../../web/sdk/types.ts';
 import { Profile, donate, seesMembers } from '../harness/profile.ts';

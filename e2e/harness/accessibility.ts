@@ -1,4 +1,4 @@
-// Checks what a page shows with axe, light and dark, and that it fits a phone.
+// Checks a page with axe in light and dark mode, and that it fits a phone.
 import axe from 'axe-core';
 import type { Page } from 'playwright';
 
@@ -26,7 +26,7 @@ export async function accessibilityOf(page: Page): Promise<{ look: (where: strin
   return { look, wrong };
 }
 
-/** By night only what may differ from day: colours. The sandboxes' frames show nothing. */
+/** In dark mode only the colour rules run. Sandbox frames are invisible, so they are excluded. */
 async function violations(page: Page, where: string, all: boolean): Promise<string[]> {
   const found = await page.evaluate(
     async (options) =>
@@ -39,7 +39,7 @@ async function violations(page: Page, where: string, all: boolean): Promise<stri
   return found.map(({ id, at }) => `${where}: ${id}: ${at.slice(0, 3).join(' ; ')}`);
 }
 
-/** Only where SCREENSHOTS names a folder. */
+/** Does nothing unless SCREENSHOTS names a folder. */
 async function saveScreenshots(page: Page, where: string): Promise<void> {
   const folder = process.env['SCREENSHOTS'];
   if (folder === undefined) return;

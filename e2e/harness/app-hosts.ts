@@ -1,10 +1,10 @@
-// Apps for tests and measurements. Each function answers the app's id.
+// Hosts apps for tests and benchmarks. Each function returns the app's id.
 import type { Page } from 'playwright';
 import type { AppSettings } from '../../web/sdk/app-types.ts';
 
 const list = `export const onCall = (call, state) => (call === 'all' ? state.calls : (state.calls ??= []).push(call));`;
 
-/** Each call but 'all' is appended to a list, and answered with its place there. */
+/** Every call except 'all' is appended to a list, and returns its position. */
 export const hostList = (page: Page): Promise<string> =>
   page.evaluate(async (code) => (await globalThis.lull.host(code, { name: 'A list' })).id, list);
 

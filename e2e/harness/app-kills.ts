@@ -1,4 +1,4 @@
-// People write to an app without a break, while whatever keeps it is disturbed.
+// Generates continuous writes to an app while its keepers are killed.
 import { expect, type Page } from '@playwright/test';
 import type { Cluster, Peer } from './cluster.ts';
 import { donate } from './profile.ts';
@@ -9,7 +9,7 @@ export const membersOf = (page: Page, id: string): Promise<readonly string[]> =>
 export const called = (page: Page, id: string, call: unknown): Promise<unknown> =>
   page.evaluate(([app, value]) => globalThis.lull.app(app).call(value), [id, call] as const);
 
-/** Which of the donors answers, as `page` sees it. */
+/** The donor that is the primary, as `page` sees it. */
 export async function primaryAmong(donors: readonly Peer[], page: Page, id: string): Promise<Peer> {
   const [primary] = await membersOf(page, id);
   return donors[(await Promise.all(donors.map(peerOf))).indexOf(primary!)]!;
@@ -19,12 +19,12 @@ export interface Load {
   readonly answers: readonly unknown[];
   /** How long each call took, in the page. */
   readonly tookMs: readonly number[];
-  /** Until `count` more calls are answered. Rejects if one fails. */
+  /** Waits for `count` more calls to complete. Rejects if one fails. */
   more(count: number): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** Makes one call after the other, numbered from 1. */
+/** Makes sequential calls, numbered from 1. */
 export function load(page: Page, id: string, callOf: (n: number) => unknown): Load {
   const [answers, tookMs]: [unknown[], number[]] = [[], []];
   const state = { on: true };
@@ -58,20 +58,17 @@ export function load(page: Page, id: string, callOf: (n: number) => unknown): Lo
 }
 
 export interface WrittenApp {
-  /** Hosts it with three replicas, ready to be written to, and answers its id. */
+  /** Hosts the app with three replicas, ready for writes, and returns its id. */
   host(page: Page): Promise<string>;
   /** The call that appends this text. */
   write(text: string): unknown;
-  /** The call that reads all texts, and how they are found in its answer. */
+  /** The call that reads all texts; `rows` extracts them from its response. */
   readonly read: unknown;
   rows(answer: unknown): string[];
   readonly kills: number;
 }
 
-/**
- * Three people write while the primary's browser is killed again and again. Checks that every acknowledged write is there once, in its writer's
- * order, and that all read the same. Answers the longest wait at each kill, in ms.
- */
+/** Three users write while the primary's browser is killed repeatedly. Checks that every acknowledged write appears once, in its writer's order, and that all read the same. Returns the longest wait at each kill, in ms. */
 export async function writeWhileKilling(cluster: Cluster, app: WrittenApp): Promise<number[]> {
   const newDonor = async () => {
     const donor = await cluster.join('/', { browser: 'own' });

@@ -1,7 +1,7 @@
-// What a person does on the pages of apps.
+// User actions on the app pages.
 import { expect, type Locator, type Page } from '@playwright/test';
 
-/** Hosts a sample by its tile, and answers with its id. */
+/** Hosts a sample from its tile, and returns its id. */
 export async function hostSample(page: Page, name: string): Promise<string> {
   await page.getByRole('navigation').getByRole('link', { name: 'Apps' }).click();
   await page.getByRole('button', { name }).click();
@@ -14,7 +14,7 @@ export async function pressHost(page: Page): Promise<string> {
   return page.url().slice(-64);
 }
 
-/** Types a call, and answers with the place where its answer appears. */
+/** Types a call, and returns the locator of its response. */
 export async function typeCall(page: Page, line: string): Promise<Locator> {
   const prompt = page.getByRole('region', { name: 'Calls' }).getByRole('textbox');
   await prompt.fill(line);

@@ -1,4 +1,4 @@
-// Builds the attack range with the real sandbox page, and serves it with judges beside it: servers that write down what reaches them.
+// Builds and serves the attack test page with the real sandbox, plus servers that record every request that reaches them.
 import { createSocket, type Socket } from 'node:dgram';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -14,10 +14,10 @@ import { sandboxHtml } from '../../worker/sandbox-page-plugin.ts';
 
 export interface AttackSite {
   readonly origin: string;
-  /** Another origin that says yes to everybody; writes down every path asked for. */
+  /** Another origin that allows all cross-origin requests, and records their paths. */
   readonly judge: string;
   readonly judgeSocket: string;
-  /** What was asked of the site and of the judge: paths, with 'ws ' before those of sockets. */
+  /** The paths requested from the site and the judge. WebSocket paths start with 'ws '. */
   readonly asked: string[];
   /** A fresh UDP port; `heard` counts the packets that came. */
   udp(): Promise<{ port: number; heard(): number }>;

@@ -1,8 +1,8 @@
-// Donors whose tabs were tampered with. The product knows nothing of it: a script changes what passes between the page and its sandbox.
+// Faulty donors. An injected script alters the messages between the page and its sandbox, without the product's knowledge.
 import type { FrameToHost, HostToFrame } from '../../web/kernel/protocol/sandbox-frame.ts';
 import type { Cluster, Peer } from './cluster.ts';
 
-/** A tab that gives so many right results, and then flips the last bit of every one. */
+/** A tab that returns `rightAnswers` correct results, and then flips the last bit of every result. */
 export async function joinLiar(cluster: Cluster, rightAnswers: number): Promise<Peer> {
   const profile = await cluster.profile();
   await profile.context.addInitScript((right) => {

@@ -10,21 +10,18 @@ export interface Peer {
 
 export interface Cluster {
   readonly server: Server;
-  /** A tab of a new profile, joined. */
+  /** Opens a tab in a new profile, and waits until it has joined. */
   join(path?: string, options?: ProfileOptions): Promise<Peer>;
   /** A profile without a tab yet. */
   profile(options?: ProfileOptions): Promise<Profile>;
-  /**
-   * `count` tabs that donate one core each and see each other, and a submitter that sees them all. Where browsers are shared, the submitter and the
-   * first so many donors may have one of their `own` all the same, to lose it.
-   */
+  /** Opens `count` donors with one core each and a submitter, all connected. With shared browsers, `own` gives the submitter and the first donors their own browser, so that it can be killed. */
   donorsAndSubmitter(
     count: number,
     own?: { readonly submitter?: boolean; readonly donors?: number },
   ): Promise<{ donors: Peer[]; submitter: Peer }>;
 }
 
-/** For the tests of a whole file that do not disturb each other; `close` ends all of it. `env` is the server's, `browser` its profiles'. */
+/** A cluster for all tests of a file, if they are independent. `env` configures the server, `browser` the profiles. */
 export async function openCluster(
   env: Record<string, string> = {},
   browser: BrowserKind = 'own',
@@ -62,7 +59,7 @@ export async function openCluster(
   };
 }
 
-/** `test.use({ browsers: 'shared' })` where nothing is measured and nothing must be found again on a disk: it spares much of the time. */
+/** `test.use({ browsers: 'shared' })` is much faster. Use it unless the test measures time or needs data on disk. */
 export const test = base.extend<{ browsers: BrowserKind; cluster: Cluster }>({
   browsers: ['own', { option: true }],
   cluster: async ({ browsers }, use) => {
@@ -73,20 +70,20 @@ export const test = base.extend<{ browsers: BrowserKind; cluster: Cluster }>({
 });
 export { expect } from '@playwright/test';
 
-/** Code whose items each keep a core busy for `ms` and answer with the item doubled. */
+/** Code that keeps a core busy for `ms` per item, and returns the item doubled. */
 export const busyCode = (ms: number) => `export default (item) => {
   const end = performance.now() + ${ms};
   while (performance.now() < end);
   return item * 2;
 };`;
 
-/** Code whose items each take `ms` without keeping a core busy, and answer with the item doubled: many tabs of one machine get on alike. */
+/** Code that sleeps for `ms` per item and returns the item doubled, so that many tabs on one machine progress evenly. */
 export const waitingCode = (ms: number) => `export default async (item) => {
   await new Promise((passed) => setTimeout(passed, ${ms}));
   return item * 2;
 };`;
 
-/** Submits a job over the range [0, items) and answers with its id as soon as the tab may be closed. */
+/** Submits a job over the range [0, items), and returns its id once the tab may close. */
 export function submitRange(page: Page, name: string, code: string, items: number): Promise<string> {
   return page.evaluate(async (spec) => (await globalThis.lull.submit(spec)).id, {
     name,
@@ -95,10 +92,7 @@ export function submitRange(page: Page, name: string, code: string, items: numbe
   });
 }
 
-/**
- * Waits until `page`, which submitted the job, says that it may be closed. Handing over ends without that where nobody is known to keep data,
- * as in the moment before what a donor allows has reached the submitter: the code is in one tab only then.
- */
+/** Waits until the submitting `page` reports that it may close. Submission can finish earlier if no peer is known to store data, as just before a donor's offer arrives; the code is then in one tab only. */
 export async function mayClose(page: Page, job: string): Promise<void> {
   await page.waitForFunction((id) => globalThis.lull.job(id)?.closable === true, job, { polling: 20 });
 }
@@ -111,7 +105,7 @@ export async function committed(page: Page, job: string, count: number, timeout 
   });
 }
 
-/** The job's final state and every result, in the order the job gives them. */
+/** The job's final state and all its results, in order. */
 export function collect(page: Page, job: string) {
   return page.evaluate(async (id) => {
     const found = await globalThis.lull.find(id);

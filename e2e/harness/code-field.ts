@@ -1,9 +1,6 @@
 import type { Page } from '@playwright/test';
 
-/**
- * Writes over all that stands in the field for code, as a person does: with keys, which the editor itself takes for a selection. `fill` selects in
- * the page, and where that comes while the editor takes the focus, what stood there stays beside what is written.
- */
+/** Replaces the editor's content using the keyboard. Playwright's `fill` sets a DOM selection, which is lost if the editor is just taking the focus, leaving the old text in place. */
 export async function writeCode(page: Page, text: string): Promise<void> {
   await page.getByLabel('Code').and(page.locator('[contenteditable=true]')).press('ControlOrMeta+a');
   if (text === '') await page.keyboard.press('Delete');

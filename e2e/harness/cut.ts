@@ -1,5 +1,4 @@
-// Cuts a tab off from others, as a network that no longer carries their packets would: below the site, whose code knows nothing of it. A link
-// is known by the address that the far side's hello names.
+// Partitions tabs from each other at the WebRTC level, without the site's knowledge. A link is identified by the address in the remote handshake.
 import type { Page } from 'playwright';
 import type { Profile } from './profile.ts';
 
@@ -8,7 +7,7 @@ declare global {
   var cutFrom: (peers: readonly string[]) => void;
 }
 
-/** Before the first tab of the profile. */
+/** Call before opening the profile's first tab. */
 export const mayBeCut = (profile: Profile): Promise<unknown> =>
   profile.context.addInitScript(() => {
     const Native = globalThis.RTCPeerConnection;
@@ -50,7 +49,7 @@ export const mayBeCut = (profile: Profile): Promise<unknown> =>
     };
   });
 
-/** No packet passes between the two sides from now on. */
+/** Blocks all traffic between the two sides. */
 export async function cut(one: readonly Page[], other: readonly Page[]): Promise<void> {
   const addresses = (pages: readonly Page[]) => Promise.all(pages.map((page) => page.evaluate(() => globalThis.lull.self.peer)));
   const [here, there] = await Promise.all([addresses(one), addresses(other)]);

@@ -1,4 +1,4 @@
-// The examples of a text in Markdown, as something to run: fenced code, and what it is said to print.
+// Extracts runnable examples from Markdown: fenced code and its documented output.
 import { readFileSync } from 'node:fs';
 
 export interface Example {
@@ -8,7 +8,7 @@ export interface Example {
   /** What follows the language: `js site`, `js file=square.mjs`. */
   readonly info: string;
   readonly code: string;
-  /** The fenced block of plain text right behind a command. */
+  /** The fenced text block directly after a command. */
   readonly output: string | undefined;
 }
 
@@ -26,5 +26,5 @@ export function examplesOf(path: URL): Example[] {
   });
 }
 
-/** What an example's comments say that it prints, in order: `console.log(2); // → 2`. */
+/** The output that an example's comments document, in order: `console.log(2); // → 2`. */
 export const printed = (code: string): string[] => [...code.matchAll(/\/\/ → (.*)$/gm)].map(([, line]) => line!.trimEnd());

@@ -1,4 +1,4 @@
-// Firefox as it is, driven by WebDriver BiDi. Playwright would want a Firefox of its own making.
+// Stock Firefox, driven by WebDriver BiDi. Playwright would need its own patched build.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

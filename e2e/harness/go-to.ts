@@ -1,6 +1,6 @@
 import type { Page } from 'playwright';
 
-/** Within the page, as its links go: a page that is loaded anew leaves the group for a moment. */
+/** Navigates without a reload, which would briefly take the tab out of its group. */
 export async function goTo(page: Page, path: string): Promise<void> {
   await page.evaluate((to) => {
     history.pushState(null, '', to);

@@ -1,5 +1,4 @@
-// A donor's tab that can be hidden as a person hides it. Playwright keeps each of its pages visible and focused, so this browser is
-// driven by puppeteer-core, without the arguments that it adds by itself.
+// A donor's tab that can really be hidden. Playwright keeps all its pages visible and focused, so this uses puppeteer-core without its default arguments.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,16 +11,16 @@ export interface HideableTab {
   /** Another tab comes to the front. */
   hide(): Promise<void>;
   show(): Promise<void>;
-  /** Ends the browser's process at once, as a crash or a power cut would. */
+  /** Kills the browser's process, like a crash or a power cut. */
   kill(): Promise<void>;
   close(): Promise<void>;
 }
 
 export interface HideableOptions {
-  /** Where the profile is kept: it outlives the browser. Where nothing is said, what it kept is gone when it closes. */
+  /** A profile folder that outlives the browser. By default, a temporary one is deleted on close. */
   readonly folder?: string;
   readonly extraArgs?: readonly string[];
-  /** Before the site is opened. */
+  /** Called before the site is opened. */
   readonly onPage?: (page: Page) => void;
 }
 

@@ -1,5 +1,4 @@
-// Two homes, each behind a router of its own, and between them a public segment with the Lull server and a TURN server. All of it are network
-// namespaces of this machine (Linux, as root), so no packet leaves it.
+// Two home networks, each behind its own router, joined by a public segment with the Lull server and a TURN server. All are network namespaces on this machine (Linux, as root), so no packet leaves it.
 //
 //   home a --- router a ---+
 //                          +--- public: Lull, coturn
@@ -14,22 +13,19 @@ const publicAddress = '198.51.100.1';
 const port = 8787;
 const turnSecret = 'north';
 
-/**
- * 'open': each router keeps a tab's port whomever it speaks to, so what a STUN server says of it holds for everybody. 'strict': another port for
- * each of them (a symmetric NAT). 'no-udp': none gets out. None of them lets in what nobody inside has spoken to.
- */
+/** 'open' keeps a tab's port for all destinations, so STUN works. 'strict' is a symmetric NAT. 'no-udp' blocks outgoing UDP. All of them drop unsolicited incoming traffic. */
 export type Router = 'open' | 'strict' | 'no-udp';
 
 export type Home = 'a' | 'b';
 
 export interface Homes {
   readonly url: string;
-  /** What starts a program in that home. */
+  /** The command prefix that runs a program in that home. */
   readonly into: (home: Home) => string;
   /** The kernel reports a new link's carrier with a delay, which a browser would see as a network change. */
   readonly linksAreUp: () => boolean;
   readonly routers: (kind: Router) => void;
-  /** A new server, in place of the one before; with a TURN server where that is wanted. */
+  /** Replaces the running server, optionally with a TURN server. */
   readonly serve: (turn: boolean) => Promise<void>;
   readonly close: () => Promise<void>;
 }
@@ -58,7 +54,7 @@ type Place = (typeof places)[number];
 const name = (place: Place) => `lull-${process.pid}-${place}`;
 const ip = (...args: string[]) => execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'inherit'] });
 const at = (place: Place, ...args: string[]) => ip('-n', name(place), ...args);
-/** The network of `place` with the end of a cable in it, and the address that it has there. */
+/** Assigns an address to one end of a veth pair in `place`, and brings it up. */
 const plug = (place: Place, end: string, address: string) => {
   at(place, 'address', 'add', address, 'dev', end);
   at(place, 'link', 'set', end, 'up');
@@ -90,7 +86,7 @@ function lay(): void {
   }
 }
 
-/** Of those that a test that broke off did not get to lay, nothing is there to be taken up. */
+/** Deletes the namespaces, ignoring those that an aborted test never created. */
 const takeUp = () => {
   for (const place of places) spawnSync('ip', ['netns', 'delete', name(place)], { stdio: 'ignore' });
 };
@@ -104,7 +100,7 @@ export function twoHomes(): Homes {
     throw error;
   }
   const running: ChildProcess[] = [];
-  /** In the public segment. Resolves once it has said `up`. */
+  /** Starts a program in the public segment, and resolves once it has printed `up`. */
   const start = async (up: string, program: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) => {
     const child = spawn('ip', ['netns', 'exec', name('public'), program, ...args], { env: { ...process.env, ...env }, stdio: 'pipe' });
     running.push(child);

@@ -1,7 +1,7 @@
-// What a browser's line carries for WebRTC, by the browser's own counting, both ways: what the transports carried, and of each packet the headers below it.
+// Counts a page's WebRTC traffic in both directions from the browser's statistics, including packet headers.
 import type { Page } from 'playwright';
 
-/** Of IPv4 and UDP. */
+/** IPv4 and UDP headers. */
 const headerBytes = 28;
 
 declare global {
@@ -9,7 +9,7 @@ declare global {
   var connectionsOfPage: RTCPeerConnection[];
 }
 
-/** Before the page is loaded. */
+/** Call before the page loads. */
 export const countLine = (page: Page): Promise<unknown> =>
   page.addInitScript(() => {
     globalThis.connectionsOfPage = [];
@@ -21,7 +21,7 @@ export const countLine = (page: Page): Promise<unknown> =>
     };
   });
 
-/** Since the page was loaded, of the links that still stand. */
+/** The bytes since the page loaded, on the connections that are still open. */
 export const lineBytes = (page: Page): Promise<number> =>
   page.evaluate(async (headers) => {
     let bytes = 0;

@@ -1,9 +1,9 @@
-// A page whose packets, WebRTC's among them, take as long as on somebody's line at home.
+// Throttles a page's traffic, including WebRTC, like a home connection.
 import type { Page } from 'playwright';
 import { countLine } from './line-bytes.ts';
 import type { Profile } from './profile.ts';
 
-/** What waits where the line begins: half a second's worth. What comes on top is lost, as in people's routers. */
+/** Half a second of buffer. Further packets are dropped, as in a home router. */
 const queuedPackets = 45;
 
 export interface Line {
@@ -13,9 +13,9 @@ export interface Line {
   readonly bytesPerSecond: number;
 }
 
-/** A tab of the profile on `url`, behind such a line from its first byte on; `lineBytes` counts what goes over it. */
+/** Opens `url` in a tab that is throttled from its first byte. `webRtcBytes` counts its traffic. */
 export async function tabBehind(profile: Profile, line: Line, url: string): Promise<Page> {
-  // The one that profile.tab takes.
+  // The page that profile.tab will use.
   const page = profile.context.pages().find((open) => open.url() === 'about:blank') ?? (await profile.context.newPage());
   await countLine(page);
   const devtools = await profile.context.newCDPSession(page);

@@ -1,4 +1,4 @@
-// Serves fixtures/machine.ts as a page, with files by name. What the page puts there is added to them.
+// Serves fixtures/machine.ts as a page, and files by name. The page can add files with PUT.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';

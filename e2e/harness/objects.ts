@@ -1,4 +1,4 @@
-// Objects as a person's own code on the page puts and gets them.
+// Stores and reads objects through the page's public API.
 import type { Page } from 'playwright';
 import type { ObjectRef } from '../../web/sdk/types.ts';
 
@@ -15,7 +15,7 @@ export const get = (page: Page, ref: ObjectRef): Promise<string> =>
     ref,
   );
 
-/** Bytes that no coding gets right by chance, made alike in the tab and here. */
+/** Pseudo-random bytes that a broken coder cannot reproduce by chance. `putNoise` generates the same in the tab. */
 export function noise(bytes: number): Buffer {
   const words = new Uint32Array(bytes / 4);
   for (let i = 0, x = 1; i < words.length; i++) words[i] = x = (Math.imul(x, 1664525) + 1013904223) >>> 0;

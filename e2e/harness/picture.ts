@@ -1,4 +1,4 @@
-// Writes an RGBA picture as a PNG: filter 0 lines, one zlib stream, CRCs. Node has all it takes.
+// Encodes an RGBA image as a PNG with Node's built-in modules: unfiltered lines in one zlib stream.
 import { crc32, deflateSync } from 'node:zlib';
 
 export function pngOf(width: number, height: number, rgba: Uint8Array): Buffer {

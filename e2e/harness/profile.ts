@@ -1,2 +1,2 @@
-// The command line's browser profiles are those of the tests.
+// The tests use the command line's browser profiles.
 export * from '../../web/node/chromium/profile.ts';

@@ -1,4 +1,4 @@
-// Compiled programs that nobody here wrote, as files: as they were built, and as `lull prepare` makes them.
+// Third-party compiled programs, both as built and as rewritten by `lull prepare`.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -20,7 +20,7 @@ export async function builtProgram(name: ProgramName): Promise<string> {
   return `${folder}/${name}.wasm`;
 }
 
-/** Kept until the rewriter changes. */
+/** Cached until the rewriter changes. */
 export async function preparedProgram(name: ProgramName): Promise<string> {
   const rewriter = pathOf('../../web/rewriter');
   const hash = createHash('sha256');
@@ -30,7 +30,7 @@ export async function preparedProgram(name: ProgramName): Promise<string> {
   return to;
 }
 
-/** Letters that look drawn at random, and are always the same. */
+/** A deterministic pseudo-random DNA sequence. */
 export function letters(seed: number, length: number): string {
   let state = seed;
   return Array.from({ length }, () => 'ACGT'[((state = (state * 48_271) % 2_147_483_647) >> 8) & 3]).join('');

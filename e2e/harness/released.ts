@@ -1,4 +1,4 @@
-// A release as its users had it: its own server and site, built from its commit.
+// Builds the server and site of a past release from its commit.
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ export const releases = { first: '8334c88', firstWithApps: '5abd921', last: 'f0c
 /** The path of the server of `commit`, which finds its site beside it. */
 export const releasedServer = async (commit: string): Promise<string> => join(await builtRelease(commit), 'dist', 'server', 'main.js');
 
-/** The folder with the sources and the build of `commit`. Built once, and kept with the installed packages. */
+/** The folder with the sources and the build of `commit`, cached in node_modules. */
 export async function builtRelease(commit: string): Promise<string> {
   const folder = join(root, 'node_modules', '.cache', 'lull-releases', commit);
   if (existsSync(folder)) return folder;

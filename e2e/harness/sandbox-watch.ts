@@ -1,4 +1,4 @@
-// Listens to what a page and its sandboxes tell each other, for moments that the SDK does not report.
+// Observes the messages between a page and its sandboxes, for events that the SDK does not report.
 import type { Page } from 'playwright';
 import type { FrameToHost, HostToFrame } from '../../web/kernel/protocol/sandbox-frame.ts';
 

@@ -1,4 +1,4 @@
-// The real server as a child process, on a port of its own; killed and restarted at will.
+// Runs the real server as a child process on its own port, so that tests can kill and restart it.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -9,15 +9,15 @@ const entry = fileURLToPath(new URL('../../dist/server/main.js', import.meta.url
 export interface Server {
   readonly url: string;
   readonly port: number;
-  /** At once, as a crash would. */
+  /** Kills it immediately, like a crash. */
   kill(): Promise<void>;
-  /** Politely. Answers with the exit code. */
+  /** Stops it gracefully, and returns the exit code. */
   stop(): Promise<number | null>;
-  /** Again on the same port. */
+  /** Restarts it on the same port. */
   restart(): Promise<void>;
 }
 
-/** `program` is the server of another release, where it is not today's. */
+/** `program` selects the server of another release. */
 export async function startServer(env: Record<string, string> = {}, onPort?: number, program = entry): Promise<Server> {
   const port = onPort ?? (await freePort());
   let child = await launch(program, port, env);

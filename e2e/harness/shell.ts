@@ -1,4 +1,4 @@
-// Runs programs as a user does, in a folder and with a home of their own.
+// Runs programs as a user would, with their own working and home directories.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';

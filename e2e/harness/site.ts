@@ -1,4 +1,4 @@
-// A site of several servers as docs/operating.md describes it: Redis between them, and nginx, with the settings printed there, in front.
+// A multi-server site as in docs/operating.md: Redis between the servers, and nginx in front with the documented configuration.
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -26,7 +26,7 @@ export interface Program {
 }
 
 export interface Site {
-  /** Of the proxy. */
+  /** The proxy's URL. */
   readonly url: string;
   readonly servers: readonly Server[];
   readonly redis: Program;
@@ -44,7 +44,7 @@ export async function openSite(count: number, env: Record<string, string> = {}):
   }
 }
 
-/** What it has started is in `started`, also if it fails. */
+/** Adds a stop function to `started` for everything it starts, even if it fails later. */
 async function lay(count: number, env: Record<string, string>, started: (() => Promise<unknown>)[]): Promise<Site> {
   const folder = await mkdtemp(join(tmpdir(), 'lull-site-'));
   const redisPort = await freePort();
@@ -71,10 +71,7 @@ async function lay(count: number, env: Record<string, string>, started: (() => P
   };
 }
 
-/**
- * Those of the manual, with our ports and without its certificate. All tabs of a test have one address, so they are dealt out in turn: then even the
- * two sockets of one tab end at different servers.
- */
+/** The manual's configuration, with test ports and without TLS. All test tabs share one address, so it uses round robin: even one tab's two sockets reach different servers. */
 async function settingsOf(port: number, servers: readonly Server[], folder: string): Promise<string> {
   const block = /```nginx\n([\s\S]+?)```/.exec(await readFile(manual, 'utf8'))![1]!;
   const server = /^ *server 127\.0\.0\.1:8787(.*)$/m;

@@ -1,10 +1,10 @@
-// What the stores of open tabs really hold, read from their IndexedDB and not from what the kernel says of itself.
+// Reads what a tab really stores from its IndexedDB, instead of trusting the kernel.
 import type { Page } from 'playwright';
 import { decodeWire } from '../../web/kernel/lib/wire-codec.ts';
 import type { ObjectManifest, Recoding } from '../../web/kernel/protocol/object.ts';
 
 export interface StoreContents {
-  /** Hashes of the slices held whole: their meta entry is written with the last of their bytes. */
+  /** Hashes of the complete slices. A slice's meta entry is written with its last bytes. */
   readonly slices: ReadonlySet<string>;
   /** Encoded manifests by object id. */
   readonly manifests: ReadonlyMap<string, Uint8Array>;
@@ -56,7 +56,7 @@ export function recodedHashesOf(manifest: ObjectManifest, recoding: Recoding): s
 const hashesOf = (k: number, n: number, hash: string, slices: Uint8Array): string[] =>
   Array.from({ length: n }, (_, index) => (k === 1 ? hash : hex(slices.subarray(32 * index, 32 * (index + 1)))));
 
-/** For each segment, how many of `stores` hold a slice of it that no other of them is counted for. */
+/** For each segment, how many of `stores` hold distinct slices of it (a maximum matching). */
 export function heldPerSegment(hashes: readonly (readonly string[])[], stores: readonly StoreContents[]): number[] {
   return hashes.map((slices) => {
     const same = new Set(slices).size === 1;

@@ -1,4 +1,4 @@
-// A donor's tab whose battery, connection and memory are the test's own, and whose processor is as busy as the test says.
+// A donor's tab with a fake battery, connection, heap and CPU pressure.
 import type { CDPSession, Page } from 'playwright';
 import type { Cluster } from './cluster.ts';
 import type { Profile } from './profile.ts';
@@ -19,7 +19,7 @@ export interface PoliteDonor {
   readonly devtools: CDPSession;
 }
 
-/** Puts a battery, a connection and a heap of the test's own where the page looks for the browser's. */
+/** Replaces the browser's battery, connection and heap APIs with fakes. */
 function putStandIns(): void {
   const battery = Object.assign(new EventTarget(), { charging: true, level: 1 });
   const connection = Object.assign(new EventTarget(), { saveData: false });
@@ -33,7 +33,7 @@ function putStandIns(): void {
 export async function politeDonor(cluster: Cluster): Promise<PoliteDonor> {
   const profile = await cluster.profile();
   await profile.context.addInitScript(putStandIns);
-  // Before anything is loaded: an observer made later, or after a reload, is told nothing of what is overridden.
+  // Must precede the first load: an observer created later, or after a reload, does not see the override.
   const page = await profile.context.newPage();
   const devtools = await profile.context.newCDPSession(page);
   await devtools.send('Emulation.setPressureSourceOverrideEnabled', { enabled: true, source: 'cpu' });
@@ -62,7 +62,7 @@ export const setSaveData = (page: Page, saveData: boolean) =>
     globalThis.standIns.connection.dispatchEvent(new Event('change'));
   }, saveData);
 
-/** The heap is looked at when something else is: `page` must be told to. */
+/** The heap is sampled only along with other signals, so this triggers a check. */
 export const setHeapShare = (page: Page, share: number) =>
   page.evaluate(async (used) => {
     globalThis.standIns.heap.usedJSHeapSize = used * 100;

@@ -1,4 +1,4 @@
-// The plain Node count that the network's answer is compared with, written without the sample's code.
+// A reference word count in plain Node, independent of the sample's code.
 
 /** Words are runs of letters and digits, joined inside by apostrophes and hyphens; a phrase is two words that follow in a line. */
 export function plainCounts(text: string): { words: Map<string, number>; phrases: Map<string, number> } {

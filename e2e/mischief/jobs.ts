@@ -1,4 +1,4 @@
-// What is submitted in the mischief: jobs whose answers are known, and jobs that do what they can.
+// The jobs of the chaos test: honest ones with known results, and hostile ones.
 import type { Random } from '../../web/kernel/platform.ts';
 import { attacks, type Told } from '../attacks/attacks.ts';
 import { dosCases, hostileMessages, hostileResults } from '../attacks/force.ts';

@@ -1,4 +1,4 @@
-// One of the four: a browser of its own with a donating tab, that is used, hidden, closed and killed like any other.
+// One donor of the chaos test: a tab in its own browser that is used, hidden, closed and killed.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
-// The simulator as one plain file, as deep below the root as its sources are: what is read by a path beside the program is found from there too.
-// Compiled once, and a quarter faster than through the loader of development.
+// Bundles the simulator into one file, which runs a quarter faster than through the development loader. The bundle is as deep below the repository root as this file, so relative paths resolve from both.
 import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
@@ -11,7 +10,7 @@ export interface Bundle {
   drop(): Promise<void>;
 }
 
-/** Of web/sim/main.ts. */
+/** Bundles web/sim/main.ts. */
 export async function bundled(): Promise<Bundle> {
   const { build } = await import('vite');
   const name = `sim-${process.pid}-${made++}.mjs`;

@@ -1,4 +1,4 @@
-// What was acknowledged of unfinished items (S13): once everybody is back, somebody who claims the item finds a state that is as far, and can read it.
+// Checks S13: once all tabs are back, whoever claims an unfinished item can read a checkpoint at least as advanced as the last acknowledged one.
 import type { JobId } from '../kernel/lib/ids.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
@@ -15,7 +15,7 @@ export class CheckpointWatch {
     if (before === undefined || before.round < checkpoint.round || before.step < checkpoint.step) this.#kept.set(key, checkpoint);
   }
 
-  /** What `bus` cannot go on from, of the jobs that matter. An item that is decided for anybody needs no state any more. */
+  /** Describes the acknowledged checkpoints of `jobs` that `bus` cannot resume from. An item that any tab sees as decided needs no checkpoint. */
   async missing(bus: Bus, jobs: ReadonlySet<JobId>, everybody: readonly Bus[]): Promise<string[]> {
     const missing: string[] = [];
     for (const { job, item, round, step } of this.#kept.values()) {
@@ -36,7 +36,8 @@ export class CheckpointWatch {
           return piece !== undefined && piece.range[0] <= item && piece.round === round;
         }),
       );
-      if (open.every(Boolean)) missing.push(`item ${item} was saved at ${step} ms, and is found at ${furthest?.step ?? 'nothing'}`);
+      if (open.every(Boolean))
+        missing.push(`item ${item} was saved at ${step} ms, but the latest checkpoint is ${furthest?.step ?? 'missing'}`);
     }
     return missing;
   }

@@ -1,4 +1,4 @@
-// What must hold when the faults are over: first in bounded time (liveness), then of the state that is reached.
+// The checks after the last fault: first liveness within a time bound, then safety of the final state.
 import { equalBytes } from '../kernel/lib/bytes.ts';
 import { decodeWire } from '../kernel/lib/wire-codec.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
@@ -13,10 +13,10 @@ import type { Invariant } from './watch.ts';
 import { checkShown, checkValues, spansOf, type SimJob, type SimObject } from './work.ts';
 import type { Process, Tab, World } from './world.ts';
 
-/** From the calm on, in virtual time. */
+/** Virtual time since the faults ended. */
 export const gatherMsMax = 60_000;
 export const finishMsMax = 180_000;
-/** From the end of the last job on. */
+/** Virtual time since the last job ended. */
 export const settleMsMax = 60_000;
 const lookEveryMs = 250;
 const readTriesMax = 3;
@@ -27,7 +27,7 @@ const processes = (world: World): (readonly [Tab, Process])[] =>
   world.tabs.flatMap((tab) => (tab.process === undefined ? [] : [[tab, tab.process] as const]));
 const hasEnded = ({ state }: JobSummary) => state === 'done' || state === 'failed' || state === 'cancelled';
 
-/** Advances until `missing` names nothing any more; a violation with what it named last after `withinMs`. */
+/** Advances the clock until `missing` returns undefined. After `withinMs`, records its last result as a violation. */
 export async function until(
   world: World,
   withinMs: number,
@@ -49,7 +49,7 @@ export async function until(
 
 export function gathered(world: World): Promise<boolean> {
   const expected = world.tabs.filter(({ lost }) => !lost).length;
-  return until(world, gatherMsMax, 'everybody sees everybody', async () => {
+  return until(world, gatherMsMax, 'all tabs see each other', async () => {
     for (const [tab, { kernel }] of processes(world)) {
       const view = await kernel.bus.ask(membershipContract, 'members', 'query', {});
       const seen = view.ok ? view.value.body.members.filter(({ status }) => status === 'alive').length : 0;
@@ -64,14 +64,14 @@ export async function summaryOf({ kernel }: Process, job: JobId): Promise<JobSum
   return reply.ok ? reply.value.body.jobs.find(({ id }) => id === job) : undefined;
 }
 
-/** Nothing that was saved for good is lost, unless a store went for good. */
+/** No acknowledged checkpoint is lost, unless a store was lost permanently. */
 export async function goesOn(world: World, jobs: readonly SimJob[]): Promise<void> {
   const buses = processes(world).map(([, { kernel }]) => kernel.bus);
   const [first] = buses;
   const ids = new Set(jobs.flatMap(({ id, plan }) => (id !== undefined && plan.saves ? [id] : [])));
   if (first === undefined || ids.size === 0 || world.plan.faults.some(([, { kind }]) => kind === 'lost')) return;
   let missing: string[] = [];
-  // What is replaced in the moment of the look is found by the next.
+  // A checkpoint that is replaced during one attempt is found by the next.
   for (let tries = 0; tries < readTriesMax; tries++) {
     missing = await world.clock.finish(world.checkpointWatch.missing(first, ids, buses));
     if (missing.length === 0) return;
@@ -80,7 +80,7 @@ export async function goesOn(world: World, jobs: readonly SimJob[]): Promise<voi
   for (const what of missing) world.violations.add('S13', what);
 }
 
-/** Every job that was handed over ends, as its submitter sees it. */
+/** Waits until every submitted job has ended, as seen by its submitter. */
 export function finished(world: World, jobs: readonly SimJob[], withinMs = finishMsMax): Promise<boolean> {
   return until(world, withinMs, 'every job ends', async () => {
     for (const job of jobs) {
@@ -105,7 +105,7 @@ async function accountOf({ kernel }: Process, job: JobId): Promise<Account | und
   const reply = await kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
   const summary = reply.ok ? reply.value.body.jobs.find(({ id }) => id === job) : undefined;
   if (spans === undefined || !detail.ok || summary === undefined) return undefined;
-  // Of a cancelled job only the tombstone is left, and each tab has forgotten what it had by then.
+  // Only the tombstone of a cancelled job remains: every tab has deleted the rest by now.
   if (summary.state === 'cancelled') return { state: 'cancelled', clock: '', spans: '' };
   return {
     state: `${summary.state} ${summary.committed}+${summary.failed}`,
@@ -114,7 +114,7 @@ async function accountOf({ kernel }: Process, job: JobId): Promise<Account | und
   };
 }
 
-/** All ledgers hold the same events; then no record and no lock of an ended job is left in any store. */
+/** Waits until all ledgers hold the same events, and then until no store has a record or lock of an ended job. */
 export async function settled(world: World, jobs: readonly SimJob[]): Promise<boolean> {
   const handedOver = jobs.filter((job) => job.id !== undefined);
   const converged = await until(world, settleMsMax, 'all ledgers are equal', async () => {
@@ -144,7 +144,7 @@ export async function settled(world: World, jobs: readonly SimJob[]): Promise<bo
 export async function leftOver(store: Storage, ended: ReadonlySet<JobId>): Promise<string | undefined> {
   const records = await store.entries('records', '');
   const locks = await store.keys('locks', '');
-  if (!records.ok || !locks.ok) return 'a store that cannot be read';
+  if (!records.ok || !locks.ok) return 'an unreadable store';
   const text = new TextDecoder('latin1');
   const mine = records.value.filter(([, bytes]) => {
     const content = text.decode(bytes as Uint8Array);
@@ -153,16 +153,16 @@ export async function leftOver(store: Storage, ended: ReadonlySet<JobId>): Promi
   if (mine.length > 0) return `${mine.length} records of ended jobs`;
   const kept = new Set(records.value.map(([key]) => key));
   const orphans = locks.value.filter((key) => !kept.has(key));
-  return orphans.length > 0 ? `${orphans.length} locks of no record` : undefined;
+  return orphans.length > 0 ? `${orphans.length} orphaned locks` : undefined;
 }
 
-/** Equal ledgers fold to equal states; each item has one right result; what was shown is still so; put objects read back. */
+/** Equal ledgers fold to equal states, each item has one correct result, delivered results are unchanged, and stored objects are readable. */
 export async function checkEnd(world: World, jobs: readonly SimJob[], objects: readonly SimObject[], draw: Draw): Promise<void> {
   const live = processes(world);
   const reads: (() => Promise<void>)[] = [];
   for (const job of jobs) {
     if (job.id === undefined) continue;
-    // The submitter may just have accepted something more: those who hold the same events are compared.
+    // The submitter may just have accepted more results, so compare only tabs that hold the same events.
     const byClock = new Map<string, { readonly number: number; readonly account: Account }>();
     for (const [{ number }, process] of live) {
       const account = await accountOf(process, job.id);
@@ -172,7 +172,7 @@ export async function checkEnd(world: World, jobs: readonly SimJob[], objects: r
       else if (same.account.spans !== account.spans || same.account.state !== account.state) {
         world.violations.add(
           'S1',
-          `tabs ${same.number} and ${number} hold the same events of job ${job.number} and decide otherwise: ${same.account.state} and ${account.state}; ${difference(same.account.spans, account.spans)}`,
+          `tabs ${same.number} and ${number} hold the same events of job ${job.number} but fold them differently: ${same.account.state} and ${account.state}; ${difference(same.account.spans, account.spans)}`,
         );
       }
     }
@@ -183,7 +183,7 @@ export async function checkEnd(world: World, jobs: readonly SimJob[], objects: r
     const [tab, process] = draw.pick(live);
     reads.push(() => checkObject(world, tab, process, object));
   }
-  // Several at once, as a page reads: one after the other would be most of a run.
+  // Read concurrently, as a page does. Sequential reads would take most of the run.
   await Promise.all(
     Array.from({ length: readsAtOnce }, async () => {
       for (let read = reads.pop(); read !== undefined; read = reads.pop()) await read();
@@ -198,14 +198,14 @@ async function checkObject(world: World, tab: Tab, { kernel }: Process, object: 
       const answer = await kernel.bus.ask(blocksContract, 'segments', 'get', { object: object.id, segment }, { timeoutMs: 20_000 });
       const bytes = answer.ok ? answer.value.buffers[answer.value.body.data] : undefined;
       if (bytes !== undefined && !equalBytes(bytes, object.segments[segment]!))
-        world.violations.add('S6', `segment ${segment} of object ${short(object.id)} reads back otherwise`);
+        world.violations.add('S6', `segment ${segment} of object ${short(object.id)} reads back with different bytes`);
       if (!answer.ok) fault = answer.fault.message;
       return bytes !== undefined;
     });
   let read = true;
   for (const segment of object.segments.keys()) read &&= await readsBack(segment);
-  // What nobody but a store that is lost, or a page without one, ever kept is gone, and says so.
-  const mayBeGone = object.copies === 0 && (!object.lasts || world.tabs.some(({ lost }) => lost));
+  // An object may be gone if its only copy was in a lost store or in a tab without a database.
+  const mayBeGone = object.copies === 0 && (!object.durable || world.tabs.some(({ lost }) => lost));
   if (!read && !mayBeGone)
     world.violations.add(
       'S6',
@@ -220,7 +220,7 @@ function difference(one: string, other: string): string {
   return at === -1 ? 'more spans' : `${a[at]} / ${b[at] ?? 'nothing'}`;
 }
 
-/** A read that began before its holders were back may fail, cleanly; one that begins now does not. */
+/** A read that started before its holders were back may fail cleanly; a later one must succeed. */
 async function again(world: World, read: () => Promise<boolean>): Promise<boolean> {
   for (let tries = 1; tries < readTriesMax; tries++) {
     if (await read()) return true;
@@ -229,7 +229,7 @@ async function again(world: World, read: () => Promise<boolean>): Promise<boolea
   return read();
 }
 
-/** Which tabs' stores have the object's manifest, and which all its slices. */
+/** Describes which stores have the object's manifest, and which have all its slices. */
 async function whereIs(world: World, object: ObjectId): Promise<string> {
   const manifests: number[] = [];
   const whole: number[] = [];
@@ -245,7 +245,7 @@ async function whereIs(world: World, object: ObjectId): Promise<string> {
   return `its manifest is at tabs ${manifests.join(' ') || '-'}, all of it at ${whole.join(' ') || '-'}`;
 }
 
-/** What is left to be read. */
+/** Checks the job's spans, and returns the reads that remain to be done. */
 async function checkJob(world: World, process: Process, job: SimJob): Promise<(() => Promise<void>)[]> {
   const { bus } = process.kernel;
   const summary = await summaryOf(process, job.id!);
@@ -257,7 +257,7 @@ async function checkJob(world: World, process: Process, job: SimJob): Promise<((
     if (span.range[0] > at && summary?.state === 'done')
       world.violations.add('S1', `item ${at} of job ${job.number}, which is done, has no result`);
     at = span.range[1];
-    // Of a cancelled job a tab has what came before the cancel did, and that may be without what was shown.
+    // For a cancelled job a tab has only the events that arrived before the cancel, which may lack delivered results.
     if (summary?.state === 'cancelled') continue;
     checkShown(world, job, span);
     reads.push(async () => {

@@ -1,4 +1,4 @@
-// Choices drawn from one seed.
+// Random choices derived from one seed.
 import { seededRandom } from '../kernel/testing/seeded-random.ts';
 
 export class Draw {
@@ -17,7 +17,7 @@ export class Draw {
     return this.fraction() < share;
   }
 
-  /** A whole number in [low, high]. */
+  /** An integer in [low, high]. */
   int(low: number, high: number): number {
     return low + Math.floor(this.fraction() * (high - low + 1));
   }
@@ -31,7 +31,7 @@ export class Draw {
     return list.map(() => left.splice(this.int(0, left.length - 1), 1)[0]!);
   }
 
-  /** `count` different ones of the numbers below `all`, in any order. */
+  /** Samples `count` distinct integers below `all`, in random order. */
   shuffledSome(all: number, count: number): number[] {
     const numbers = Array.from({ length: all }, (_, i) => i);
     for (let i = 0; i < count; i++) {
@@ -41,7 +41,7 @@ export class Draw {
     return numbers.slice(0, count);
   }
 
-  /** Heavy-tailed (Pareto, exponent 1.3): mostly near 0, now and then up to `most`. */
+  /** Heavy-tailed (Pareto, exponent 1.3): usually near 0, occasionally up to `max`. */
   heavyTail(most: number): number {
     return Math.min(most, 0.05 * (Math.pow(1 - this.fraction(), -1 / 1.3) - 1));
   }

@@ -1,25 +1,25 @@
-// All that happened in a run, as one hash: two runs of a seed must end in the same one.
+// Hashes every event of a run. Two runs of the same seed must produce the same hash.
 import { createHash } from 'node:crypto';
 
 const gatheredBytes = 64 * 1024;
 
 export class EventLog {
   readonly #hash = createHash('sha1');
-  /** Gathered, for the hash takes a large piece as fast as a small one. */
+  /** Input is buffered, because hashing a large chunk costs about as much as a small one. */
   readonly #gathered = Buffer.allocUnsafe(gatheredBytes);
   readonly #head = new Float64Array(3);
   readonly #headBytes = new Uint8Array(this.#head.buffer);
   #length = 0;
   #count = 0;
 
-  /** Lines are handed to `trace` as they come, for whoever replays a seed. */
+  /** `trace` receives each line as it is logged, for replaying a seed. */
   constructor(private readonly trace?: (line: string) => void) {}
 
   get count(): number {
     return this.#count;
   }
 
-  /** Of what was noted so far. */
+  /** The hash of all events so far. */
   get hash(): string {
     this.#pass();
     return this.#hash.copy().digest('hex');

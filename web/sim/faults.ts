@@ -1,4 +1,4 @@
-// Brings the faults of a plan upon the world, and ends them.
+// Injects the faults of a plan into the simulated world, and ends them.
 import { unreachable } from '../kernel/lib/unreachable.ts';
 import { Draw } from './draw.ts';
 import { hoard } from './hoarder.ts';
@@ -75,7 +75,7 @@ export class Faults {
         const [far] = world.peersOf([fault.other]);
         if (far === undefined) return;
         const links: TabLink[] = tab!.process?.transport.mute(far) ?? [];
-        // The transport notices late, or the browser gives the connection up.
+        // Eventually the transport notices, or the browser drops the connection.
         world.later(Math.max(fault.ms, mutedNoticeMs), () => links.forEach((link) => link.close()));
         return;
       }
@@ -135,7 +135,7 @@ export class Faults {
     }
   }
 
-  /** One server is both: the directory, and who introduces tabs to each other. */
+  /** One server is both the directory and the signaling server. */
   #signaling(up: boolean, forget = false): void {
     const { directory, network } = this.world;
     network.introduce(up);
@@ -143,7 +143,7 @@ export class Faults {
     else directory.down({ forget });
   }
 
-  /** All faults are over: whoever is away comes back, but for those lost for good. */
+  /** Ends all faults and restarts every closed tab, except those lost permanently. */
   async calm(): Promise<void> {
     const { world, jobs } = this;
     this.#calm = true;
@@ -162,7 +162,7 @@ export class Faults {
       }
     }
     await Promise.all(world.tabs.map((tab) => world.openLate(tab)));
-    // A tab may still be saying good-bye, or may not have started for its store's refusing.
+    // A tab may still be shutting down, or may have failed to start because its store refused writes.
     for (const tab of world.tabs) {
       while (!tab.lost && (tab.process === undefined || tab.process.leaving)) {
         await world.start(tab);
@@ -170,11 +170,11 @@ export class Faults {
       }
     }
     await Promise.all(world.tabs.map((tab) => world.consent(tab, tab.plan.donates)));
-    // Whoever paused a job looks at it again, and whoever cancelled one in a tab that was just dying.
+    // Resume paused jobs, and repeat cancels that a crashing tab may have lost.
     await Promise.all(jobs.map((job) => setJob(this.#submitterOf(job), job, job.cancelAsked ? { cancelled: true } : { paused: false })));
   }
 
-  /** The tab's database of records was damaged and begun anew. */
+  /** Simulates a corrupt records database that is recreated empty. */
   async #forget(tab: Tab, backMs: number): Promise<void> {
     if (tab.lost) return;
     this.world.crash(tab);
@@ -192,7 +192,7 @@ export class Faults {
     this.world.network.freeze(process.kernel.self.peer);
   }
 
-  /** Stands still, runs for a moment, and again, until `untilMs`. */
+  /** Alternates between freezing the tab and running it briefly, until `untilMs`. */
   #stall(tab: Tab, untilMs: number, stallMsMax: number, draw: Draw): void {
     const { world } = this;
     if (this.#calm || world.clock.now() >= untilMs) return;

@@ -1,4 +1,4 @@
-// A member who keeps to the protocol and lies in what counts: every slice it gives out, of objects and of parts, has a wrong bit.
+// A Byzantine member that follows the protocol, but flips a bit in every slice of an object or part that it serves.
 import type { AnyServiceFactory } from '../kernel/service-catalogue.ts';
 import { WithBuffers, type Call, type Service } from '../kernel/service.ts';
 import type { ForgeryWatch } from './forgery-watch.ts';

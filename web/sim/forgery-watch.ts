@@ -1,50 +1,47 @@
-// Looks on at slices that are not what they should be (S7): whoever was given one and could tell names its holder, and nobody else is named.
+// Checks S7: a tab that receives a forged slice and can detect it reports the holder, and no honest tab is reported.
 import type { IdentityId, PeerId } from '../kernel/lib/ids.ts';
 import { short } from './queue-watch.ts';
 import type { Violations } from './watch.ts';
 
-/** A holder who had left when its slice was judged cannot be named, and the last one may come as the run ends; several in a row are no accident. */
+/** A holder that left before its slice was verified cannot be reported, and the last slice may arrive as the run ends. Several misses are no accident. */
 const namelessMin = 3;
 
 type SliceOf = 'part' | 'object';
 
 export class ForgeryWatch {
-  /** Slices that the forger gave out, by reader and slice. */
+  /** Slices that the forger served, by reader and slice. */
   readonly #given = new Set<string>();
-  /** By reader, forged slices that have reached it: who names a forger of parts has not thereby named one of objects. */
+  /** Forged slices that arrived, by reader. Parts and objects are tracked separately, because reporting one does not report the other. */
   readonly #received = { part: new Map<PeerId, Set<string>>(), object: new Map<PeerId, Set<string>>() };
   readonly #granted = new Set<string>();
   readonly #naming = { part: new Set<PeerId>(), object: new Set<PeerId>() };
 
   constructor(
     private readonly violations: Violations,
-    /** Who forges in this run, if anybody. */
+    /** The forger of this run, if any. */
     private readonly forger: IdentityId | undefined,
-    /**
-     * Whose messages have wrong bits: whoever reads a slice in one cannot but name them. And a holder can compare no slice of a part with
-     * anything: what it was given with a wrong bit it gives out, and is who the false slice came from.
-     */
+    /** Identities whose messages are corrupted. Readers of their slices are bound to report them. And a holder cannot verify a slice of a part, so it may serve a corrupt one and be reported as its source. */
     private readonly garbled: ReadonlySet<IdentityId>,
   ) {}
 
-  /** The forger answers `reader`; whether it arrives is not known. */
+  /** The forger sent a slice to `reader`. It may not arrive. */
   gave(reader: PeerId, what: string): void {
     this.#given.add(`${reader} ${what}`);
   }
 
-  /** `peer` answered `reader` with this slice. */
+  /** `peer` sent this slice to `reader`. */
   received(reader: PeerId, peer: PeerId | 'self' | 'group' | undefined, what: string): void {
     const forgerAnswered = this.forger !== undefined && peer?.startsWith(this.forger.slice(0, 32)) === true;
     if (forgerAnswered && this.#given.has(`${reader} ${what}`)) this.#reached('object', reader, what);
   }
 
-  /** The forger granted `reader` a part, with a forged slice of it. */
+  /** The forger granted a part to `reader`, with a forged slice. */
   granted(reader: PeerId, peer: PeerId | undefined, record: string): void {
     if (this.forger !== undefined && peer?.startsWith(this.forger.slice(0, 32)) === true && peer !== reader)
       this.#granted.add(`${reader} ${record}`);
   }
 
-  /** `reader` owns the part now, so it has read it from other slices, and can tell. */
+  /** `reader` owns the part, so it has decoded it from other slices and can detect the forgery. */
   owned(reader: PeerId, record: string): void {
     if (this.#granted.has(`${reader} ${record}`)) this.#reached('part', reader, record);
   }
@@ -53,7 +50,7 @@ export class ForgeryWatch {
     for (const identity of identities) {
       if (identity === this.forger) this.#naming[sliceOf].add(by);
       else if (!this.garbled.has(identity) && (sliceOf === 'object' || this.garbled.size === 0))
-        this.violations.add('S7', `${short(by)} names ${identity.slice(0, 8)} as a forger, who forged nothing`);
+        this.violations.add('S7', `${short(by)} reported honest ${identity.slice(0, 8)} as a forger`);
     }
   }
 
@@ -63,7 +60,7 @@ export class ForgeryWatch {
         if (isHere(reader) && !this.#naming[sliceOf].has(reader) && slices.size >= namelessMin)
           this.violations.add(
             'S7',
-            `${short(reader)} was given ${slices.size} forged slices of ${sliceOf}s, of ${short([...slices][0]!)} and others, and names nobody`,
+            `${short(reader)} received ${slices.size} forged slices of ${sliceOf}s, of ${short([...slices][0]!)} and others, but reported no forger`,
           );
   }
 

@@ -1,5 +1,4 @@
-// Looks at each ledger every so often: what it has held it holds, no event of an author is known anywhere before its author made it (S8), and a
-// job that has ended stays ended as it was (S10).
+// Samples every ledger periodically. Checks S8 (no ledger loses an event, or has one before its author wrote it) and S10 (an ended job keeps its final state).
 import type { JobId, PeerId } from '../kernel/lib/ids.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import type { VectorClock } from '../kernel/protocol/event.ts';
@@ -12,12 +11,12 @@ const hasEnded = (state: string) => state === 'done' || state === 'failed' || st
 export class HistoryWatch {
   readonly #clocks = new Map<string, VectorClock>();
   readonly #ends = new Map<string, string>();
-  /** The highest event of each author and job that its own ledger has shown. */
+  /** By author and job: the highest event seen in the author's own ledger. */
   readonly #made = new Map<string, number>();
 
   constructor(private readonly violations: Violations) {}
 
-  /** `authors`: the live processes by address. An author's own ledger is asked after the others: it is never behind them. */
+  /** Samples the ledgers of the live processes. An author's own ledger is never behind the others. */
   async look(processes: readonly Process[], jobs: readonly JobId[]): Promise<void> {
     const states = new Map<Process, ReadonlyMap<JobId, string>>();
     for (const process of processes) {
@@ -31,7 +30,7 @@ export class HistoryWatch {
         const state = states.get(process)?.get(job);
         if (!process.living.alive || !detail.ok || state === undefined) continue;
         this.#endOf(process, job, state, detail.value.body.round);
-        // Of a cancelled job only the tombstone stays, at its author's too.
+        // Only the tombstone of a cancelled job remains, even at its author.
         if (state === 'cancelled') continue;
         const { clock } = detail.value.body;
         this.#clockOf(process, job, clock);
@@ -42,7 +41,7 @@ export class HistoryWatch {
       for (const { clock, by } of seen.values())
         for (const author of seen.keys())
           if (highest(clock, author) > this.#made.get(`${author} ${job}`)!)
-            this.violations.add('S8', `tab ${by.number} knows event ${highest(clock, author)} of ${short(author)}, who has not made it`);
+            this.violations.add('S8', `tab ${by.number} knows event ${highest(clock, author)} of ${short(author)}, who has not written it`);
     }
   }
 
@@ -54,7 +53,7 @@ export class HistoryWatch {
     for (const [author, intervals] of Object.entries(before))
       for (const [first, last] of intervals ?? [])
         if (!clock[author as PeerId]?.some(([low, high]) => low <= first && last <= high))
-          this.violations.add('S8', `tab ${number} has forgotten events ${first} to ${last} of ${short(author)} in job ${short(job)}`);
+          this.violations.add('S8', `tab ${number} has lost events ${first} to ${last} of ${short(author)} in job ${short(job)}`);
   }
 
   #endOf({ number, kernel }: Process, job: JobId, state: string, round: number): void {

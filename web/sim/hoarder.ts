@@ -1,10 +1,9 @@
-// A member who keeps to the protocol and plays foul with locks: takes leases of parts that it does not run, and releases and ends what others
-// own with numbers it makes up. Its requests stand in the histories as everybody's do.
+// A Byzantine member that abuses locks: it leases parts without running them, and releases and ends other tabs' parts with fake fencing tokens. Its requests enter the lock histories like any others.
 import { queueContract } from '../kernel/protocol/contracts/queue.ts';
 import type { Tab, World } from './world.ts';
 
 const everyMs = 400;
-/** Higher than any that was given out: what it was given itself it may release and end. */
+/** Higher than any real token, because the hoarder may legitimately release and end its own leases. */
 const madeUpFence = 1_000_000;
 const timeoutMs = 1_000;
 
@@ -17,7 +16,7 @@ export async function hoard(world: World, tab: Tab, ms: number): Promise<void> {
     for (const { id, holders } of world.queueWatch.recordsKept()) {
       for (const store of holders) {
         const peer = world.speakerOf(store);
-        // With a wrong bit on its way a request asks for something else than its history says.
+        // A request that is corrupted in transit would differ from its entry in the history.
         if (peer === undefined || peer === by || world.live.some((other) => other.process?.junk)) continue;
         void take();
         void bus.ask(queueContract, 'locks', 'delete', { locks: [{ record: id, fence: madeUpFence }] }, { peer, timeoutMs });

@@ -1,4 +1,4 @@
-// What the items of a run's jobs are and do: the same wherever and whenever they run.
+// Scripts the inputs, durations and results of simulated items, independent of where and when they run.
 import { equalBytes } from '../kernel/lib/bytes.ts';
 import type { SandboxSpan } from '../kernel/protocol/sandbox.ts';
 import { chained, type Chain, type Scripted } from '../kernel/testing/scripted-sandbox.ts';
@@ -9,7 +9,7 @@ import type { SimJob } from './work.ts';
 export const offsetOf = (job: number) => (job + 1) * 1_000_000;
 export const valueOf = (job: Pick<SimJob, 'number' | 'plan'>, index: number) =>
   job.plan.saves ? chained(chainOf(job, index)) : `${job.number}:${index * index}`;
-/** No two items have a state in common. */
+/** No two items share a state. */
 const chainOf = ({ number, plan }: Pick<SimJob, 'number' | 'plan'>, index: number): Chain => {
   const steps = 20;
   const longMs = plan.stoppable ? stoppableItemMs : longItemMs;
@@ -17,10 +17,10 @@ const chainOf = ({ number, plan }: Pick<SimJob, 'number' | 'plan'>, index: numbe
 };
 const messageOf = (index: number) => `item ${index} throws`;
 
-/** Items of what the job is submitted with. */
+/** The number of items at submission, before any append. */
 export const itemsAtFirst = ({ items, appends }: JobPlan) => items - appends.reduce((sum, more) => sum + more, 0);
 
-/** The object that a job runs over: of each item its job's number, its own in two bytes, and chance. */
+/** The job's input object. Each item holds the job number, its own index in two bytes, and random bytes. */
 export function sourceBytes(seed: string, job: number, plan: JobPlan): Uint8Array {
   const itemBytes = plan.source?.itemBytes ?? sourceItemBytesMin;
   const items = itemsAtFirst(plan);
@@ -29,7 +29,7 @@ export function sourceBytes(seed: string, job: number, plan: JobPlan): Uint8Arra
   return bytes;
 }
 
-/** An item that is run on other bytes than its own has a value that is nobody's. */
+/** An item that receives the wrong input bytes returns a value that no check expects. */
 export function scriptOf(
   jobs: readonly SimJob[],
   liar?: number,
@@ -58,7 +58,7 @@ export function scriptOf(
   };
 }
 
-/** Of an item that is not a number. */
+/** The item's input bytes; undefined for a range input. */
 function bytesOf(index: number, { first, inputs }: SandboxSpan): Uint8Array | undefined {
   if (inputs.kind === 'range') return undefined;
   const at = index - first;

@@ -1,11 +1,11 @@
-// Looks on at every ledger: what is acknowledged is in as many stores as was said.
+// Checks that an acknowledged ledger event is durable in as many stores as the acknowledgement claims.
 import type { EventId, StoreId } from '../kernel/lib/ids.ts';
 import type { WriteOp } from '../kernel/platform.ts';
 import { short } from './queue-watch.ts';
 import type { Violations } from './watch.ts';
 
 export class LedgerWatch {
-  /** Stores that ever kept an event, by its id. A shard's events are not stored under their job's id. */
+  /** By event id: the stores that ever wrote it. A shard's events are not stored under their job's id. */
   readonly #keptBy = new Map<string, Set<StoreId>>();
   events = 0;
 
@@ -20,7 +20,7 @@ export class LedgerWatch {
     }
   }
 
-  /** `others`: identities other than its author's that are said to hold it. */
+  /** `others`: how many identities besides the author are claimed to hold the event. */
   acknowledged(author: StoreId, event: EventId, others: number): void {
     this.events++;
     const stores = this.#keptBy.get(event) ?? new Set();

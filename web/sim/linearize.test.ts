@@ -6,7 +6,7 @@ import { lockModel, type LockOp } from './lock-model.ts';
 type RegisterOp = { readonly kind: 'write'; readonly value: number } | { readonly kind: 'read'; readonly value: number };
 const register: Model<RegisterOp, number> = {
   initial: 0,
-  looks: ({ kind }) => kind === 'read',
+  isReadOnly: ({ kind }) => kind === 'read',
   key: String,
   step: (state, op) => (op.kind === 'write' ? op.value : op.value === state ? state : undefined),
 };
@@ -15,30 +15,30 @@ const read = (value: number, call: number, returned: number): Operation<Register
 const kindOf = (history: readonly Operation<RegisterOp>[]) => checkLinearizable(register, history).kind;
 
 describe('a register', () => {
-  it('may answer with either value while a write overlaps', () => {
+  it('may return either value during a concurrent write', () => {
     expect(kindOf([write(1, 0, 10), read(0, 1, 2), read(1, 3, 4)])).toBe('linearizable');
   });
 
-  it('never goes back to an old value once the new one was read', () => {
+  it('never returns the old value after the new one was read', () => {
     expect(kindOf([write(1, 0, 10), read(1, 1, 2), read(0, 3, 4)])).toBe('violated');
   });
 
-  it('does not forget a write that returned', () => {
+  it('never loses a completed write', () => {
     expect(kindOf([write(1, 0, 1), read(0, 2, 3)])).toBe('violated');
   });
 
-  it('may or may not have taken a write that was never answered, at any later time', () => {
+  it('may apply an unanswered write at any later time, or never', () => {
     expect(kindOf([write(1, 0, Infinity), read(0, 2, 3)])).toBe('linearizable');
     expect(kindOf([write(1, 0, Infinity), read(0, 2, 3), read(1, 4, 5)])).toBe('linearizable');
     expect(kindOf([write(1, 0, Infinity), read(1, 2, 3), read(0, 4, 5)])).toBe('violated');
   });
 
-  it('tells what it could not explain', () => {
+  it('reports the operations that it cannot linearize', () => {
     const verdict = checkLinearizable(register, [write(1, 0, 1), read(1, 2, 3), read(7, 4, 5)]);
     expect(verdict).toMatchObject({ kind: 'violated', stuck: [{ kind: 'read', value: 7 }] });
   });
 
-  it('explains every history that a real register made', () => {
+  it('accepts every history of a real register', () => {
     const step = fc.record({
       client: fc.integer({ min: 0, max: 3 }),
       write: fc.boolean(),
@@ -47,7 +47,7 @@ describe('a register', () => {
     });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
-        // Each client's operation is called, takes effect some steps later, and returns later still.
+        // Each operation is invoked, takes effect some steps later, and returns later still.
         let now = 0;
         let value = 0;
         const busy = new Map<number, { call: number; op: RegisterOp; lost: boolean }>();
@@ -68,17 +68,17 @@ describe('a register', () => {
     );
   });
 
-  it('may take a write that changes nothing later, when it does', () => {
+  it('may order a redundant write later, where it has an effect', () => {
     expect(kindOf([write(1, 0, 1), write(1, 2, 20), write(2, 3, 10), read(1, 11, 12)])).toBe('linearizable');
   });
 
-  it('stays quick on a long history with requests that nobody ever answered, as of a tab that is cut off', () => {
+  it('is fast on a long history with many unanswered requests, as from a partitioned tab', () => {
     const lost = Array.from({ length: 20_000 }, (_, i) => write(7, 2 * i + 0.5, Infinity));
     const answered = Array.from({ length: 20_000 }, (_, i) => (i % 2 === 0 ? write(i, 2 * i, 2 * i + 3) : read(i - 1, 2 * i, 2 * i + 1)));
     expect(kindOf([...lost, ...answered])).toBe('linearizable');
   });
 
-  it('stays quick on a long history of which little overlaps', () => {
+  it('is fast on a long history with little concurrency', () => {
     const history = Array.from({ length: 1_000 }, (_, i) => (i % 2 === 0 ? write(i, 2 * i, 2 * i + 3) : read(i - 1, 2 * i, 2 * i + 1)));
     expect(checkLinearizable(register, history).kind).toBe('linearizable');
   });
@@ -102,15 +102,15 @@ describe('a lock at one holder', () => {
   });
   const verdict = (history: readonly Operation<LockOp>[]) => checkLinearizable(lockModel, history).kind;
 
-  it('numbers its grants one by one', () => {
+  it('increments the fencing token with each grant', () => {
     expect(verdict([lock('a', 1, 0, 1), release('a', 1, 2, 3), lock('b', 2, 4, 5)])).toBe('linearizable');
   });
 
-  it('never gives a number twice', () => {
+  it('never issues a token twice', () => {
     expect(verdict([lock('a', 1, 0, 1), lock('b', 1, 2, 3)])).toBe('violated');
   });
 
-  it('skips a number only for a request that was not answered', () => {
+  it('skips a token only for an unanswered request', () => {
     expect(verdict([lock('a', 1, 0, 1), lock('b', 3, 2, 3)])).toBe('violated');
     expect(verdict([lock('a', 1, 0, 1), lock('c', null, 1, Infinity), lock('b', 3, 2, 3)])).toBe('linearizable');
   });
@@ -122,7 +122,7 @@ describe('a lock at one holder', () => {
     expect(verdict([...superseded, { op: { kind: 'renewed', by: 'a', fence: 1 }, call: 4, returned: 5 }])).toBe('violated');
   });
 
-  it('begins anew only when the lock has left the store', () => {
+  it('restarts its tokens only after the lock is deleted from the store', () => {
     const dropped = (lockGone: boolean): Operation<LockOp> => ({ op: { kind: 'dropped', lockGone }, call: 2, returned: 3 });
     expect(verdict([lock('a', 1, 0, 1), dropped(true), lock('b', 1, 4, 5)])).toBe('linearizable');
     expect(verdict([lock('a', 1, 0, 1), dropped(false), lock('b', 1, 4, 5)])).toBe('violated');

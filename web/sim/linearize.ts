@@ -1,33 +1,31 @@
-// Is a history of overlapping operations on one object explained by some order of them, each at one instant between its call and its
-// return (Herlihy and Wing 1990)? The search is Wing and Gong's (1993) with Lowe's memory of configurations seen (2017): a set of operations
-// done and the state they led to is looked at once.
+// Checks whether a history of concurrent operations on one object is linearizable (Herlihy and Wing 1990). Uses the search of Wing and Gong (1993) with Lowe's memoisation (2017): each pair of a set of completed operations and the resulting state is visited once.
 
 export interface Operation<Op> {
   readonly op: Op;
-  /** Its place in the order of all calls and returns. */
+  /** The logical time of the invocation, in the order of all calls and returns. */
   readonly call: number;
-  /** Infinity where no answer came: it may take effect at any later time, or never. */
+  /** Infinity if there was no response: the operation may take effect at any later time, or never. */
   readonly returned: number;
 }
 
 export interface Model<Op, State> {
   readonly initial: State;
-  /** The state after `op` with the answer it gave (`state` itself where it changes nothing), or undefined where it cannot have given it in `state`. */
+  /** The state after `op` (`state` itself if unchanged), or undefined if the response of `op` is impossible in `state`. */
   step(state: State, op: Op): State | undefined;
-  /** It never changes any state: its answer is right in a state, or it is not. */
-  looks(op: Op): boolean;
+  /** Whether `op` leaves every state unchanged. */
+  isReadOnly(op: Op): boolean;
   /** Equal for equal states. */
   key(state: State): string;
 }
 
 export type Verdict<Op> =
   | { readonly kind: 'linearizable' }
-  /** `stuck`: the longest explained part ends before one of these. */
+  /** `explained` is the longest linearizable prefix; none of `stuck` can follow it. */
   | { readonly kind: 'violated'; readonly explained: readonly Op[]; readonly stuck: readonly Op[] }
-  /** The search was given up: too much overlaps. */
+  /** The search was abandoned because too many operations overlap. */
   | { readonly kind: 'unknown' };
 
-/** Further configurations looked at for each operation of the history: what does not overlap needs one. */
+/** Extra search budget per operation. An operation that overlaps no other needs one configuration. */
 export const configurationsPerOperation = 10;
 export const configurationsMax = 20_000;
 
@@ -44,7 +42,7 @@ export function checkLinearizable<Op, State>(model: Model<Op, State>, history: r
   let stuck: readonly Op[] = answered.map(({ op }) => op);
   const most = configurationsMax + configurationsPerOperation * history.length;
 
-  /** Those that may come next, called before anything not done yet has returned, and what each leads to; none where this was looked at before. */
+  /** The operations that may come next (invoked before any pending one returned), with their resulting states. Empty if this configuration was already visited. */
   const steps = (state: State): Step<Op, State>[] => {
     const key = `${pending.key} ${unanswered.map(({ taken }) => taken).join()} ${model.key(state)}`;
     if (seen.has(key)) return [];
@@ -58,15 +56,15 @@ export function checkLinearizable<Op, State>(model: Model<Op, State>, history: r
       const next = model.step(state, op);
       if (next === undefined) continue;
       const step = { op, next, i, of: undefined };
-      // What only looks at the state, and finds it right, may as well come now.
-      if (model.looks(op)) return [step];
+      // A read-only operation that is valid here can be linearized now without loss of generality.
+      if (model.isReadOnly(op)) return [step];
       found.push(step);
     }
     for (const of of unanswered) {
       const call = of.calls[of.taken];
       if (call === undefined || call > firstReturn) continue;
       const next = model.step(state, of.op);
-      // What changes nothing and was not answered need not come at all.
+      // An unanswered operation without effect can be skipped.
       if (next !== undefined && next !== state) found.push({ op: of.op, next, i: none, of });
     }
     return found;
@@ -83,7 +81,7 @@ export function checkLinearizable<Op, State>(model: Model<Op, State>, history: r
     else of.taken--;
   };
 
-  // By hand and not by recursion: a history may be longer than a stack is deep.
+  // An explicit stack, because a long history would overflow the call stack.
   const frames: { readonly steps: readonly Step<Op, State>[]; at: number }[] = [{ steps: steps(model.initial), at: 0 }];
   while (pending.first !== none) {
     const frame = frames.at(-1);
@@ -104,12 +102,12 @@ export function checkLinearizable<Op, State>(model: Model<Op, State>, history: r
 interface Step<Op, State> {
   readonly op: Op;
   readonly next: State;
-  /** Its place among the answered ones, or the kind of unanswered ones it is of. */
+  /** The index of an answered operation. For an unanswered one, `of` is its group. */
   readonly i: number;
   readonly of: Unanswered<Op> | undefined;
 }
 
-/** Equal requests that nobody answered: one is as good as another, so the earliest goes first. */
+/** Identical unanswered requests. They are interchangeable, so the earliest goes first. */
 interface Unanswered<Op> {
   readonly op: Op;
   readonly calls: readonly number[];
@@ -128,12 +126,12 @@ function unansweredOf<Op>(history: readonly Operation<Op>[]): Unanswered<Op>[] {
   return [...groups.values()].map((group) => ({ ...group, calls: group.calls.toSorted((a, b) => a - b) }));
 }
 
-/** Operations not done yet, in their order: a linked list out of which one is taken, and into which the one taken last is put back, in one step. */
+/** The operations not yet linearized, in order: a linked list with constant-time removal and undo. */
 class Pending {
-  /** By place, one more than the operation's: 0 stands for the list itself. */
+  /** Indexed by operation index plus one; 0 is the sentinel. */
   readonly #next: Int32Array;
   readonly #before: Int32Array;
-  /** Sums of numbers that look random, one of each that was taken (Zobrist 1970): unequal sets have equal sums by a chance of 2^-64. */
+  /** Zobrist hash (1970) of the removed operations. Different sets collide with probability 2^-64. */
   #high = 0;
   #low = 0;
 
@@ -162,7 +160,7 @@ class Pending {
     this.#sum(i);
   }
 
-  /** Only the one that was taken last of those not put back: its neighbours are as it left them. */
+  /** Valid only for the most recently removed operation, whose neighbours are unchanged. */
   putBack(i: number): void {
     this.#next[this.#before[i + 1]!] = i + 1;
     this.#before[this.#next[i + 1]!] = i + 1;
@@ -181,7 +179,7 @@ class Pending {
   }
 }
 
-/** 32 bits that change by half with each bit of `value` (Murmur 3's finish). */
+/** The 32-bit finaliser of MurmurHash3. */
 function scattered(value: number): number {
   let bits = Math.imul(value, 0x9e3779b1);
   bits = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b);

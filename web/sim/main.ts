@@ -1,4 +1,4 @@
-// npm run sim: many seeds, a line for each that fails with the one command that replays it, a summary, an exit status.
+// `npm run sim`: runs many seeds, prints a replay command for each failure and a summary, and sets the exit status.
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
@@ -16,20 +16,20 @@ import { plants } from './testing/plants.ts';
 
 const usage = `Simulates groups of tabs under faults.
 
-  --seeds N    how many seeds, from --first on (default 100)
-  --first N    the first one (default 0)
-  --peers N    tabs in each run, 5 to 30 (default 20)
-  --plants     plants each known bug in turn and tells how many seeds it took to catch it (--seeds at most, with 6 tabs)
-  --liars      what liars get through, and what checking costs: a table, for one person in five who lies
-  --apps       an app under cuts, crashes, moves and upgrades: is what its callers saw linearizable? With --seeds, --first and --plants
-  --sharded    jobs that are sharded over several groups, which are cut apart and lost. With --seeds and --first, or --seed
-  --checked    the same for checked and flaky jobs, in one group or several, while any number of tabs crash at once
-  --seed S     one run of this seed, told line by line with --trace
-  --jobs N     processes (default: one for each core)
+  --seeds N    number of seeds to run (default 100)
+  --first N    first seed (default 0)
+  --peers N    tabs per run, 5 to 30 (default 20)
+  --plants     inject each known bug and report how many seeds catching it took (6 tabs, up to --seeds)
+  --liars      report wrong results and the cost of checking when one donor in five lies
+  --apps       check an app's linearizability under partitions, crashes, moves and upgrades; takes --seeds, --first, --plants
+  --sharded    run sharded jobs while groups are partitioned and lost; takes --seeds and --first, or --seed
+  --checked    like --sharded, for checked and flaky jobs in one or more groups, with mass crashes
+  --seed S     run only this seed; add --trace to print every event
+  --jobs N     number of processes (default: one per core)
 
-  --groups N   one run at scale, of so many groups: --peers up to 100000, --churn the share of them that leave (default 0.3), --seed S
-               (default scale), in so many threads as --jobs says; beside it a run of 100 peers, against which its bytes per committed function
-               are held`;
+  --groups N   run one large-scale simulation with N groups, and compare its bytes per committed part with a run of
+               100 peers; takes --peers (up to 100000), --churn (share of peers that leave, default 0.3),
+               --seed (default scale) and --jobs (threads)`;
 
 const { values } = asGiven(() =>
   parseArgs({
@@ -47,14 +47,14 @@ const { values } = asGiven(() =>
       sharded: { type: 'boolean', default: false },
       checked: { type: 'boolean', default: false },
       liars: { type: 'boolean', default: false },
-      /** Of the process that started this one: run these and answer line by line. */
+      /** Internal: marks a child process, which reads seeds and writes results line by line. */
       part: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   }),
 );
 
-/** Calls `parse`; what it does not know ends the program with a sentence. */
+/** Calls `parse`, and exits with the usage text if it throws. */
 function asGiven<T>(parse: () => T): T {
   try {
     return parse();
@@ -64,8 +64,7 @@ function asGiven<T>(parse: () => T): T {
   }
 }
 
-// Where the time of a run goes: a third is the kernel's own code, no function of which takes 4 %; then MessagePack, compiling in the first thirty seeds, and garbage.
-// Two thirds of the messages come from tabs that join and from the faults. A newer Node is 10 to 20 % faster.
+// Profile of a run: a third is kernel code, with no function above 4 %; then MessagePack, JIT compilation during the first thirty seeds, and garbage collection. Joins and faults cause two thirds of the messages. A newer Node is 10 to 20 % faster.
 
 const plantPeers = 6;
 
@@ -73,14 +72,14 @@ const scaleJobsPerGroup = 2;
 
 interface Told extends RunResult {
   readonly threw?: string;
-  /** What it took of the processor: on a shared machine the clock on the wall tells less. */
+  /** CPU time, which is more meaningful than wall time on a shared machine. */
   readonly cpuMs: number;
 }
 
 const number = (name: 'seeds' | 'first' | 'peers' | 'jobs' | 'groups', low: number, high: number): number => {
   const given = Number(values[name]);
   if (Number.isInteger(given) && given >= low && given <= high) return given;
-  process.stderr.write(`--${name} is a whole number from ${low} to ${high}.\n\n${usage}\n`);
+  process.stderr.write(`--${name} must be an integer from ${low} to ${high}.\n\n${usage}\n`);
   process.exit(2);
 };
 
@@ -114,7 +113,7 @@ async function told(seed: string, peers: number, trace?: (line: string) => void)
 
 const failed = (result: Told) => result.threw !== undefined || result.violations.length > 0;
 
-function tell(result: Told, peers: number): void {
+function printFailure(result: Told, peers: number): void {
   const lines =
     result.threw === undefined
       ? result.violations.slice(0, 5).map(({ invariant, atMs, what }) => `    ${invariant} at ${(atMs / 1_000).toFixed(1)} s: ${what}`)
@@ -126,7 +125,7 @@ function tell(result: Told, peers: number): void {
 
 async function one(seed: string, peers: number): Promise<number> {
   const result = await told(seed, peers, values.trace ? (line) => process.stdout.write(`${line}\n`) : undefined);
-  if (failed(result)) tell(result, peers);
+  if (failed(result)) printFailure(result, peers);
   const { virtualMs, events, items, claims, hash, faults } = result;
   process.stdout.write(
     `seed ${seed}: ${failed(result) ? 'FAILS' : 'holds'}; ${(virtualMs / 1_000).toFixed(1)} s of virtual time, ${events} events, ${items} items, ${claims} claims, faults: ${faults.join(', ') || 'none'}; hash ${hash}\n`,
@@ -134,7 +133,7 @@ async function one(seed: string, peers: number): Promise<number> {
   return failed(result) ? 1 : 0;
 }
 
-/** Seeds come on stdin, results leave on stdout. */
+/** The child process: reads seeds from stdin and writes results to stdout. */
 async function part(peers: number): Promise<number> {
   for await (const seed of createInterface({ input: process.stdin })) process.stdout.write(`${JSON.stringify(await told(seed, peers))}\n`);
   return 0;
@@ -147,7 +146,7 @@ async function many(first: number, seeds: number, peers: number, processes: numb
   let next = 0;
   await Promise.all(
     Array.from({ length: Math.min(processes, seeds) }, async () => {
-      // A run makes much short-lived garbage: a larger nursery is a tenth of its time.
+      // A run creates much short-lived garbage. A larger young generation saves a tenth of its time.
       const child = spawn(process.execPath, ['--max-semi-space-size=64', program.path, '--part', '--peers', String(peers)], {
         stdio: ['pipe', 'pipe', 'inherit'],
       });
@@ -159,7 +158,7 @@ async function many(first: number, seeds: number, peers: number, processes: numb
       for await (const line of createInterface({ input: child.stdout })) {
         const result = JSON.parse(line) as Told;
         results.push(result);
-        if (failed(result)) tell(result, peers);
+        if (failed(result)) printFailure(result, peers);
         give();
       }
     }),
@@ -180,7 +179,7 @@ async function many(first: number, seeds: number, peers: number, processes: numb
   return bad > 0 || results.length < seeds ? 1 : 0;
 }
 
-/** Every planted bug, one after the other; a bug that is not caught is a failure. */
+/** Runs each planted bug in turn, and fails if one is not caught. */
 async function hunted(seedsMax: number): Promise<number> {
   let missed = 0;
   process.stdout.write('planted bug, seeds needed, invariants\n');
@@ -195,31 +194,36 @@ async function hunted(seedsMax: number): Promise<number> {
 
 function tellLiars(): void {
   const [people, parts, share, jobs] = [30, 5_000, 0.2, 1];
-  const tell = (name: string, cells: readonly (string | number)[]) =>
+  const printRow = (name: string, cells: readonly (string | number)[]) =>
     process.stdout.write(`${name.padEnd(40)}${cells.map((cell) => String(cell).padStart(16)).join('')}\n`);
-  tell('adaptive', [`wrong of ${jobs * parts}`, 'price', 'liars caught', 'honest caught', 'jobs done']);
+  printRow('adaptive', [`wrong of ${jobs * parts}`, 'price', 'liars caught', 'honest caught', 'jobs done']);
   for (const [name, some] of Object.entries(liars)) {
     const results = Array.from({ length: jobs }, (_, job) =>
       runLiars({ seed: `${name} ${job}`, people, parts, share, liars: some, redundancy: 'adaptive' }),
     );
     const sum = (field: keyof LiarsResult) => results.reduce((total, result) => total + Number(result[field]), 0);
-    tell(name, [sum('wrong'), (sum('computed') / jobs / parts).toFixed(2), sum('caught'), sum('innocent'), sum('ended')]);
+    printRow(name, [sum('wrong'), (sum('computed') / jobs / parts).toFixed(2), sum('caught'), sum('innocent'), sum('ended')]);
   }
   const audits = 20;
-  tell('audited', ['wrong in a job', 'price', 'jobs done', 'jobs failed']);
+  printRow('audited', ['wrong in a job', 'price', 'jobs done', 'jobs failed']);
   for (const [name, sybil] of Object.entries(sybils)) {
     const results = Array.from({ length: audits }, (_, job) => runAudited({ seed: `${name} ${job}`, people, parts, share }, sybil));
     const sum = (field: keyof LiarsResult) => results.reduce((total, result) => total + Number(result[field]), 0);
-    tell(name, [(sum('wrong') / audits).toFixed(1), (sum('computed') / audits / parts).toFixed(2), sum('ended'), audits - sum('ended')]);
+    printRow(name, [
+      (sum('wrong') / audits).toFixed(1),
+      (sum('computed') / audits / parts).toFixed(2),
+      sum('ended'),
+      audits - sum('ended'),
+    ]);
   }
 }
 
-/** In a process of its own, which may take the memory that it needs. */
+/** Runs the large-scale simulation in a child process with a larger heap. */
 async function scaled(): Promise<number> {
   const program = await bundled();
   const child = spawn(
     process.execPath,
-    // What the process is told goes before what its threads are given.
+    // Process flags take precedence over the resource limits of its threads.
     [
       `--max-old-space-size=${Math.floor(heapMiBMax / number('jobs', 1, 64))}`,
       `--max-semi-space-size=${semiMiB}`,
@@ -250,7 +254,7 @@ else if (values.apps) {
   );
 } else if (values.groups !== undefined) {
   const [peers, groups, churn] = [number('peers', 10, 100_000), number('groups', 1, 5_000), Number(values.churn)];
-  if (!(churn >= 0 && churn <= 1)) throw new RangeError('--churn is a share from 0 to 1.');
+  if (!(churn >= 0 && churn <= 1)) throw new RangeError('--churn must be a number from 0 to 1.');
   const options = { seed: values.seed ?? 'scale', peers, groups, churn, jobs: groups * scaleJobsPerGroup };
   process.exitCode = values.part ? await tellAtScale(options, number('jobs', 1, 64), new URL(import.meta.url)) : await scaled();
 } else {

@@ -1,20 +1,19 @@
-// What is to happen in a run: who is there, what they submit, and every fault with its time, all drawn from the seed. Each kind of fault is
-// present or absent per seed, so that some runs have one alone and some have many at once.
+// Generates the plan of a run from its seed: tabs, jobs, and every fault with its time. Each kind of fault is enabled per seed, so some runs have a single kind and others many at once.
 import { Draw } from './draw.ts';
 
 export type Fault =
-  /** `backMs` null: only when the faults are over, or never where `lost`. `polite`: the tab says good-bye. */
+  /** `backMs` null: restarts only after the faults end, or never if `lost`. `polite`: a graceful shutdown. */
   | { readonly kind: 'crash'; readonly tab: number; readonly polite: boolean; readonly backMs: number | null }
   | { readonly kind: 'lost'; readonly tab: number }
   | { readonly kind: 'freeze'; readonly tab: number; readonly ms: number }
   | { readonly kind: 'throttle'; readonly tab: number; readonly ms: number }
-  /** Whoever owns a part now stands still until others may have it, and goes on as its owner. */
+  /** A current owner of a part freezes until its lease may have expired, then continues as if it still owned it. */
   | { readonly kind: 'nap'; readonly which: number; readonly ms: number }
-  /** A majority of some record's holders go, and come back without their records. */
+  /** A majority of one record's holders crash, and restart without their records. */
   | { readonly kind: 'forget'; readonly which: number; readonly ms: number }
-  /** Some bit of what the tab's store keeps of objects turns over. */
+  /** One bit flips in a stored slice. */
   | { readonly kind: 'flip'; readonly tab: number; readonly which: number }
-  /** The wall clock is set. */
+  /** The wall clock jumps. */
   | { readonly kind: 'jump'; readonly tab: number; readonly ms: number }
   | { readonly kind: 'cut'; readonly tab: number; readonly other: number; readonly oneWay: boolean; readonly ms: number }
   | { readonly kind: 'partition'; readonly left: readonly number[]; readonly flaps: number; readonly ms: number }
@@ -25,14 +24,11 @@ export type Fault =
   | { readonly kind: 'input'; readonly tab: number }
   | { readonly kind: 'consent'; readonly tab: number; readonly ms: number }
   | { readonly kind: 'sandbox'; readonly tab: number }
-  /** Some of what the tab sends has a wrong bit. */
+  /** Some of the tab's messages have a flipped bit. */
   | { readonly kind: 'junk'; readonly tab: number; readonly ms: number }
-  /** The tab takes leases that it does not use, and releases and ends what others own with numbers it makes up. */
+  /** The tab takes leases that it does not use, and releases and ends other tabs' parts with fake tokens. */
   | { readonly kind: 'hoard'; readonly tab: number; readonly ms: number }
-  /**
-   * A machine with far too much to do: again and again these tabs stand still, each by itself, and then do at once what fell due. Some are
-   * loaded anew meanwhile, and their databases open late.
-   */
+  /** An overloaded machine: these tabs stall repeatedly and independently, then run all overdue timers. Some reload meanwhile, and their databases open late. */
   | {
       readonly kind: 'slow';
       readonly tabs: readonly number[];
@@ -40,7 +36,7 @@ export type Fault =
       readonly stallMsMax: number;
       readonly reloads: readonly { readonly tab: number; readonly atMs: number; readonly openMs: number }[];
     }
-  /** A second tab of the same browser is opened; then it is closed, or it takes over from the first, which is closed. */
+  /** A second tab opens in the same browser. Later it either closes, or takes over when the first one closes. */
   | { readonly kind: 'twin'; readonly tab: number; readonly ms: number; readonly takesOver: boolean }
   | { readonly kind: 'pause'; readonly job: number; readonly ms: number }
   | { readonly kind: 'cancel'; readonly job: number };
@@ -49,35 +45,34 @@ export type FaultKind = Fault['kind'];
 export interface JobPlan {
   readonly atMs: number;
   readonly submitter: number;
-  /** In all. */
+  /** The total, including appends. */
   readonly items: number;
-  /** Items of what is appended while the job runs, one append after the other; then it is closed. None: it was never open. */
+  /** The sizes of the appends made while the job runs, after which it is closed. Empty for a job that is not open. */
   readonly appends: readonly number[];
   readonly itemMs: number;
   readonly priority: number;
-  /** Items that throw wherever they are tried, and items that never end. */
+  /** Items that always throw, and items that never end. */
   readonly throws: ReadonlySet<number>;
   readonly hangs: ReadonlySet<number>;
-  /** What it is submitted with is the bytes of an object; its numbers where null. What is appended is numbers. */
+  /** The input object, or null for a range. Appends are always ranges. */
   readonly source: SourcePlan | null;
-  /** Its items save their state, and the first of them takes `longItemMs`. */
+  /** Items save checkpoints, and the first item takes `longItemMs`. */
   readonly saves: boolean;
-  /** They do so whenever they are asked, and later states hold only what has changed. The first item takes `stoppableItemMs`. */
+  /** Items save incremental checkpoints on request, and the first item takes `stoppableItemMs`. */
   readonly stoppable: boolean;
-  /** Makes it a job of a version that can be sharded. */
+  /** Selects a manifest version that can be sharded. */
   readonly shardable?:
     | { readonly v: 3; readonly redundancy: 1 | 2 }
     | { readonly v: 4; readonly redundancy: 2 | 3 | 'adaptive' | 'audited' };
-  /** This share of all calls returns a value that no other call does, and the `unsteady` items always do. */
+  /** This share of all calls returns a unique wrong value; `unsteady` items always do. */
   readonly flaky?: { readonly share: number; readonly unsteady: ReadonlySet<number> };
 }
 
-/** An object that somebody, not always the submitter, puts so that a job runs over it. */
+/** A job's input object, uploaded by a tab that need not be the submitter. */
 export interface SourcePlan {
   readonly tab: number;
-  /** Of each item. */
   readonly itemBytes: number;
-  /** Some items reach from one segment into the next. */
+  /** Some items span two segments. */
   readonly segments: number;
 }
 
@@ -101,20 +96,20 @@ export interface Plan {
   /** Without it, all tabs form one group. */
   readonly groupSize?: number;
   readonly delayMs: number;
-  /** Most of the further delay of a message; `heavy`: seldom, but much. */
+  /** The maximum extra delay of a message. With `heavy`, delays are rare but long. */
   readonly jitterMs: number;
   readonly heavy: boolean;
   readonly noticeMs: number;
-  /** This tab keeps to the protocol and gives out forged slices; nobody does where null. */
+  /** The tab that serves forged slices, if any. */
   readonly forger: number | null;
   readonly jobs: readonly JobPlan[];
   readonly puts: readonly PutPlan[];
   readonly faults: readonly (readonly [atMs: number, fault: Fault])[];
-  /** The faults are over, and what was away is back. */
+  /** When the faults end and closed tabs restart. */
   readonly calmMs: number;
 }
 
-/** Everybody who is to be there has come by then, and faults begin. */
+/** All tabs have joined by this time, and faults begin. */
 const gatheredMs = 2_000;
 type DrawnKind = Exclude<FaultKind, 'slow' | 'twin'>;
 const kinds: readonly DrawnKind[] = [
@@ -140,7 +135,7 @@ const kinds: readonly DrawnKind[] = [
   'pause',
   'cancel',
 ];
-/** What hits the whole group comes once or twice, what hits one tab more often. */
+/** Faults that hit the whole group occur once or twice, those that hit one tab more often. */
 const oftenMax: Record<DrawnKind, number> = {
   crash: 6,
   lost: 1,
@@ -171,9 +166,9 @@ const sourceShare = 0.3;
 const savesShare = 0.15;
 const stoppableShare = 0.5;
 export const longItemMs = 14_000;
-/** Long enough for a few states. */
+/** Long enough for a few checkpoints. */
 export const stoppableItemMs = 36_000;
-/** The number of the job and of the item go before the rest. */
+/** Room for the job number and the item index. */
 export const sourceItemBytesMin = 4;
 const donorsMin = 4;
 
@@ -245,7 +240,7 @@ export function planOf(seed: string, peers: number): Plan {
   };
 }
 
-/** Drawn by itself: while items of half a minute run, people come back to their machines, or close their tabs, every few seconds. */
+/** While long items run, a donor stops or closes its tab every few seconds. Uses its own random stream. */
 function interruptingOf(seed: string, peers: number, fromMs: number, ms: number): (readonly [number, Fault])[] {
   const draw = new Draw(`interrupting ${seed}`);
   return Array.from({ length: Math.floor(ms / 3_000) }, (_, n) => {
@@ -257,14 +252,14 @@ function interruptingOf(seed: string, peers: number, fromMs: number, ms: number)
   });
 }
 
-/** Drawn by itself, so that everything else of the seed is the same with and without it. */
+/** Uses its own random stream, so the rest of the plan does not depend on it. */
 function sourceOf(seed: string, job: number, peers: number): SourcePlan | null {
   const draw = new Draw(`source ${seed} ${job}`);
   if (!draw.chance(sourceShare)) return null;
   return { tab: draw.int(0, peers - 1), itemBytes: draw.pick([sourceItemBytesMin, 100, 1_500]), segments: draw.int(1, 3) };
 }
 
-/** Drawn by itself as well. Mostly who submits has a second tab, and collects in both. */
+/** Usually the second tab is a submitter's, which collects results in both. Uses its own random stream. */
 function twinsOf(seed: string, peers: number, submitters: readonly number[], calmMs: number): (readonly [number, Fault])[] {
   const draw = new Draw(`twin ${seed}`);
   if (!draw.chance(twinShare)) return [];
@@ -279,7 +274,7 @@ function twinsOf(seed: string, peers: number, submitters: readonly number[], cal
   ]);
 }
 
-/** Some who put what a job runs over leave soon after it was submitted. */
+/** Some uploaders of an input object leave soon after the job is submitted. */
 function leavingOf(seed: string, jobs: readonly JobPlan[], calmMs: number): (readonly [number, Fault])[] {
   const draw = new Draw(`leaving ${seed}`);
   return jobs.flatMap(({ source, atMs }): (readonly [number, Fault])[] =>
@@ -289,7 +284,7 @@ function leavingOf(seed: string, jobs: readonly JobPlan[], calmMs: number): (rea
   );
 }
 
-/** Drawn by itself, so that what the other kinds bring is the same with and without it. */
+/** Uses its own random stream, so the other faults do not depend on it. */
 function slowOf(seed: string, peers: number, calmMs: number): (readonly [number, Fault])[] {
   const draw = new Draw(`slow ${seed}`);
   if (!draw.chance(slowShare)) return [];

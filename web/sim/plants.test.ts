@@ -1,5 +1,4 @@
-// Bugs that the checkers must catch, or they show nothing. Prints how many seeds each needed. Those that a few seeds show are here; all of them,
-// the rare ones too, by `npm run sim -- --plants`.
+// Proves that the checkers catch planted bugs, and prints how many seeds each took. Covers the bugs that a few seeds expose; `npm run sim -- --plants` includes the rare ones.
 import { describe, expect, it } from 'vitest';
 import { hunt, lineOf } from './testing/hunt.ts';
 import { plants, rarelySeen } from './testing/plants.ts';
@@ -19,7 +18,7 @@ describe('a planted bug is caught', () => {
     60_000,
   );
 
-  it('and each is told with the seeds it took', () => {
+  it('and the number of seeds is reported for each', () => {
     process.stdout.write(`planted bug, seeds, invariants\n${table.join('\n')}\n`);
     expect(table).toHaveLength(Object.keys(plants).length - rarelySeen.size);
   });

@@ -1,5 +1,4 @@
-// Looks on at every queue: what claimants ask and are answered, what holders grant and keep. At the end each record's history at each holder
-// must be explained by the lock model; on the way ownership, quorums and durability are checked.
+// Observes every queue's requests, grants and writes. Checks ownership, quorums and durability during the run, and at the end that each record's history at each holder is linearizable against the lock model.
 import type { PeerId, RecordId, StoreId } from '../kernel/lib/ids.ts';
 import { decodeWire } from '../kernel/lib/wire-codec.ts';
 import { leaseMs } from '../kernel/limits.ts';
@@ -10,13 +9,13 @@ import { checkLinearizable, type Operation } from './linearize.ts';
 import { lockModel, type LockOp } from './lock-model.ts';
 import type { Violations } from './watch.ts';
 
-/** One tab's queue as the watch sees it. */
+/** One tab's queue, as the checker sees it. */
 export interface WatchedQueue {
   readonly peer: PeerId;
   readonly store: StoreId;
   readonly clock: Clock;
   readonly alive: () => boolean;
-  /** Its own claims now. */
+  /** Its current claims. */
   readonly claims: () => readonly Claim[];
 }
 
@@ -25,11 +24,11 @@ interface LastGrant {
   readonly fence: number;
   atMs: number;
   released: boolean;
-  /** Granted by this process: another counts its leases afresh. */
+  /** The granting process. After a restart, leases are timed afresh. */
   readonly process: WatchedQueue;
 }
 
-/** One request in a history, completed when its answer comes. */
+/** One request in a history, completed by its response. */
 export interface Asked extends Operation<LockOp> {
   op: LockOp;
   returned: number;
@@ -40,11 +39,11 @@ export class QueueWatch {
   readonly #histories = new Map<string, Asked[]>();
   readonly #records = new Map<RecordId, RecordLabel>();
   readonly #lastGrants = new Map<string, LastGrant>();
-  /** Records of which a holder gave a lease away early, because it suspected the owner (rule 4). */
+  /** Records whose lease a holder reassigned early because it suspected the owner (rule 4). */
   readonly #early = new Set<RecordId>();
   readonly #queues = new Set<WatchedQueue>();
   readonly #isKept = new Map<StoreId, Set<RecordId>>();
-  /** `store record` of what a holder has let go of, and whose store may not have forgotten it yet. */
+  /** `store record` keys that a holder has dropped, but that its store may not have deleted yet. */
   readonly #letGo = new Set<string>();
   grants = 0;
   claims = 0;
@@ -63,7 +62,7 @@ export class QueueWatch {
     return 0;
   }
 
-  /** A claimant's request to `store`, made now: its place in the history, unanswered so far and perhaps for ever. */
+  /** Adds a claimant's request to `store` to the history. It may never be answered. */
   asked(store: StoreId, record: RecordId, op: LockOp): Asked {
     const key = `${store} ${record}`;
     let history = this.#histories.get(key);
@@ -73,7 +72,7 @@ export class QueueWatch {
     return asked;
   }
 
-  /** What came of it: `op` with its answer. */
+  /** Completes the operation; `op` includes the response. */
   answered(asked: Asked, op: LockOp): void {
     asked.op = op;
     asked.returned = this.#instant++;
@@ -85,7 +84,7 @@ export class QueueWatch {
     history.splice(history.indexOf(asked), 1);
   }
 
-  /** A holder answers with a grant that it decided at `since`, when it believed these peers alive, or had never heard of them. */
+  /** A holder responds with a grant that it decided at `since`. `believed` tells whether it then considered a peer alive, or did not know it. */
   granted(holder: WatchedQueue, record: RecordId, by: PeerId, fence: number, since: number, believed: (peer: PeerId) => boolean): void {
     this.grants++;
     const key = `${holder.store} ${record}`;
@@ -109,7 +108,7 @@ export class QueueWatch {
         const state = kept.ok ? (kept.value as { fence: number } | undefined) : undefined;
         const gone = state === undefined && !this.#isKept.get(holder.store)?.has(record);
         if (!gone && (state === undefined || state.fence < fence))
-          this.violations.add('S4', `${short(record)}: number ${fence} was answered before it was durable`);
+          this.violations.add('S4', `${short(record)}: token ${fence} was granted before it was durable`);
       });
   }
 
@@ -129,7 +128,7 @@ export class QueueWatch {
     if (last !== undefined && last.by === by && last.fence === fence) last.released = true;
   }
 
-  /** What is kept now, with those of its holders that keep it. */
+  /** The stored records, each with the holders that currently store it. */
   recordsKept(): { id: RecordId; holders: readonly StoreId[] }[] {
     return [...this.#records].map(([id, { holders }]) => ({
       id,
@@ -137,7 +136,7 @@ export class QueueWatch {
     }));
   }
 
-  /** A least majority of the holders of one record that a majority keeps now, the `which`-th of them; none where there is no such record. */
+  /** A minimal majority of the holders of the `which`-th record that a majority stores. Empty if there is no such record. */
   majorityOfSome(which: number): readonly StoreId[] {
     const kept = [...this.#records].filter(
       ([id, { holders }]) => 2 * holders.filter((store) => this.#isKept.get(store)?.has(id)).length > holders.length,
@@ -147,7 +146,7 @@ export class QueueWatch {
     return holders.filter((store) => this.#isKept.get(store)?.has(id)).slice(0, (holders.length >> 1) + 1);
   }
 
-  /** `by` takes itself for the owner now: nobody else does, and a majority has granted it. */
+  /** `by` considers itself the owner. No other tab may, and a majority must have granted the lock. */
   claimed(by: WatchedQueue, claim: Claim): void {
     this.claims++;
     const { record } = claim;
@@ -166,7 +165,7 @@ export class QueueWatch {
       this.violations.add('S5', `${short(record)}: ${short(by.peer)} owns it with ${granted} of ${known.holders.length} holders`);
   }
 
-  /** Ops that reached a store. */
+  /** Called when writes have reached a store. */
   written(store: StoreId, ops: readonly WriteOp[]): void {
     let kept = this.#isKept.get(store);
     if (kept === undefined) this.#isKept.set(store, (kept = new Set()));
@@ -182,7 +181,7 @@ export class QueueWatch {
     for (const record of deletedRecords(ops)) this.#dropped(store, record, true);
   }
 
-  /** A holder forgets, and from this instant on answers as one that has; that its store has forgotten is seen in `written`. */
+  /** A holder starts deleting records, and from now on responds as if they were gone. `written` sees the deletion reach the store. */
   forgetting(store: StoreId, ops: readonly WriteOp[]): void {
     for (const record of deletedRecords(ops)) {
       this.#letGo.add(`${store} ${record}`);
@@ -190,7 +189,7 @@ export class QueueWatch {
     }
   }
 
-  /** Who has the record at this holder now, as far as this life of it has granted it; undefined where nobody has, or it is gone. */
+  /** The current owner according to this holder's grants since its last restart. Undefined if the record is free or gone. */
   ownerAt(holder: WatchedQueue, record: RecordId): { readonly by: PeerId; readonly fence: number } | undefined {
     const key = `${holder.store} ${record}`;
     const last = this.#lastGrants.get(key);
@@ -198,7 +197,7 @@ export class QueueWatch {
     return keeps && last?.process === holder && !last.released ? { by: last.by, fence: last.fence } : undefined;
   }
 
-  /** A holder has ended a record for `by`. The history cannot tell it: that a holder lets go of a record for reasons of its own explains any end. */
+  /** A holder ended a record for `by`. The history cannot check this, because a holder may drop a record for its own reasons, which explains any end. */
   endedBy(
     holder: WatchedQueue,
     record: RecordId,
@@ -218,7 +217,7 @@ export class QueueWatch {
     this.answered(this.asked(store, record, op), op);
   }
 
-  /** An append was acknowledged: a majority of the holders has it durably, or has already seen it end. */
+  /** An append was acknowledged, so a majority of the holders must store it durably or have seen it end. */
   appended(lineage: string, acknowledged: number, ranges: readonly (readonly [number, number])[]): void {
     const records = [...this.#records].filter(([, record]) => record.lineage === lineage);
     for (const [first, end] of ranges) {
@@ -238,7 +237,7 @@ export class QueueWatch {
     return this.#histories.get(`${store} ${record}`)?.some(({ op }) => op.kind === 'dropped' || op.kind === 'end') === true;
   }
 
-  /** Every history explained; any two quorums of a record meet. */
+  /** Checks that every history is linearizable and that any two quorums of a record intersect. */
   finish(): void {
     for (const [id, { holders, k }] of this.#records) {
       if (new Set(holders).size !== holders.length || k > holders.length)

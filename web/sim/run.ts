@@ -1,5 +1,4 @@
-// A run is a function of its seed and options: a group of whole kernels lives through the plan drawn from the seed, then the faults stop, and
-// everything must come to its end.
+// One deterministic run: a group of full kernels goes through the plan generated from the seed. Then the faults stop, and all work must finish.
 import { checkEnd, finished, goesOn, gathered, settled } from './checks.ts';
 import { Draw } from './draw.ts';
 import { Faults } from './faults.ts';
@@ -14,7 +13,7 @@ import { checkUsage } from './usage-check.ts';
 export interface RunOptions {
   /** Tabs, 5 to 30. */
   readonly peers: number;
-  /** For the tests of the checkers only. */
+  /** A planted bug, for testing the checkers. */
   readonly plant?: Plant;
   readonly trace?: (line: string) => void;
 }
@@ -22,12 +21,12 @@ export interface RunOptions {
 export interface RunResult {
   readonly seed: string;
   readonly violations: readonly Violation[];
-  /** Of all that happened, in its order. */
+  /** The hash of all events, in order. */
   readonly hash: string;
   readonly events: number;
   readonly faults: readonly (FaultKind | 'forger')[];
   readonly virtualMs: number;
-  /** From the calm until every job had ended. */
+  /** From the end of the faults until every job had ended. */
   readonly finishMs: number;
   readonly items: number;
   readonly grants: number;
@@ -36,7 +35,7 @@ export interface RunResult {
 
 const endReadsMsMax = 300_000;
 const ledgersEveryMs = 2_500;
-/** Who was found out by the last reads is told by then. */
+/** Time for the final reads to report forgers. */
 const tellMs = 500;
 
 export async function run(seed: string, options: RunOptions): Promise<RunResult> {
@@ -51,7 +50,7 @@ export async function run(seed: string, options: RunOptions): Promise<RunResult>
   const faults = new Faults(world, jobs);
   const beganMs = clock.now();
 
-  // Everybody who submits also collects, in every life of their tab.
+  // Every submitter also collects results, again after each restart of its tab.
   const collecting = new Set<Process>();
   const history = new HistoryWatch(world.violations);
   const lookAtLedgers = async () => {
@@ -95,16 +94,16 @@ export async function run(seed: string, options: RunOptions): Promise<RunResult>
   await clock.finish(faults.calm());
   const calmAt = clock.now();
   await gathered(world);
-  world.note('everybody sees everybody');
+  world.note('all tabs see each other');
   await goesOn(world, jobs);
   const ended = await finished(world, jobs);
   world.note('every job has ended');
   const finishMs = clock.now() - calmAt;
   const rests = ended && (await settled(world, jobs));
-  world.note('nothing is left to do');
+  world.note('the group is quiescent');
   if (rests) await clock.finish(checkEnd(world, jobs, objects, new Draw(`${seed} end`)), endReadsMsMax);
   if (rests && world.violations.list.length === 0) await clock.finish(checkUsage(world, jobs), endReadsMsMax);
-  world.note('all is read');
+  world.note('all results are read');
   await clock.advance(tellMs);
   world.queueWatch.finish();
   world.forgeryWatch.finish((peer) => world.live.some(({ process }) => process?.kernel.self.peer === peer));

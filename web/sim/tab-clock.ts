@@ -1,19 +1,18 @@
-// One tab's clock over the clock of the world: it has its own origin and runs a little fast or slow; a frozen tab's timers wait for the
-// thaw, a hidden tab's are late, a dead tab's never run.
+// One tab's clock on top of the world clock, with its own origin and drift. Timers are deferred while the tab is frozen, late while it is hidden, and never fire once it is dead.
 import type { Cancel, Clock } from '../kernel/platform.ts';
 
 export interface TabClockOptions {
-  /** What `now` begins with. */
+  /** The initial value of `now`. */
   readonly originMs: number;
-  /** How far the person's clock is off. */
+  /** The offset of the user's wall clock. */
   readonly wallOffMs: number;
   /** Milliseconds of this clock per millisecond of the world. */
   readonly rate: number;
 }
 
-/** No timer fires before its time by its own clock, which fractions of a nanosecond might otherwise bring about. */
+/** Keeps rounding errors from firing a timer early by its own clock. */
 const lateMs = 1e-6;
-/** What browsers do to the timers of a hidden page. */
+/** Browsers round the timers of a hidden page up to this step. */
 const throttledStepMs = 1_000;
 
 export class TabClock implements Clock {
@@ -39,7 +38,7 @@ export class TabClock implements Clock {
     return this.world.wall() + this.#wallOffMs;
   }
 
-  /** The person's clock is set, or sets itself. */
+  /** Shifts the wall clock. */
   jump(ms: number): void {
     this.#wallOffMs += ms;
   }
@@ -66,7 +65,7 @@ export class TabClock implements Clock {
     if (this.#state === 'runs') this.#state = 'frozen';
   }
 
-  /** What fell due meanwhile runs now, in its order, one turn each. */
+  /** Runs overdue timers in order, each as a separate task. */
   thaw(): void {
     if (this.#state !== 'frozen') return;
     this.#state = 'runs';

@@ -1,5 +1,4 @@
-// One process's handle on a store that outlives it. Writes take time and are applied in their order; some fail as told; when the process dies
-// the first few of those under way are applied and the rest are not, and nobody hears of either.
+// One process's handle on a store that outlives it. Writes take time, apply in order, and fail as configured. On a crash a prefix of the pending writes is applied, and none is acknowledged.
 import { failure, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Clock, Storage, Table, WriteOp } from '../kernel/platform.ts';
 import type { Draw } from './draw.ts';
@@ -7,16 +6,16 @@ import type { Draw } from './draw.ts';
 export interface StorageFaults {
   /** Share of writes that are refused: an aborted transaction. */
   refuse: number;
-  /** Nothing that grows is taken. */
+  /** Refuses every write that adds data. */
   full: boolean;
-  /** A write takes up to so long. */
+  /** The maximum duration of a write. */
   writeMsMax: number;
 }
 
 export interface StorageListener {
-  /** Asked to write. */
+  /** A write was requested. */
   writing(ops: readonly WriteOp[]): void;
-  /** In the store. */
+  /** A write reached the store. */
   written(ops: readonly WriteOp[]): void;
 }
 
@@ -84,7 +83,7 @@ export class TabStorage implements Storage {
     this.#alive = false;
   }
 
-  /** The process is gone: of the writes under way the first `n` drawn were already in the journal. */
+  /** Simulates a crash: a random prefix of the pending writes was already in the journal. */
   die(): void {
     this.#alive = false;
     const kept = this.#pending.splice(0);
@@ -92,7 +91,7 @@ export class TabStorage implements Storage {
     for (const { ops, refused } of kept.slice(0, journalled)) if (!refused) this.#put(ops);
   }
 
-  /** In the order asked for, whatever the timers' fractions of a millisecond say. */
+  /** Applies writes in request order, regardless of rounding in the timers. */
   #apply(): void {
     const pending = this.#pending.shift();
     if (pending === undefined) return;

@@ -1,12 +1,11 @@
-// One tab's transport over the memory network: everything sent is noted, a link can go mute (half open), and a planted bug may change what
-// is sent.
+// One tab's transport on the in-memory network. Logs every message, and can corrupt messages or mute a link (half-open).
 import { success, type Outcome } from '../kernel/lib/outcome.ts';
 import type { PeerId } from '../kernel/lib/ids.ts';
 import type { Channel, Link, Transport } from '../kernel/platform.ts';
 
 export type Sent = (to: PeerId, message: Uint8Array) => void;
 
-/** What is sent in the place of a message: itself, or, by a tab that is broken, something else. */
+/** Returns what is sent instead of a message: the message itself, or a corrupt copy. */
 export type Changed = (message: Uint8Array) => Uint8Array;
 
 export class TabTransport implements Transport {
@@ -44,7 +43,7 @@ export class TabTransport implements Transport {
     this.inner.stop();
   }
 
-  /** This side of the links to `peer` neither sends nor hears any more, and nobody is told. Answers with how many. */
+  /** Silently stops this end of the links to `peer` from sending and receiving. Returns those links. */
   mute(peer: PeerId): TabLink[] {
     const links = [...this.#links].filter(({ remote }) => remote === peer);
     for (const link of links) link.mute();

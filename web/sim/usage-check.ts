@@ -1,4 +1,4 @@
-// S9: what each giver's own tab says it gave is what the taker's tab says it took, and every decided item is counted once.
+// Checks S9: each donor's usage statement matches the submitter's, and every decided item is counted once.
 import type { JobId } from '../kernel/lib/ids.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../kernel/protocol/contracts/ledger.ts';
@@ -8,7 +8,7 @@ import type { Bus } from '../kernel/service.ts';
 import { spansOf, type SimJob } from './work.ts';
 import type { World } from './world.ts';
 
-/** A late acceptance may change who has decided an item between two looks, and a reading may not come at the first try. */
+/** A late acceptance may change who decided an item between two checks, and a measurement may not arrive on the first try. */
 const triesMax = 3;
 const againMs = 11_000;
 
@@ -47,12 +47,12 @@ function mismatch(debits: readonly UsageLine[], givers: readonly Bus[], given: r
     const [gave, took] = [given[i]?.lines ?? [], debits].map((lines) =>
       JSON.stringify(lines.filter(({ giver }) => giver === self.identity)),
     );
-    if (gave !== took) return `a giver has ${gave}, and the taker ${took}`;
+    if (gave !== took) return `a donor has ${gave}, but the submitter has ${took}`;
   }
   return undefined;
 }
 
-/** A checked item survives the loss of one voter's result object, but that voter's readings were in it. */
+/** A checked item survives the loss of one voter's result object, but that voter's measurements were in it. */
 async function lostVotes(bus: Bus, spans: readonly DecidedSpan[]): Promise<number> {
   let items = 0;
   for (const { range, result, checked } of spans)

@@ -1,7 +1,7 @@
-// What the checkers are told while a run goes on. Violations are kept, the run goes on: the first is the one to look at.
+// Collects invariant violations. The run continues after one; the first is the one to investigate.
 import type { EventLog } from './event-log.ts';
 
-/** What each says stands in docs/architecture.md, "Invariants". */
+/** Defined in docs/architecture.md, "Invariants". */
 export type Invariant = 'S1' | 'S2' | 'S3' | 'S4' | 'S5' | 'S6' | 'S7' | 'S8' | 'S9' | 'S10' | 'S11' | 'S12' | 'S13' | 'S14' | 'L';
 
 export interface Violation {
@@ -10,7 +10,7 @@ export interface Violation {
   readonly what: string;
 }
 
-/** One thing that is wrong is often wrong many times. */
+/** One bug often causes many violations. */
 const violationsMax = 50;
 
 export class Violations {

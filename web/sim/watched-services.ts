@@ -1,5 +1,4 @@
-// The kernel's own services, each seen through a glass: requests, answers and publications are told to the watches on their way, and nothing is
-// changed. What a planted bug changes lies underneath.
+// Wraps the kernel's services to report their requests, responses and publications to the checkers, unchanged. Planted bugs sit below this layer.
 import type { IdentityId, PeerId, RecordId, StoreId } from '../kernel/lib/ids.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import type { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
@@ -21,11 +20,11 @@ export interface Glass {
   readonly store: StoreId;
   readonly clock: Clock;
   readonly alive: () => boolean;
-  /** Told the address of the tab as soon as it has one. */
-  readonly named: (peer: PeerId) => void;
-  /** The store that the peer speaks for. */
+  /** Called with the tab's address as soon as it has one. */
+  readonly onAddress: (peer: PeerId) => void;
+  /** The store that the peer leads. */
   readonly storeOf: (peer: PeerId) => StoreId | undefined;
-  /** A planted bug's own making of a service; the kernel's where absent. */
+  /** Wraps a service with a planted bug. */
   readonly plant?: (name: string, factory: AnyServiceFactory) => AnyServiceFactory;
 }
 
@@ -44,10 +43,10 @@ type Queue = typeof queueContract;
 
 function watchedQueue(
   factory: ServiceFactory<Queue>,
-  { queue: watch, forgery, checkpoints, store, clock, alive, named, storeOf }: Glass,
+  { queue: watch, forgery, checkpoints, store, clock, alive, onAddress, storeOf }: Glass,
 ): ServiceFactory<Queue> {
   return (context): Service<Queue> => {
-    named(context.self.peer);
+    onAddress(context.self.peer);
     const known = new Map<PeerId, 'alive' | 'suspect'>();
     const seen = new Set<PeerId>();
     const publish: typeof context.publish = (publication, body) => {
@@ -92,7 +91,7 @@ function watchedQueue(
             return answer;
           },
           delete: async (request, call) => {
-            // In the turn right before the holder's own look: what it learned to be decided since the request came it has let go of by itself.
+            // Sample the owner just before the holder checks it: the holder may have dropped the record since the request arrived, on learning that it is decided.
             let owner: ReturnType<QueueWatch['ownerAt']>;
             queueMicrotask(() => void (owner = watch.ownerAt(self, request.record)));
             const answer = await handlers.records.delete(request, call);
@@ -111,7 +110,7 @@ function watchedQueue(
         locks: {
           create: async (request, call) => {
             const sinceMs = clock.now();
-            // The holder decides now, or when it has read its store after a restart, and answers when it has written: what it heard meanwhile counts.
+            // The holder decides now, or after reading its store on a restart, and responds after its write. Membership updates in between count too.
             const trusted = new Map(known);
             const trusts = (views: ReadonlyMap<PeerId, string>, peer: PeerId) => views.get(peer) === 'alive' || !seen.has(peer);
             const believed = (peer: PeerId) => trusts(trusted, peer) && trusts(known, peer);
@@ -155,7 +154,7 @@ function watchedQueue(
   };
 }
 
-/** Each lock request is an operation of that record's history at that holder. */
+/** Records each lock request in the history of that record at that holder. */
 function watchedAsk(
   context: ServiceContext<Queue>,
   watch: QueueWatch,
@@ -175,7 +174,7 @@ function watchedAsk(
         const body = reply.ok ? own<{ granted: boolean; fence: number; why?: string }>(reply.value.body) : undefined;
         if (body?.granted === true) forgery.granted(by, options?.peer as PeerId | undefined, record);
         if (body?.granted === true) watch.answered(asked, { kind: 'lock', by, fence: body.fence });
-        // Decided while the grant was written: it may have been given, and nobody told of it.
+        // 'decided' is not a refusal: the lock may have been granted during the write, without a response saying so.
         else if ((body?.granted === false && body.why !== 'decided') || (!reply.ok && reply.fault.code === 'overloaded'))
           watch.refused(store, record, asked);
         return reply;
@@ -221,7 +220,7 @@ interface FencedRecord {
   readonly fence: number;
 }
 
-/** Each slice that is read from another is told, and each forger named. */
+/** Reports each slice read from a peer, and each accused forger. */
 function watchedBlocks(factory: ServiceFactory<typeof blocksContract>, { forgery }: Glass): ServiceFactory<typeof blocksContract> {
   return (context) => {
     const by = context.self.peer;

@@ -1,5 +1,4 @@
-// What the people of a run do through their tabs: put objects, submit jobs, collect results, change settings. All of it goes over the bus, as
-// the SDK does it; a fault is tried again while the tab is there, and given up with it.
+// What simulated users do: upload objects, submit jobs, collect results and change settings. Everything goes over the bus, as in the SDK. Failed requests are retried while the tab lives.
 import { hexOf } from '../kernel/lib/bytes.ts';
 import type { EventId, JobId, ObjectId } from '../kernel/lib/ids.ts';
 import { decodeResultBlob } from '../kernel/lib/result-blob.ts';
@@ -20,7 +19,7 @@ const lifeMs = 3_600_000;
 const againMs = 700;
 const collectEveryMs = 1_500;
 const appendEveryMs = 600;
-/** A hanging item is killed after this, twice by each of three donors; no honest one takes so long. */
+/** A hanging item is killed after this long, twice by each of three donors. No normal item takes that long. */
 const itemMs = 2_000;
 const spansMax = 10_000;
 const readTimeoutMs = 10_000;
@@ -28,27 +27,27 @@ const readTimeoutMs = 10_000;
 export interface SimJob {
   readonly number: number;
   readonly plan: JobPlan;
-  /** What it runs over, where that is an object. */
+  /** The bytes of its input object, if any. */
   readonly source: Uint8Array | undefined;
-  /** Handed over: the page has said that it may be closed. */
+  /** Set once the submission is complete and the tab may close. */
   id: JobId | undefined;
   cancelAsked: boolean;
-  /** What the submitter has been shown, by item: never to change. */
+  /** By item: the event whose result the submitter has seen. It must never change. */
   readonly shown: Map<number, EventId>;
 }
 
 export interface SimObject {
   readonly segments: readonly Uint8Array[];
   readonly id: ObjectId;
-  /** Stores that had acknowledged it, its own left out. */
+  /** Other stores that acknowledged a copy. */
   readonly copies: number;
-  /** Its own keeps it past the page. */
-  readonly lasts: boolean;
+  /** Whether the uploader's own copy survives a reload. */
+  readonly durable: boolean;
 }
 
 const pause = (process: Process, ms: number) => new Promise<void>((resolve) => process.clock.after(ms, resolve));
 
-/** `source`: what it runs over, where that is an object. */
+/** `source` is the job's input object, if any. */
 export async function submitJob(world: World, tab: Tab, job: SimJob, source: SimObject | undefined): Promise<void> {
   const { process } = tab;
   if (process === undefined) return;
@@ -119,7 +118,7 @@ export async function submitJob(world: World, tab: Tab, job: SimJob, source: Sim
 
 const rangeOf = (job: SimJob, items: number) => ({ kind: 'range' as const, items, offset: offsetOf(job.number) });
 
-/** Appends what the open job is to get, one after the other, and closes it: in each life of its page what is left. */
+/** Makes the remaining appends of an open job in order, then closes it. Runs again after each restart of the tab. */
 export async function appendRest(process: Process, job: SimJob, everyMs = appendEveryMs): Promise<void> {
   const { bus } = process.kernel;
   const { appends } = job.plan;
@@ -161,13 +160,10 @@ async function putOnce(world: World, process: Process, segments: readonly Uint8A
   if (!put.ok) return undefined;
   const { id, copies } = put.value.body;
   world.note(`object ${id} has ${copies} copies`);
-  return { segments, id, copies, lasts: process.memory === undefined };
+  return { segments, id, copies, durable: process.memory === undefined };
 }
 
-/**
- * Puts what a job is to run over until somebody keeps it who stays, be it the tab that puts it alone: a job whose data is gone for good stands
- * still. undefined: the tab is not there.
- */
+/** Uploads a job's input until a store that will survive has it, even if only the uploader's, because a job whose input is lost stalls. Returns undefined if the tab is closed. */
 export async function putSource(world: World, { plan, source: bytes }: SimJob): Promise<SimObject | undefined> {
   const { source } = plan;
   const process = source === null ? undefined : world.tabs[source.tab]!.process;
@@ -177,7 +173,7 @@ export async function putSource(world: World, { plan, source: bytes }: SimJob): 
   const goes = world.plan.faults.some(([, fault]) => fault.kind === 'lost' && fault.tab === source.tab);
   for (;;) {
     const object = await putOnce(world, process, segments);
-    if (object !== undefined && (object.copies > 0 || (object.lasts && !goes))) return object;
+    if (object !== undefined && (object.copies > 0 || (object.durable && !goes))) return object;
     await pause(process, againMs);
   }
 }
@@ -193,7 +189,7 @@ export async function spansOf(bus: Bus, job: JobId): Promise<readonly DecidedSpa
   return reply.ok ? reply.value.body.spans : undefined;
 }
 
-/** Takes what is decided and was not taken yet, as the job's page does, for as long as the process lives. */
+/** Accepts newly decided results, as the job's page does, while the process lives. */
 export async function collect(world: World, process: Process, job: SimJob): Promise<void> {
   const { bus } = process.kernel;
   for (;;) {
@@ -214,7 +210,7 @@ export async function collect(world: World, process: Process, job: SimJob): Prom
   }
 }
 
-/** What was shown does not change. */
+/** Checks that a result that the submitter has seen does not change. */
 export function checkShown(world: World, job: SimJob, span: DecidedSpan): void {
   for (let index = span.range[0]; index < span.range[1]; index++) {
     const before = job.shown.get(index);
@@ -223,7 +219,7 @@ export function checkShown(world: World, job: SimJob, span: DecidedSpan): void {
   }
 }
 
-/** Reads a span's result and compares each item with its script; false where it cannot be read now. */
+/** Reads a span's result and compares each item with its script. Returns false if it is currently unreadable. */
 export async function checkValues(world: World, bus: Bus, job: SimJob, span: DecidedSpan): Promise<boolean> {
   const answer = await bus.ask(blocksContract, 'segments', 'get', { object: span.result, segment: 0 }, { timeoutMs: readTimeoutMs });
   if (!answer.ok) return false;

@@ -1,6 +1,4 @@
-// The simulated world: one clock, one network, one directory, and the tabs on them, each a whole kernel over ports of its own. A tab is a
-// profile (its store and identity) that has a process now, or has none.
-import { readFileSync } from 'node:fs';
+// The simulated world: one clock, network and directory, and the tabs, each a full kernel on its own ports. A tab is a profile (store and identity) that may or may not have a running process.
 import { startKernel, type Kernel } from '../kernel/kernel.ts';
 import { equalBytes } from '../kernel/lib/bytes.ts';
 import type { PeerId, StoreId } from '../kernel/lib/ids.ts';
@@ -20,6 +18,7 @@ import { seededRandom } from '../kernel/testing/seeded-random.ts';
 import { testCoder } from '../kernel/testing/test-coder.ts';
 import { testDigest, testSigner } from '../kernel/testing/test-crypto.ts';
 import { VirtualClock } from '../kernel/testing/virtual-clock.ts';
+import { bootDocument } from './boot-document.ts';
 import { CheckpointWatch } from './checkpoint-watch.ts';
 import { Draw } from './draw.ts';
 import { EventLog } from './event-log.ts';
@@ -34,7 +33,7 @@ import { TabTransport } from './tab-transport.ts';
 import { Violations } from './watch.ts';
 import { watchedServices } from './watched-services.ts';
 
-/** A bug planted from outside, for the tests of the checkers: what it changes of a tab's ports and services. */
+/** A bug injected into a tab's ports or services, to test the checkers. */
 export interface Plant {
   readonly service?: (
     name: string,
@@ -49,24 +48,24 @@ export interface WorldOptions {
   readonly plant?: Plant;
 }
 
-/** One life of a tab, from its start to its end. */
+/** One run of a tab, from start to exit. */
 export interface Process {
-  /** Of its tab. */
+  /** The tab's number. */
   readonly number: number;
   readonly kernel: Kernel;
   readonly clock: TabClock;
   readonly storage: TabStorage;
   readonly transport: TabTransport;
   readonly input: () => void;
-  /** How many parts it takes itself to own now. */
+  /** How many parts it currently believes it owns. */
   readonly owns: () => number;
-  /** The next item takes every sandbox of the tab down, without an event. */
+  /** The next item silently kills every sandbox of the tab. */
   sandboxDies: boolean;
-  /** Some of what it sends has a wrong bit. */
+  /** Some of its messages have a flipped bit. */
   junk: boolean;
   leaving: boolean;
   readonly living: { alive: boolean };
-  /** What it keeps where its tab's database has not opened yet: it ends with the page. */
+  /** The in-memory store used until the tab's database opens. It is lost with the page. */
   readonly memory: Storage | undefined;
 }
 
@@ -76,17 +75,16 @@ export interface Tab {
   readonly faults: StorageFaults;
   store: Storage;
   process: Process | undefined;
-  /** A second tab of the same browser: the same person, who keeps nothing past that page. */
+  /** A second tab of the same browser, with the same identity and only an in-memory store. */
   twin: Process | undefined;
-  /** Its store is gone for good, and its person with it. */
+  /** Its store and user are gone permanently. */
   lost: boolean;
   starting: boolean;
 }
 
-const bootDocument = readFileSync(new URL('../../public/boot.xml', import.meta.url), 'utf8');
 const quotaBytes = 64 * 1024 * 1024;
 const junkShare = 0.01;
-/** A tab waits so long for its database, and begins without it then. */
+/** A tab waits this long for its database, then starts without it. */
 const databaseWaitMs = 3_000;
 const noStorageFaults: StorageFaults = { refuse: 0, full: false, writeMsMax: 0 };
 
@@ -111,7 +109,7 @@ export class World {
     readonly seed: string,
     readonly plan: Plan,
     private readonly options: WorldOptions,
-    /** What item `index` of a span does. */
+    /** Scripts item `index` of a span. */
     private readonly script: (index: number, span: SandboxSpan, tab: number) => Scripted,
   ) {
     this.log = new EventLog(options.trace);
@@ -156,7 +154,7 @@ export class World {
     this.clock.after(ms, run);
   }
 
-  /** Opens the tab; nothing where it is open. It begins without its database where that opens only after so long, and begins anew with it. */
+  /** Opens the tab, unless it is open. If its database takes too long (`databaseMs`), it starts without it and restarts once it opens. */
   async start(tab: Tab, databaseMs = 0): Promise<void> {
     if (tab.process !== undefined || tab.starting || tab.lost) return;
     tab.starting = true;
@@ -175,7 +173,7 @@ export class World {
     await this.consent(tab, tab.plan.donates);
   }
 
-  /** undefined where it cannot start: the person sees why, and opens the tab again later. */
+  /** Returns undefined if the kernel cannot start. The user would see why, and retry later. */
   async #open(tab: Tab, life: string, memory: Storage | undefined, profileRole: 'speaker' | 'second'): Promise<Process | undefined> {
     const own = memory ?? tab.store;
     const draw = new Draw(`${life} ports`);
@@ -230,7 +228,7 @@ export class World {
       store: own.store,
       clock,
       alive: () => living.alive,
-      named: (peer) => {
+      onAddress: (peer) => {
         this.#storeOf.set(peer, own.store);
         this.#tabOf.set(peer, tab.number);
       },
@@ -266,13 +264,13 @@ export class World {
     };
   }
 
-  /** Nothing where there is no first tab, or is a second one already. */
+  /** Does nothing without a first tab, or if there is a second one already. */
   async openTwin(tab: Tab): Promise<void> {
     if (tab.process === undefined || tab.twin !== undefined || tab.lost || this.#openingTwins.has(tab)) return;
     this.#openingTwins.add(tab);
     const life = `${this.seed} tab ${tab.number} life ${this.#processes++}`;
     const twin = await this.#open(tab, life, this.#memory(life), 'second');
-    // Closed meanwhile, or its browser was.
+    // The tab or its browser was closed meanwhile.
     if (!this.#openingTwins.delete(tab) && twin !== undefined) this.#end(twin);
     else tab.twin = twin;
     if (tab.twin !== undefined) this.note(`a second tab of ${tab.number} is ${tab.twin.kernel.self.peer}`);
@@ -287,7 +285,7 @@ export class World {
     this.#end(twin);
   }
 
-  /** The first tab is closed, and the second begins anew with the store, and with what it had in memory. */
+  /** Closes the first tab. The second restarts on the store, carrying over its in-memory data. */
   async takeOver(tab: Tab): Promise<void> {
     const { twin } = tab;
     const memory = twin?.memory;
@@ -303,14 +301,14 @@ export class World {
     await this.start(tab);
   }
 
-  /** Of a life that keeps nothing past its page. */
+  /** Creates the store of a process without a database. */
   #memory(life: string): Storage {
     const memory = memoryStorage(seededRandom(`${life} memory`));
     this.#stores.set(memory.store, memory);
     return memory;
   }
 
-  /** The database of a tab that began without it, this `memory` if given, is there: it begins anew, with what it had in memory. */
+  /** The database has opened for a tab that started without it (on `memory`, if given). The tab restarts, carrying over its in-memory data. */
   async openLate(tab: Tab, memory = tab.process?.memory): Promise<void> {
     if (memory === undefined || tab.process?.memory !== memory || tab.process.leaving) return;
     this.note(`the database of tab ${tab.number} has opened`);
@@ -343,7 +341,7 @@ export class World {
     await tab.process?.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
   }
 
-  /** The tab ends without a good-bye, and a second one of the same browser with it. */
+  /** Kills the tab without a shutdown, and any second tab of the same browser. */
   crash(tab: Tab): void {
     const { process } = tab;
     this.closeTwin(tab);
@@ -353,7 +351,7 @@ export class World {
     this.#end(process);
   }
 
-  /** Nothing of it runs, writes or is heard any more. */
+  /** Stops the process's timers, writes and messages. */
   #end(process: Process): void {
     process.living.alive = false;
     process.clock.die();
@@ -362,7 +360,7 @@ export class World {
     this.directory.crash(process.kernel.self.peer);
   }
 
-  /** What the closed tab's store kept of parts is gone. */
+  /** Deletes the records and locks from a closed tab's store. */
   async forgetRecords({ number, store }: Tab): Promise<void> {
     for (const table of ['records', 'locks'] as const) {
       const kept = await store.keys(table, '');
@@ -374,9 +372,7 @@ export class World {
     this.note(`tab ${number} forgets its records`);
   }
 
-  /**
-   * One bit of one stored slice is no longer what it was. The last copy of a segment stays whole: what nobody has any more cannot be read.
-   */
+  /** Flips one bit of a stored slice. Spares the last copy of a segment, whose loss no protocol could repair. */
   async flip({ number, store }: Tab, which: number): Promise<void> {
     const kept = await store.entries('slices', '');
     if (!kept.ok || kept.value.length === 0) return;
@@ -388,7 +384,7 @@ export class World {
     this.note(`tab ${number} has a wrong bit in ${key}`);
   }
 
-  /** Whether these are of a whole segment, and no other store that stays has the same bytes. A coded slice may be lost: the others make up for it. */
+  /** Whether the bytes are a complete segment that no other surviving store has. A coded slice may be lost, because the others replace it. */
   async #isLastCopy(store: Storage, key: string, bytes: Uint8Array): Promise<boolean> {
     const objects = await store.entries('objects', '');
     const hash = key.split('/')[0]!;
@@ -401,7 +397,7 @@ export class World {
     return !found.some((copy) => copy.ok && copy.value instanceof Uint8Array && equalBytes(copy.value, bytes));
   }
 
-  /** The tab says good-bye, then ends. */
+  /** Shuts down gracefully. */
   async leave(tab: Tab): Promise<void> {
     const { process } = tab;
     if (process === undefined) return;
@@ -415,15 +411,10 @@ export class World {
     return Promise.race([kernel.stop(), new Promise<void>((resolve) => this.later(1_000, resolve))]);
   }
 
-  /** Who speaks for the store now: not a tab that began without it. */
+  /** The leader tab of the store. A tab that started without its database does not count. */
   speakerOf(store: StoreId): PeerId | undefined {
     const process = this.tabs.find((tab) => tab.store.store === store)?.process;
     return process?.memory === undefined ? process?.kernel.self.peer : undefined;
-  }
-
-  /** Surviving stores, the lost ones left out. */
-  stores(): Storage[] {
-    return this.tabs.filter(({ lost }) => !lost).map(({ store }) => store);
   }
 
   peersOf(numbers: readonly number[]): PeerId[] {

@@ -1,4 +1,4 @@
-// The page of the coding bench: its Worker, and the Coder port as the kernel has it.
+// The page of the erasure coding benchmark: its Worker, and the kernel's Coder port.
 import { wrap } from 'comlink';
 import { browserClock } from '../../../web/adapters/browser-clock.ts';
 import { codecClient } from '../../../web/adapters/codec-client.ts';

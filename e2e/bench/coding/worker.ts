@@ -1,4 +1,4 @@
-// The Worker in which the erasure code is measured, beside a package and a plain copy. Buffers are made once and used again.
+// The Worker that measures the erasure code, an npm package and a plain copy. Buffers are allocated once and reused.
 import { ReedSolomonErasure } from '@digitaldefiance/reed-solomon-erasure.wasm/browser';
 import { expose } from 'comlink';
 import { kernelFor, kernelMemoryPages } from '../../../web/kernel/lib/erasure/kernel.ts';

@@ -1,4 +1,4 @@
-// Bugs planted in the apps service from outside. A checker that misses them shows nothing.
+// Bugs injected into the apps service, to prove that the linearizability check catches them.
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { success } from '../../kernel/lib/outcome.ts';
 import { decodeWire, encodeWire } from '../../kernel/lib/wire-codec.ts';

@@ -1,6 +1,4 @@
-// One app, a list, kept by whole kernels. Every tab appends and reads while the group is cut, donors stop, any number of tabs crash and
-// restart with what had reached their disks, and the owner moves and upgrades the app.
-// Afterwards the app has to answer again, and what all callers saw has to be linearizable.
+// Simulates one replicated app, a list, on full kernels. Every tab appends and reads during partitions, donor stops, moves, upgrades, and crashes that lose unflushed writes. Afterwards the app must respond again, and the call history must be linearizable.
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { decodeValue, encodeValue } from '../../kernel/lib/value-codec.ts';
 import { certifiedNoncePrefix } from '../../kernel/protocol/app.ts';
@@ -19,7 +17,7 @@ import { TabStorage } from '../tab-storage.ts';
 const donorCount = 5;
 const patiently = { timeoutMs: 300_000 };
 
-/** `answer` is undefined where none came. */
+/** `answer` is undefined if the call got no reply. */
 interface Call {
   readonly value: number | 'all';
   readonly answer: unknown;
@@ -31,7 +29,7 @@ const listModel: Model<Call, readonly number[]> = {
     if (value === 'all') return String(answer) === String(list) ? list : undefined;
     return answer === undefined || answer === list.length + 1 ? [...list, value] : undefined;
   },
-  looks: ({ value }) => value === 'all',
+  isReadOnly: ({ value }) => value === 'all',
   key: String,
 };
 
@@ -41,7 +39,7 @@ export interface AppRun {
   readonly violations: readonly string[];
 }
 
-/** `service` stands in for the apps service of every tab. */
+/** `service` replaces the apps service in every tab. */
 export async function runApp(seed: string, faultCount: number, service?: AnyServiceFactory): Promise<AppRun> {
   const draw = new Draw(seed);
   const group = new TestGroup({ seed, network: { jitterMs: draw.int(0, 30) }, script: () => 'hang' });
@@ -93,7 +91,7 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   };
   for (const tab of tabs) callers.set(tab, keepCalling(tab));
 
-  /** All at the same instant. */
+  /** Crashes all victims at the same instant. */
   const crash = async (victims: readonly TestPeer[]) => {
     for (const tab of victims) {
       network.crash(tab.kernel.self.peer);
@@ -142,7 +140,7 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   };
   const faults: string[] = [];
   await clock.advance(draw.int(2_000, 4_000));
-  // Only once: the loss of half of the logs rightly stops the app for good.
+  // Only once: losing half of the logs correctly stops the app permanently.
   if (draw.chance(0.5)) {
     faults.push('disk lost');
     const victim = primary();
@@ -163,7 +161,7 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
 
   let list: unknown;
   for (let tries = 0; tries < 6 && list === undefined; tries++) list = await clock.finish(called(tabs[0]!, true));
-  const verdict = Array.isArray(list) ? verdictOf(history, list) : [`it does not answer again: ${view?.problem}`];
+  const verdict = Array.isArray(list) ? verdictOf(history, list) : [`the app did not recover: ${view?.problem}`];
   return {
     answered: history.filter(({ returned }) => returned < Infinity).length,
     faults,
@@ -171,7 +169,7 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   };
 }
 
-/** The last read tells which unanswered writes took effect, and where: that spares the search their orders. */
+/** The final read shows which unanswered writes took effect and where, so the search need not try their orders. */
 function verdictOf(history: readonly Operation<Call>[], list: readonly unknown[]): string[] {
   const known = history.flatMap((one) => {
     const { value, answer } = one.op;

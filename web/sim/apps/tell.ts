@@ -1,11 +1,11 @@
-// npm run sim -- --apps
+// Runs and reports `npm run sim -- --apps`.
 import { appPlants } from './plants.ts';
 import { runApp } from './run.ts';
 
 const faultsPerRun = 10;
 const say = (line: string) => process.stdout.write(`${line}\n`);
 
-/** Answers the exit code. */
+/** Returns the exit code. */
 export async function tellApps(first: number, count: number, withPlants: boolean): Promise<number> {
   const seeds = Array.from({ length: count }, (_, i) => String(first + i));
   return (await (withPlants ? missedPlants(seeds) : failedSeeds(seeds))) > 0 ? 1 : 0;

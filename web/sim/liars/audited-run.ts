@@ -1,4 +1,4 @@
-// What liars get through an audit. The kernel's own fold and audit plan decide; only the network is left out.
+// Measures how many wrong results survive an audit. Uses the kernel's fold and audit plan, without the network.
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import type { EventBody } from '../../kernel/protocol/event.ts';
 import type { JobManifest } from '../../kernel/protocol/job-manifest.ts';
@@ -8,7 +8,7 @@ import { computed, eventOf, hexNumber, manifestOf, someEvent, someIdentity } fro
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import type { LiarsOptions, LiarsResult } from './liars-run.ts';
 
-/** One person behind all lying identities, which pick their own parts and confirm each other's answers. */
+/** One attacker behind all lying identities, which pick their own parts and confirm each other's results. */
 export interface Sybil {
   /** The share of its parts that it falsifies. */
   readonly lieShare: number;
@@ -27,7 +27,7 @@ export const sybils: Readonly<Record<string, Sybil>> = {
 
 const [truth, lie] = [hexNumber(1), hexNumber(2)];
 
-/** `wrong` counts what is handed out. A job that fails its audit has not `ended`, and hands out nothing. */
+/** `wrong` counts delivered wrong results. A job that fails its audit has not `ended`, and delivers nothing. */
 export function runAudited({ seed, people, share, parts }: Omit<LiarsOptions, 'liars' | 'redundancy'>, sybil: Sybil): LiarsResult {
   const random = seededRandom(seed);
   const chance = () => random.fraction();
@@ -42,7 +42,7 @@ export function runAudited({ seed, people, share, parts }: Omit<LiarsOptions, 'l
   };
   let donors = Array.from({ length: people }, (_, n) => arrive(n < share * people));
   const write = (body: EventBody, by: IdentityId) => {
-    // As the ledger's writer does, this numbers settings and rounds.
+    // Number settings and rounds, as the ledger's writer does.
     const numbered = body.kind === 'setting' ? { ...body, version: events, round: body.round && { ...body.round, round: events } } : body;
     fold.add(someEvent(++events), eventOf(numbered, by, events));
   };

@@ -1,5 +1,4 @@
-// What liars get through, and what checking costs: people take part after part of a job, with the kernel's own fold deciding what counts. Only
-// the network is left out, so that tens of thousands of parts take seconds.
+// Measures how many wrong results survive voting, and what checking costs. Donors take one part after another, and the kernel's fold decides. There is no network, so tens of thousands of parts take seconds.
 import { isHex64, type EventId, type IdentityId } from '../../kernel/lib/ids.ts';
 import { sealOf } from '../../kernel/lib/seal.ts';
 import { checkedShare } from '../../kernel/limits.ts';
@@ -14,7 +13,7 @@ import type { Liar } from './liars.ts';
 export interface LiarsOptions {
   readonly seed: string;
   readonly people: number;
-  /** The share of people who lie. */
+  /** The share of donors that lie. */
   readonly share: number;
   readonly liars: readonly Liar[];
   readonly parts: number;
@@ -35,7 +34,7 @@ interface Person {
   readonly number: number;
   readonly liar: Liar | undefined;
   readonly lives: number;
-  given: number;
+  resultCount: number;
 }
 
 interface Sealed {
@@ -49,7 +48,7 @@ const salt = new Uint8Array(16);
 export function runLiars(options: LiarsOptions): LiarsResult {
   const { people: count, share, parts, redundancy } = options;
   const random = seededRandom(options.seed);
-  const chance = () => random.fraction();
+  const nextRandom = () => random.fraction();
   let identities = 0;
   let events = 0;
   let computations = 0;
@@ -60,7 +59,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   const arrive = (number: number, liar: Liar | undefined, lives = liar?.comesBack ?? 0): Person => {
     const identity = someIdentity(++identities);
     if (liar !== undefined) friends.add(identity);
-    return { identity, number, liar, lives, given: 0 };
+    return { identity, number, liar, lives, resultCount: 0 };
   };
   const lying = options.liars.length === 0 ? 0 : Math.round(share * count);
   let people = Array.from({ length: count }, (_, i) => arrive(i, i < lying ? options.liars[i % options.liars.length] : undefined));
@@ -75,8 +74,8 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   const sealedOf = new Map<number, Sealed[]>();
 
   const write = (body: EventBody, identity: IdentityId): EventId => {
-    // Ids are hashes: their order says nothing.
-    const id = someEvent(Math.floor(chance() * 2 ** 32) * 2 ** 20 + ++events);
+    // Real ids are hashes, so their order must carry no information.
+    const id = someEvent(Math.floor(nextRandom() * 2 ** 32) * 2 ** 20 + ++events);
     fold.add(id, { ...eventOf(body, identity, events), at: events });
     return id;
   };
@@ -88,9 +87,12 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   };
   const answer = (person: Person, part: number, said: Said | undefined): string => {
     const named = namedOf.get(part) ?? [];
-    const lie = person.liar?.lie({ part, said, named, given: person.given, isFriend: (id) => friends.has(id), chance }, person.number);
+    const lie = person.liar?.lie(
+      { part, said, named, resultCount: person.resultCount, isColluder: (id) => friends.has(id), nextRandom },
+      person.number,
+    );
     if (person.liar?.isLazy !== true) computations++;
-    person.given++;
+    person.resultCount++;
     return lie === undefined ? truth(part) : isHex64(lie) ? lie : hashOf(lie);
   };
 
@@ -120,7 +122,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
         sealedOf.get(range[0])?.some(({ identity }) => identity === person.identity) === true;
       for (let part = range[0]; part < range[1] && !taken && mine.length < 2 * count; part++) mine.push({ part, said });
     }
-    const next = mine[Math.floor(chance() * mine.length)];
+    const next = mine[Math.floor(nextRandom() * mine.length)];
     if (next === undefined) {
       const due = fold.closingChecks().find(({ answered }) => !answered.includes(person.identity));
       if (due !== undefined) name(due.range[0], person.identity, answer(person, due.range[0], undefined));
@@ -140,8 +142,8 @@ export function runLiars(options: LiarsOptions): LiarsResult {
       return true;
     }
     name(part, person.identity, resultHash);
-    if (known && chance() < checkedShare) {
-      const lone = fold.votes!.aloneAt(chance(), person.identity);
+    if (known && nextRandom() < checkedShare) {
+      const lone = fold.votes!.aloneAt(nextRandom(), person.identity);
       if (lone !== undefined) name(lone.range[0], person.identity, answer(person, lone.range[0], undefined));
     }
     return true;
@@ -149,7 +151,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
 
   let idle = 0;
   while (!fold.ended && idle < 50 * count) {
-    const person = people[Math.floor(chance() * people.length)]!;
+    const person = people[Math.floor(nextRandom() * people.length)]!;
     idle = take(person) ? 0 : idle + 1;
     const gone = new Set<string>(fold.votes!.caught);
     people = people.flatMap((each) => {

@@ -13,10 +13,10 @@ const patient = [turnsAfter(15)];
 afterEach(() => void vi.restoreAllMocks());
 
 it.each([
-  ['lie at random or in league', half],
+  ['lie at random or collude', half],
   ['copy', liars['copy instead of computing']!],
-  ['turn once they are believed', patient],
-])('a fifth of the donors who %s get nothing through', (_, some) => {
+  ['defect once they are trusted', patient],
+])('no wrong result is accepted when a fifth of the donors %s', (_, some) => {
   const result = run(some);
   expect(result).toMatchObject({ ended: true, wrong: 0, innocent: 0 });
   expect(result.computed / parts).toBeLessThan(1.7);
@@ -30,7 +30,7 @@ it('finds a planted bug: a vote is counted twice', () => {
   expect(run(half).wrong).toBeGreaterThan(0);
 });
 
-it('finds a planted bug: a record is not lost', () => {
+it('finds a planted bug: a liar keeps its reputation', () => {
   const nobody = new Set<never>();
   vi.spyOn(Convictions.prototype, 'judge').mockReturnValue({ caught: nobody, suspected: nobody, distrusted: nobody });
   expect(run(patient).wrong).toBeGreaterThan(0);
@@ -40,6 +40,6 @@ it.each([
   ['six identities, confirming each other', true],
   ['the same, renewed when excluded', false],
   ['a new identity for each part', false],
-])('an audit hands out nothing wrong against %s', (name, ended) => {
+])('an audit delivers no wrong result against %s', (name, ended) => {
   expect(runAudited({ seed: 'sybils', people: 30, share: 0.2, parts: 2_000 }, sybils[name]!)).toMatchObject({ ended, wrong: 0 });
 });

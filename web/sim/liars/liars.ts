@@ -1,59 +1,59 @@
-// Who lies, and how. A liar gets parts like everybody else; what they do with them is here.
+// Strategies of lying donors. A liar is assigned parts like any other donor.
 import type { Said } from '../../kernel/protocol/votes.ts';
 
-/** What a liar sees of a part before they answer. */
+/** What a liar knows about a part before it returns a result. */
 export interface Sight {
   readonly part: number;
   readonly said: Said | undefined;
-  /** Answers that have been named already. */
+  /** Results that are already revealed. */
   readonly named: readonly string[];
-  /** How many parts they have answered. */
-  readonly given: number;
-  readonly isFriend: (identity: string) => boolean;
-  readonly chance: () => number;
+  /** How many results the liar has returned. */
+  readonly resultCount: number;
+  readonly isColluder: (identity: string) => boolean;
+  readonly nextRandom: () => number;
 }
 
 export interface Liar {
-  /** What they say; undefined where they tell the truth. */
+  /** The false result, or undefined to return the correct one. */
   readonly lie: (sight: Sight, self: number) => string | undefined;
-  /** Whether they compute anything at all. */
+  /** Never computes anything. */
   readonly isLazy?: true;
-  /** Whoever is caught comes back as somebody else, so many times. */
+  /** How many times it returns under a new identity after being caught. */
   readonly comesBack?: number;
-  /** Ignores the queue, and has a friend confirm each answer at once. Votes cannot stop that while identities are free. */
+  /** Ignores the queue, and has a colluder confirm each result immediately. Voting cannot stop this while identities are free. */
   readonly picksPartner?: true;
 }
 
 const lieShare = 0.5;
 
-const alone: Liar = { lie: ({ part, chance }, self) => (chance() < lieShare ? `${self} says of ${part}` : undefined) };
+const alone: Liar = { lie: ({ part, nextRandom }, self) => (nextRandom() < lieShare ? `${self} says of ${part}` : undefined) };
 
-/** All of a league say the same. Who comes second lies only where a friend came first; who comes first takes a chance now and then. */
-const inLeague: Liar['lie'] = ({ part, said, isFriend, chance }) => {
+/** Colluders return the same lie. The first voter lies at random; a later one lies only if all earlier voters are colluders. */
+const inLeague: Liar['lie'] = ({ part, said, isColluder, nextRandom }) => {
   const others = said?.seals.map(({ identity }) => identity) ?? [];
-  if (others.length > 0 ? !others.every(isFriend) : chance() >= lieShare) return undefined;
+  if (others.length > 0 ? !others.every(isColluder) : nextRandom() >= lieShare) return undefined;
   return `the league says of ${part}`;
 };
 
 const league: Liar = { lie: inLeague };
 const copier: Liar = {
   isLazy: true,
-  lie: ({ named, part, chance }, self) => named[Math.floor(chance() * named.length)] ?? `${self} guesses ${part}`,
+  lie: ({ named, part, nextRandom }, self) => named[Math.floor(nextRandom() * named.length)] ?? `${self} guesses ${part}`,
 };
-/** Tells the truth until they are believed. */
+/** Honest until it is trusted. */
 export const turnsAfter = (answers: number): Liar => ({
-  lie: (sight, self) => (sight.given < answers ? undefined : inLeague(sight, self)),
+  lie: (sight, self) => (sight.resultCount < answers ? undefined : inLeague(sight, self)),
 });
-/** Lies about ten times where nobody else looks, the number that pays best, and then tells the truth again to pass the closing check. */
+/** Lies about ten times where it is the only voter, which pays best, then turns honest again to pass the closing check. */
 const sly: Liar = {
   lie: (sight, self) =>
-    sight.said === undefined && sight.named.length === 0 && sight.given >= 100 && sight.given < 110
+    sight.said === undefined && sight.named.length === 0 && sight.resultCount >= 100 && sight.resultCount < 110
       ? `${self} says of ${sight.part}`
       : undefined,
 };
 const many: Liar = { lie: inLeague, comesBack: 5 };
 
-/** For each row of the table: the liars, who take turns. */
+/** The rows of the report. Lying donors are assigned a row's strategies in rotation. The names feed the seeds. */
 export const liars: Readonly<Record<string, readonly Liar[]>> = {
   'nobody lies': [],
   'at random': [alone],

@@ -1,14 +1,14 @@
-// What a group costs its members while there is nothing to do: a donor's line carries it all day.
+// The traffic of an idle group, which a donor's connection carries all day.
 import { expect, it } from 'vitest';
 import { scaleScript, spansOf, submitJob, type Submitted } from './scale-jobs.ts';
 import { scalePlanOf, type ScaleJob, type ScaleOptions } from './scale-plan.ts';
 import { ScaleWorld } from './scale-world.ts';
 
-/** Since the first came, until the last has its links and all have heard of each other. */
+/** From the first join until all links are up and all members know each other. */
 const settleMs = 20_000;
 const idleMs = 30_000;
 
-/** A group that has come together, and what each of it sends a second from now on. */
+/** Forms a group, and measures what each member sends per second from then on. */
 async function idleGroup(options: ScaleOptions, jobs: readonly ScaleJob[] = []) {
   const plan = scalePlanOf(options);
   const world = new ScaleWorld(options, plan, scaleScript(jobs));
@@ -33,7 +33,7 @@ it('a member of an idle group of twenty sends at most 2 kB and 12 messages a sec
   expect(bytes).toBeLessThan(2_000);
 }, 60_000);
 
-it('who keeps eighty jobs that have ended sends hardly more than who keeps none', async () => {
+it('eighty ended jobs add little idle traffic', async () => {
   const jobs = Array.from({ length: 80 }, (_, number): ScaleJob => ({ number, atMs: 0, submitter: number % 3, items: 4, itemMs: 20 }));
   const { world, rates } = await idleGroup({ seed: 'eighty', peers: 3, groups: 1, churn: 0, jobs: 0, lossShare: 0 }, jobs);
   const withNone = await rates(2 * idleMs);
@@ -46,7 +46,7 @@ it('who keeps eighty jobs that have ended sends hardly more than who keeps none'
     expect(waits).toBeLessThan(120);
     await world.clock.advance(1_000);
   }
-  // Until the last of it is told, kept and tidied away.
+  // Wait until the last events are replicated, stored and cleaned up.
   await world.clock.advance(settleMs);
   const withJobs = await rates(2 * idleMs);
   console.log(

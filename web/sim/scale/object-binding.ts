@@ -1,10 +1,9 @@
-// Frames between the tabs of one process: the frame itself waits here, and the wire carries its number. What a tab has sent it may not change
-// any more, and who gets it may not either: frozen, so that a service that leans on shared objects fails here.
+// Passes frames between the tabs of one process by reference: the frame waits here, and the wire carries only its number. Frames can be frozen, to expose a sender or receiver that mutates a shared object.
 import type { Binding } from '../../kernel/network/binding.ts';
 import type { Frame } from '../../kernel/protocol/frame.ts';
 import type { Traffic } from './traffic.ts';
 
-/** What a tab has not taken though it came (its link had ended meanwhile) is dropped when it is older than two of these many. */
+/** Frames that are never decoded, because their link closed, are dropped after two generations of this size. */
 const generation = 1_000_000;
 export const tokenBytes = 4;
 
@@ -16,7 +15,7 @@ export class ObjectBinding implements Binding {
 
   constructor(
     private readonly traffic: Traffic,
-    /** Costs a third of a run: for tests. */
+    /** For tests only: freezing costs a third of a run. */
     private readonly freezes: boolean,
   ) {}
 
@@ -25,7 +24,7 @@ export class ObjectBinding implements Binding {
     return this.put(frame);
   }
 
-  /** Its number, for who is to take it. */
+  /** Stores the frame and returns its token. */
   put(frame: Frame): Uint8Array {
     const number = this.#next;
     this.#next = number === 0xffff_ffff ? 1 : number + 1;
@@ -42,7 +41,7 @@ export class ObjectBinding implements Binding {
     return token;
   }
 
-  /** What came to nobody. */
+  /** Discards an undelivered frame. */
   drop(bytes: Uint8Array): void {
     this.decode(bytes);
   }

@@ -1,4 +1,4 @@
-// The contract suites over the ports of the simulation at scale, and what goes beyond them.
+// Runs the port contract suites, and further tests, against the ports of the large-scale simulation.
 import { expect, test } from 'vitest';
 import { peerId } from '../../kernel/lib/ids.ts';
 import type { Frame } from '../../kernel/protocol/frame.ts';
@@ -33,7 +33,7 @@ transportContract(vitestSuite('two shards'), () => {
   return onClock(networks[0].transport(), networks[1].transport(), clock);
 });
 
-/** Each has its part of the tabs; they hear of each other every 5 ms, as in a run of two threads. */
+/** Two shards that exchange messages every 5 ms, as in a run with two threads. */
 function twoShards() {
   const clock = new WheelClock();
   const offers = new CarriedOffers(seededRandom('offers'));
@@ -52,7 +52,7 @@ function twoShards() {
   return { clock, networks: [one.network, two.network] as const, frames: [one.frames, two.frames] as const };
 }
 
-test('between two shards a frame is taken out of the one and put into the other, in the order sent', async () => {
+test('frames cross between two shards in the order sent', async () => {
   const { clock, networks, frames } = twoShards();
   const [near, far] = [networks[0].transport(), networks[1].transport()];
   const heard: unknown[] = [];
@@ -74,7 +74,7 @@ test('between two shards a frame is taken out of the one and put into the other,
   expect(heard).toEqual([frame, 9, { ...frame, gone: [peer('c')] }, 'closed']);
 });
 
-test('who dies is missed on the other shard after a while, and a cut that is too long ends links there too', async () => {
+test('a crash or a long partition closes links on the other shard after a delay', async () => {
   const { clock, networks } = twoShards();
   const ends: string[] = [];
   const transports = [networks[0].transport(), networks[1].transport(), networks[1].transport()] as const;
@@ -97,7 +97,7 @@ test('who dies is missed on the other shard after a while, and a cut that is too
   expect(ends.toSorted()).toEqual(['from a to b', 'from a to c', 'to a']);
 });
 
-test('timers beyond a turn of the wheel run in their time; those of a dead process never do', async () => {
+test('timers beyond one rotation of the wheel fire on time, and those of a dead process never fire', async () => {
   const clock = new WheelClock();
   const life = new ProcessClock(clock, 500, 0);
   const ran: string[] = [];
@@ -109,7 +109,7 @@ test('timers beyond a turn of the wheel run in their time; those of a dead proce
   expect(ran).toEqual(['of the process 50', '100', '8192', '9000', '30000']);
 });
 
-test('timers of one time run in the order they were set, whichever of them are cancelled; a pause comes before them', async () => {
+test('simultaneous timers fire in creation order despite cancellations, after the barrier callback', async () => {
   const clock = new WheelClock();
   const ran: string[] = [];
   const cancels = Array.from({ length: 8 }, (_, n) => clock.after(4_000, () => ran.push(String(n))));
@@ -119,7 +119,7 @@ test('timers of one time run in the order they were set, whichever of them are c
   expect(ran).toEqual(['pause', '1', '2', '4', '5', '6']);
 });
 
-test('what is sent over a cut arrives when it ends, in its order; a link that is cut for too long ends on both sides', async () => {
+test('messages sent during a partition arrive in order when it heals; a long partition closes the link on both sides', async () => {
   const clock = new WheelClock();
   const network = new ScaleNetwork(clock, seededRandom('cut'), new Traffic(), wire);
   const [near, far] = [network.transport(), network.transport()];
@@ -147,7 +147,7 @@ test('what is sent over a cut arrives when it ends, in its order; a link that is
   expect(ends.toSorted()).toEqual(['far', 'near']);
 });
 
-test('a frame passes as it is, once, and cannot be changed any more', () => {
+test('a frame is delivered by reference, once, and frozen', () => {
   const traffic = new Traffic();
   const binding = new ObjectBinding(traffic, true);
   const frame: Frame = { t: 'neighbours', peers: [peer('a')], gone: [] };

@@ -1,5 +1,4 @@
-// What must hold when the faults are over: everybody is in their group, every job ends, all who keep a job have the same of it, each item has one
-// right result, and nothing is left behind.
+// The checks after the last fault: every tab is in its group, every job ends, all replicas of a job agree, each item has one correct result, and nothing is left behind.
 import { encodeWire } from '../../kernel/lib/wire-codec.ts';
 import { hash53 } from '../../kernel/lib/rendezvous.ts';
 import { clockExchangeEveryMs } from '../../kernel/limits.ts';
@@ -15,10 +14,10 @@ const finishMsMax = 120_000;
 const convergeMsMax = 60_000;
 const freeMsMax = 30_000;
 const readMsMax = 600_000;
-/** Of one shard. */
+/** Per shard. */
 const readsAtOnce = 500;
 
-/** Advances until no shard's `missing` names anything; a violation of liveness with what it named last otherwise. Answers with how long it took. */
+/** Advances the clock until `missing` returns undefined on every shard, and returns how long that took. After `withinMs`, records a liveness violation. */
 async function until(world: ScaleWorld, withinMs: number, what: string, missing: () => Promise<string | undefined>): Promise<number> {
   const began = world.clock.now();
   for (;;) {
@@ -34,15 +33,15 @@ async function until(world: ScaleWorld, withinMs: number, what: string, missing:
 }
 
 export function gathered(world: ScaleWorld, watch: ScaleWatch): Promise<number> {
-  return until(world, gatherMsMax, 'everybody sees their group', async () => {
+  return until(world, gatherMsMax, 'every tab sees its group', async () => {
     const away = world.tabs.filter(({ process }) => process === undefined).length;
     const { incomplete, strangers } = await watch.groups();
     const all = away + incomplete + strangers;
-    return all === 0 ? undefined : `${away} tabs are closed, ${incomplete} miss a member, ${strangers} strangers are listed`;
+    return all === 0 ? undefined : `${away} tabs are closed, ${incomplete} miss a member, ${strangers} members of other groups are listed`;
   });
 }
 
-/** In the group that was its home each job is done, as who submitted it says, or anybody there. */
+/** Waits until each job has ended, according to its submitter or another member of its home group. */
 export function finished(world: ScaleWorld, jobs: readonly Submitted[]): Promise<number> {
   const open = new Set(jobs);
   return until(world, finishMsMax, 'every job ends', async () => {
@@ -55,9 +54,9 @@ export function finished(world: ScaleWorld, jobs: readonly Submitted[]): Promise
   });
 }
 
-/** As a witness of this shard says; null where there is none. */
+/** The job's status according to a witness on this shard; null if there is none. */
 async function standingOf(world: ScaleWorld, job: Submitted): Promise<string | null> {
-  if (job.id === undefined) return 'not handed over';
+  if (job.id === undefined) return 'not submitted';
   const process = witnessOf(world, job);
   if (process === undefined) return null;
   const known = await process.kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
@@ -66,7 +65,7 @@ async function standingOf(world: ScaleWorld, job: Submitted): Promise<string | n
   return `${summary?.state ?? 'unknown'} with ${summary?.committed ?? 0} of ${job.plan.items}`;
 }
 
-/** Somebody of this shard who is open in the job's group: its submitter, or who is in the group that it was in. */
+/** A live tab on this shard that knows the job: its submitter, or a member of its home group. */
 function witnessOf(world: ScaleWorld, job: Submitted) {
   const submitter = job.by === undefined ? undefined : world.processAt(job.by);
   if (submitter !== undefined) return submitter;
@@ -76,7 +75,7 @@ function witnessOf(world: ScaleWorld, job: Submitted) {
     .find((process) => process !== undefined);
 }
 
-/** Every shard learns of the jobs that others have handed over. */
+/** Tells every shard about the jobs submitted on the others. */
 export function shareJobs(world: ScaleWorld, jobs: readonly Submitted[]): void {
   const own = jobs.map(({ id, by, home, submittedMs }) => (id === undefined ? null : { id, by: by!, home: home!, submittedMs }));
   for (const said of world.gather('jobs', own)) jobs.forEach((job, at) => Object.assign(job, said[at]));
@@ -94,7 +93,7 @@ export interface Converged {
 const gistOf = ({ summary, clock }: Account) =>
   `${summary.state} ${summary.committed} ${JSON.stringify(Object.entries(clock).toSorted(([a], [b]) => (a < b ? -1 : 1)))}`;
 
-/** All who keep a job have the same events of it, and in its home group that is everybody. */
+/** Waits until all replicas of a job have the same events, and every member of its home group is a replica. */
 export async function converged(world: ScaleWorld, watch: ScaleWatch, jobs: readonly Submitted[]): Promise<Converged> {
   let accounts: ReadonlyMap<string, readonly Account[]> = new Map();
   const tookMs = await until(world, convergeMsMax, 'all ledgers are equal', async () => {
@@ -118,7 +117,7 @@ export async function converged(world: ScaleWorld, watch: ScaleWatch, jobs: read
     const everywhere = world.gather('gists', gists);
     for (const [at, { plan }] of jobs.entries()) {
       const known = new Set(everywhere.flatMap((said) => said[at] ?? []));
-      if (known.size === 0) wrong ??= `nobody has job ${plan.number}`;
+      if (known.size === 0) wrong ??= `no tab has job ${plan.number}`;
       if (known.size > 1) wrong ??= `tabs of two shards differ in job ${plan.number}`;
     }
     return wrong;
@@ -147,7 +146,7 @@ export interface Outcome {
   readonly surplusItems: number;
 }
 
-/** Each item has one result, the right one, as a tab reads it that is drawn from the job's group. Of the jobs whose reader is of this shard. */
+/** Checks that each item has exactly one correct result, as read by a random member of the job's group. Covers the jobs whose reader is on this shard. */
 export async function checkResults(world: ScaleWorld, jobs: readonly Submitted[]): Promise<Outcome> {
   const draw = new Draw(`${world.options.seed} readers`);
   const sum = { parts: 0, items: 0, surplusItems: 0 };
@@ -161,7 +160,7 @@ export async function checkResults(world: ScaleWorld, jobs: readonly Submitted[]
     drawn.map(({ reader }) => reader !== undefined),
   );
   const unread = jobs.filter((_, at) => !read.some((said) => said[at]));
-  if (world.shards.index === 0) for (const { plan } of unread) world.violations.add('L', `nobody reads job ${plan.number}`);
+  if (world.shards.index === 0) for (const { plan } of unread) world.violations.add('L', `no tab can read job ${plan.number}`);
   const left = drawn.filter(({ reader }) => reader !== undefined);
   const readOne = async ({ job: { plan, id }, reader }: (typeof left)[number]) => {
     if (id === undefined || reader === undefined) return;
@@ -193,7 +192,7 @@ export async function checkResults(world: ScaleWorld, jobs: readonly Submitted[]
   return sum;
 }
 
-/** No record and no lock of a job that has ended stays in a store (S11). */
+/** No record or lock of an ended job remains in a store (S11). */
 export async function freed(world: ScaleWorld): Promise<number> {
   return until(world, freeMsMax, 'records and locks are dropped', async () => {
     for (const { number, store, process } of world.tabs) {

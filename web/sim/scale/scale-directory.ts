@@ -1,6 +1,4 @@
-// The signaling server's placing of tabs, the very code of it, over the virtual clock: who joins is told its group, its members and what lies
-// around it; groups are merged and split, and told of their neighbours, once a second. Every shard of a run has all of it: who joins and leaves is
-// said to all of them, and done by all at the same time in the same order.
+// Runs the signaling server's real group placement on the virtual clock. A joining tab learns its group, members and neighbours; once a second groups are merged, split and sent their neighbours. Every shard holds a full replica: joins and leaves are broadcast, and applied at the same time in the same order.
 import { defaultLimits } from '../../../signaling/limits.ts';
 import { Groups, type JoinWish, type Member } from '../../../signaling/groups.ts';
 import { Tracker } from '../../../signaling/tracker.ts';
@@ -25,7 +23,7 @@ export interface ScaleDirectoryOptions {
   readonly verify: Signer['verify'];
 }
 
-/** Somebody who is proven joins, leaves or calls the tracker, at so many milliseconds of the common clock. */
+/** An authenticated tab joins, leaves or calls the tracker, at time `at` of the shared clock. */
 export type Change = { readonly at: number; readonly rank: number } & (
   | { readonly t: 'join'; readonly wish: JoinWish }
   | { readonly t: 'leave'; readonly peer: PeerId }
@@ -44,12 +42,12 @@ interface Session {
 export class ScaleDirectory {
   readonly #groups: Groups;
   readonly #tracker: Tracker;
-  /** All who are placed. */
+  /** All tabs that are in a group. */
   readonly #members = new Map<PeerId, Member>();
-  /** By when they are due. */
+  /** By due time. */
   readonly #changes = new Map<number, Change[]>();
   #said: Change[] = [];
-  /** Of this shard's tabs. */
+  /** Only this shard's tabs. */
   readonly #sessions = new Map<PeerId, Session>();
   readonly #told = new Map<GroupId, string>();
   merges = 0;
@@ -59,7 +57,7 @@ export class ScaleDirectory {
     private readonly clock: Clock,
     private readonly random: Random,
     private readonly options: ScaleDirectoryOptions,
-    /** Others hear of each change before it is due; see `takeChanges`. */
+    /** Whether other shards receive each change before it is due; see `takeChanges`. */
     private readonly shared = false,
   ) {
     this.#groups = new Groups({ ...defaultLimits, groupPeersMax: options.groupPeersMax, groupsPerNetworkMax: Infinity });
@@ -77,7 +75,7 @@ export class ScaleDirectory {
     this.#regroupLater();
   }
 
-  /** Of those that come in the same millisecond the lower `rank` is first. */
+  /** Among changes in the same millisecond, the lower `rank` goes first. */
   directory(rank: number): Directory {
     let session: Session | undefined;
     let tracker: TrackerListener | undefined;
@@ -121,19 +119,19 @@ export class ScaleDirectory {
     return this.#groups.membersOf(network, group).map(({ peer }) => peer);
   }
 
-  /** All who are placed, with their groups. */
+  /** Every placed tab with its group. */
   *placed(): Generator<readonly [PeerId, GroupId]> {
     for (const [peer, { group }] of this.#members) yield [peer, group];
   }
 
-  /** What this shard has to say to all, itself too; taken, it is said. */
+  /** Drains the changes to broadcast to all shards, including this one. */
   takeChanges(): readonly Change[] {
     const said = this.#said;
     this.#said = [];
     return said;
   }
 
-  /** What one shard said. */
+  /** Schedules the changes received from one shard. */
   changed(changes: readonly Change[]): void {
     for (const change of changes) {
       const due = this.#changes.get(change.at);
@@ -172,14 +170,14 @@ export class ScaleDirectory {
     if (proven) this.#say({ t: 'leave', at: this.clock.now(), rank, peer: join.peer });
   }
 
-  /** Takes its way to the server, on which the other shards hear of it. */
+  /** Sends a change to the server. The other shards receive it during its network delay. */
   #say(change: Change): void {
     const later = { ...change, at: change.at + this.options.delayMs };
     if (this.shared) this.#said.push(later);
     else this.changed([later]);
   }
 
-  /** All that is due now, in an order that does not depend on who said it first. */
+  /** Applies all changes due now, in an order independent of their arrival. */
   #change(at: number): void {
     const due = this.#changes.get(at)!;
     this.#changes.delete(at);
@@ -264,7 +262,7 @@ export class ScaleDirectory {
     }
   }
 
-  /** What is said to a tab arrives in the order said, unless the tab is gone by then. */
+  /** Delivers to a tab in order, unless it is gone by then. */
   #later(session: Session, run: () => void): void {
     this.clock.after(this.options.delayMs, () => {
       if (!session.over) run();

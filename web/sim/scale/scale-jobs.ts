@@ -1,4 +1,4 @@
-// What people do in a run at scale: they submit, and at the end somebody else of the job's group reads all results.
+// The workload of a large-scale run: tabs submit jobs, and at the end another member of each job's group reads all results.
 import { hexOf } from '../../kernel/lib/bytes.ts';
 import type { GroupId, JobId, ObjectId, PeerId } from '../../kernel/lib/ids.ts';
 import { decodeResultBlob, type ResultBlob } from '../../kernel/lib/result-blob.ts';
@@ -21,7 +21,7 @@ const itemsPerJob = 1_000_000;
 
 export interface Submitted {
   readonly plan: ScaleJob;
-  /** Once its tab was told that it may be closed. */
+  /** Set once the submission is complete and the tab may close. */
   id: JobId | undefined;
   by: PeerId | undefined;
   home: GroupId | undefined;
@@ -38,7 +38,7 @@ export function scaleScript(jobs: readonly ScaleJob[]): (offset: number, index: 
   };
 }
 
-/** Tries for as long as there is somebody: whoever is open from its submitter on. Nothing where that is a tab of another shard. */
+/** Tries the planned submitter and then the following tabs until one succeeds. Does nothing if the submitter is on another shard. */
 export async function submitJob(world: ScaleWorld, job: Submitted): Promise<void> {
   const first = world.tabs.findIndex(({ number }) => number === job.plan.submitter);
   if (first < 0) return;
@@ -49,7 +49,7 @@ export async function submitJob(world: ScaleWorld, job: Submitted): Promise<void
   }
 }
 
-/** Before, the tab is a group of its own, and its job would have to move. */
+/** Until it is placed, a tab is a group of its own, and its job would have to move. */
 const isPlaced = ({ directory }: ScaleWorld, { kernel: { self } }: ScaleProcess) => directory.groupOf(self.peer) === self.group();
 
 async function submitFrom(world: ScaleWorld, { kernel, clock }: ScaleProcess, job: Submitted): Promise<void> {
@@ -102,7 +102,7 @@ async function submitFrom(world: ScaleWorld, { kernel, clock }: ScaleProcess, jo
   }
 }
 
-/** undefined where others do not keep it. */
+/** Returns undefined unless another tab stores a copy. */
 async function putCode(bus: Bus, code: Uint8Array, expires: number): Promise<ObjectId | undefined> {
   const put = await bus.ask(
     blocksContract,
@@ -116,7 +116,7 @@ async function putCode(bus: Bus, code: Uint8Array, expires: number): Promise<Obj
   return found.ok && found.value.body.copies > 0 ? put.value.body.id : undefined;
 }
 
-/** What a dead process is asked it never answers. */
+/** Resolves with undefined if the process dies, because its requests then never settle. */
 function within<T>(world: ScaleWorld, life: { readonly alive: boolean }, work: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve) => {
     let over = false;
@@ -137,7 +137,7 @@ export async function spansOf(bus: Bus, job: JobId): Promise<readonly DecidedSpa
   return reply.ok ? reply.value.body.spans : [];
 }
 
-/** Reads each result and compares each item with what it must be; what is wrong. */
+/** Reads every result, and describes those that differ from the expected value. */
 export async function wrongResults(bus: Bus, { number }: ScaleJob, spans: readonly DecidedSpan[]): Promise<string[]> {
   const found = await Promise.all(
     spans.map(async ({ result, range }): Promise<string[]> => {

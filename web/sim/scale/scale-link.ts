@@ -1,23 +1,22 @@
-// A link between two tabs of a run at scale, each side of it with its two planes. Both sides are in one thread, or this one is alone here and the other in
-// another shard.
+// A link between two tabs of a large-scale run. Each end has a control and a data plane. The remote end is in the same thread or on another shard.
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import type { Channel, Link } from '../../kernel/platform.ts';
 import { tokenBytes } from './object-binding.ts';
 import type { ScaleNetwork, ScaleTransport } from './scale-network.ts';
 
-/** Whole frames of the object binding: what a piece on the control plane is longer than is no such frame. */
+/** The size of an object-binding frame on the control plane. A chunk of any other size is not such a frame. */
 export const framePieceBytes = tokenBytes + 1;
 const messageBytesMax = 256 * 1024;
 
-/** What travels on a plane: a message, or the end of the link behind all that was said. */
+/** A message, or the end of the link after all earlier messages. */
 export type Said = Uint8Array | 'end';
 
-/** Where what is sent goes: the other side's plane, here or on another shard. */
+/** The destination of a plane: the remote plane, on this shard or another. */
 interface Wire {
   travel(what: Said): void;
 }
 
-/** One side of a link. */
+/** One end of a link. */
 export class End implements Link {
   readonly control: Plane;
   readonly data: Plane;
@@ -32,7 +31,7 @@ export class End implements Link {
     readonly remote: PeerId,
     readonly binding: Uint8Array,
     readonly isDialler: boolean,
-    /** Where the other side is of another shard. */
+    /** Set if the remote end is on another shard. */
     readonly shard?: number,
     readonly link = '',
   ) {
@@ -50,7 +49,7 @@ export class End implements Link {
     far.data.far = this.data;
   }
 
-  /** Nothing arrives there before `fromAt`. */
+  /** Connects to an end on another shard. Nothing arrives there before `fromAt`. */
   joinAfar(fromAt: number): void {
     this.control.far = new WireAfar(this, false, fromAt);
     this.data.far = new WireAfar(this, true, fromAt);
@@ -69,13 +68,13 @@ export class End implements Link {
     return !this.closed && this.transport.side !== (this.#far?.transport.side ?? this.#farSide);
   }
 
-  /** Nothing arrives here now. */
+  /** Whether delivery to this end is blocked. */
   get holds(): boolean {
     const far = this.#far?.transport;
     return this.transport.side !== (far?.side ?? this.#farSide) || far?.dead === true;
   }
 
-  /** The sides of a cut are others now. */
+  /** Call when the partition has changed. */
   sided(): void {
     if (this.isAfar) this.#farSide = this.network.sideOf(this.remote);
   }
@@ -87,7 +86,7 @@ export class End implements Link {
     far.travel('end');
   }
 
-  /** Both sides see the link close, but for the dead. */
+  /** Closes both ends. Dead tabs are not notified. */
   vanish(): void {
     const far = this.#far;
     this.finish();
@@ -109,7 +108,7 @@ export class End implements Link {
     this.closed = true;
     this.transport.ends.delete(this);
     if (this.isAfar) this.network.forget(this.link);
-    // Who still holds this side must not hold a tab by it that may be dead.
+    // A reference to this end must not keep a dead remote tab in memory.
     this.#far = undefined;
     this.control.finish();
     this.data.finish();
@@ -121,7 +120,7 @@ export class End implements Link {
 
 const nowhere: Wire = { travel: () => undefined };
 
-/** To the other side's plane on another shard. */
+/** Leads to the remote plane on another shard. */
 class WireAfar implements Wire {
   constructor(
     private readonly end: End,
@@ -136,12 +135,12 @@ class WireAfar implements Wire {
   }
 }
 
-/** One plane as one side sees it; what is sent here travels to the other side's. */
+/** One end of a plane. */
 class Plane implements Channel, Wire {
   readonly messageBytesMax = messageBytesMax;
   far!: Wire;
   #lastAt = 0;
-  /** Arrived while nothing passed: what comes later waits behind it. */
+  /** Messages that arrived while delivery was blocked. Later ones queue behind them. */
   #held: Said[] | undefined;
   #inbox: Uint8Array[] | undefined;
   #listener: ((message: Uint8Array) => void) | undefined;
@@ -152,11 +151,12 @@ class Plane implements Channel, Wire {
   ) {}
 
   send(message: Uint8Array): void {
-    if (message.length > messageBytesMax) throw new RangeError(`a message of ${message.length} bytes; the most is ${messageBytesMax}`);
+    if (message.length > messageBytesMax)
+      throw new RangeError(`a message of ${message.length} bytes exceeds the limit of ${messageBytesMax}`);
     const { closed, transport, network } = this.end;
     if (closed || transport.dead) return network.unheard(message);
     if (this.reused || message.length !== framePieceBytes) network.traffic.raw(message.length);
-    // The kernel makes each piece of the control plane anew; chunks of the data plane are written over.
+    // The kernel allocates each control chunk, but reuses the buffers of the data plane.
     this.far.travel(this.reused ? message.slice() : message);
   }
 
@@ -180,7 +180,7 @@ class Plane implements Channel, Wire {
     });
   }
 
-  /** Order is kept, as SCTP does. */
+  /** Preserves order, as SCTP does. */
   travel(what: Said): void {
     const { clock } = this.end.network;
     this.#lastAt = Math.max(this.#lastAt, clock.now() + this.end.network.delay());
@@ -200,7 +200,7 @@ class Plane implements Channel, Wire {
     for (const what of held) this.#take(what);
   }
 
-  /** What waits here comes to nobody any more. */
+  /** Discards all queued messages. */
   finish(): void {
     for (const what of this.#held ?? []) this.end.network.unheard(what);
     for (const what of this.#inbox ?? []) this.end.network.unheard(what);

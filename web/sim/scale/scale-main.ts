@@ -1,5 +1,4 @@
-// npm run sim -- --peers 10000 --groups 500: one run at scale, beside a small one of the same kind, told line by line. What is large enough is shared by
-// threads, one for each core.
+// `npm run sim -- --peers 10000 --groups 500`: one large-scale run and a small reference run, with progress output. A large run is split across threads, one per core.
 import { writeSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -9,19 +8,17 @@ import type { ScaleOptions } from './scale-plan.ts';
 import { runInThreads, threadShards, type ShardSeat } from './shard-threads.ts';
 
 const referencePeers = 100;
-// What bounds a run of ten thousand peers: each peer that joins a group of twenty costs some 200 messages, which find little in the processor's caches. A live kernel has
-// 400 kB of heap, most of it small objects and maps, and the garbage collector needs as much again. With less it takes a third of the processor's time.
-/** Of all threads, the old generations. More than a run may take: one that takes too much ends, and says so, where one that is held below collects garbage for ever. */
+// The limits of a run of 10 000 peers: each join into a group of twenty costs about 200 messages, mostly with CPU cache misses. A live kernel takes 400 kB of heap, mostly small objects and maps, and the garbage collector needs as much again, or it takes a third of the CPU time.
+/** The old generations of all threads together. Deliberately above the memory target: a run that exceeds the target finishes and reports it, whereas a capped one would collect garbage forever. */
 export const heapMiBMax = Math.min(14_000, Math.floor((0.6 * totalmem()) / 2 ** 20));
-/** What a message makes is garbage when it has come, and of thousands of tabs very much is on its way at once: in a small space it would grow old. */
+/** Messages are short-lived, but very many are in flight. A small young generation would promote them. */
 export const semiMiB = 256;
-/** Three semi-spaces; where the process was told how large one is, that holds. */
+/** Three semi-spaces. A size set on the process takes precedence. */
 const youngMiB = 3 * semiMiB;
 
-/** What a thread posts. */
 type Told = { readonly line: string } | { readonly result: ScaleResult };
 
-/** In a thread of `runInThreads`: its part of the run. */
+/** Runs one shard, in a thread started by `runInThreads`. */
 export async function runShard(): Promise<void> {
   const { seat, data } = workerData as { readonly seat: ShardSeat; readonly data: ScaleOptions };
   const post = (told: Told) => parentPort?.postMessage(told);
@@ -29,7 +26,7 @@ export async function runShard(): Promise<void> {
   post({ result });
 }
 
-/** `program` is this program as one file: each thread begins with it. */
+/** `program` is the bundled simulator, which each thread runs. */
 export async function runShared(
   options: Omit<ScaleOptions, 'progress'>,
   threads: number,
@@ -43,7 +40,7 @@ export async function runShared(
     if ('line' in told) progress?.(told.line);
     else ({ result } = told);
   });
-  if (result === undefined) throw new Error('the run ended and said nothing');
+  if (result === undefined) throw new Error('the run ended without a result');
   return result;
 }
 
@@ -55,7 +52,7 @@ function tellViolations({ violations, peers }: ScaleResult): void {
   for (const { invariant, atMs, what } of violations.slice(0, 10)) say(`    ${invariant} at ${(atMs / 1_000).toFixed(1)} s: ${what}\n`);
 }
 
-/** The exit status. */
+/** Returns the exit status. */
 export async function tellAtScale(options: Omit<ScaleOptions, 'progress'>, threads: number, program: URL): Promise<number> {
   const results: ScaleResult[] = [];
   if (options.peers > referencePeers) {
@@ -67,7 +64,7 @@ export async function tellAtScale(options: Omit<ScaleOptions, 'progress'>, threa
       groups,
       jobs: Math.round(((options.jobs ?? 2 * options.groups) * groups) / options.groups),
     };
-    // In a thread too, which ends: what it leaves behind must not count as the large run's.
+    // Also in a thread, so that its memory is freed and does not count against the large run.
     results.push(await runShared(reference, 1, program));
     tellViolations(results[0]!);
   }

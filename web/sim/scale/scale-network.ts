@@ -1,5 +1,4 @@
-// The network of very many tabs: links in memory that lose messages as data channels do (they come again, late, and what was sent behind them
-// waits), tabs that die, and cuts between whole sides. It keeps the contract of platform.ts `Transport`.
+// An in-memory network for very many tabs, which implements `Transport` of platform.ts. Simulates crashes, partitions, and loss as on a data channel: a lost message is retransmitted late and blocks those behind it.
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import { connectTimeoutMs } from '../../kernel/limits.ts';
@@ -12,28 +11,28 @@ import type { Traffic } from './traffic.ts';
 import type { WheelClock } from './wheel-clock.ts';
 
 export interface ScaleNetworkOptions {
-  /** One way, each message, and up to how much more. */
+  /** The one-way delay of each message, and the maximum extra delay. */
   readonly delayMs: number;
   readonly jitterMs: number;
-  /** To a tab of another shard, at least; default `delayMs`. Shards that hear of each other less often wait less for each other. */
+  /** The minimum delay to another shard; default `delayMs`. A longer one lets shards synchronise less often. */
   readonly crossingMs?: number;
-  /** Of messages that are lost on their way; each comes again after `retransmitMs`, twice as long the next time. */
+  /** The share of messages lost. Each is resent after `retransmitMs`, with exponential backoff. */
   readonly lossShare: number;
   readonly retransmitMs: number;
-  /** How long a link lives on whose other end is dead or cut off. */
+  /** How long a link stays open after its remote end dies or is partitioned away. */
   readonly noticeMs: number;
-  /** Where frames wait whose number is on its way. */
+  /** Holds the frames whose tokens are in flight. */
   readonly frames?: Pick<ObjectBinding, 'decode' | 'drop' | 'put'>;
-  /** Who is to know of the same offers has the same. */
+  /** Networks that must see the same offers share one instance. */
   readonly offers?: CarriedOffers;
-  /** Of a run that is shared: which of how many. */
+  /** In a threaded run: this shard's index, and the number of shards. */
   readonly shard?: number;
   readonly shards?: number;
 }
 
-/** What happens at a tab of another shard, `at` so many milliseconds of the common clock, at least `crossingMs` from when it is said. */
+/** An event for another shard, due at time `at` of the shared clock, at least `crossingMs` after it is sent. */
 export type Crossing =
-  /** This tab can be dialled here from now on, or no more. */
+  /** The tab starts or stops listening on the sending shard. */
   | { readonly t: 'here'; readonly peer: PeerId; readonly is: boolean }
   | {
       readonly t: 'dial';
@@ -44,7 +43,7 @@ export type Crossing =
       readonly binding: Uint8Array;
     }
   | { readonly t: 'dialled'; readonly at: number; readonly link: string; readonly is: 'up' | 'absent' | 'cut' }
-  /** `what` on one plane of a link: bytes, a frame, or null for its end. */
+  /** A payload on one plane of a link: bytes, a frame, or neither for the end of the link. */
   | {
       readonly t: 'said';
       readonly at: number;
@@ -53,7 +52,7 @@ export type Crossing =
       readonly bytes?: Uint8Array;
       readonly frame?: unknown;
     }
-  /** Whoever was there is dead: the link ends. */
+  /** The remote tab is dead, so the link closes. */
   | { readonly t: 'over'; readonly at: number; readonly link: string };
 
 export class ScaleNetwork {
@@ -61,10 +60,10 @@ export class ScaleNetwork {
   readonly offers: CarriedOffers;
   #sideOf: ((peer: PeerId) => number) | undefined;
   lost = 0;
-  /** The shard of each tab of another one. */
+  /** The shard of each remote tab. */
   readonly #elsewhere = new Map<PeerId, number>();
   readonly #crossing = new Map<number, Crossing[]>();
-  /** Links to tabs of other shards, and dials there that are not answered. */
+  /** Links to other shards, and pending dials to them. */
   readonly #afar = new Map<string, End>();
   readonly #dialling = new Map<string, Dialling & { readonly binding: Uint8Array }>();
   #links = 0;
@@ -86,7 +85,7 @@ export class ScaleNetwork {
     return this.#listening.size;
   }
 
-  /** From now on nothing passes between tabs of unlike sides; undefined: everything passes. */
+  /** Blocks traffic between tabs on different sides. Pass undefined to heal. */
   partition(sideOf: ((peer: PeerId) => number) | undefined): void {
     this.#sideOf = sideOf;
     for (const [peer, transport] of this.#listening) transport.side = this.sideOf(peer);
@@ -94,13 +93,13 @@ export class ScaleNetwork {
       for (const end of [...transport.ends]) {
         end.sided();
         end.resume();
-        // Where the other end is of another shard it ends by itself.
+        // An end on another shard closes itself.
         if ((end.isDialler || end.isAfar) && end.isCut) this.clock.after(this.options.noticeMs, () => void (end.isCut && end.vanish()));
       }
     }
   }
 
-  /** Its process dies: nothing of it is sent or delivered any more, and nobody is told until `noticeMs` later. */
+  /** The tab's process dies: it sends and receives nothing, and its peers notice only after `noticeMs`. */
   crash(peer: PeerId): void {
     const transport = this.#listening.get(peer);
     if (transport === undefined) return;
@@ -115,14 +114,14 @@ export class ScaleNetwork {
     });
   }
 
-  /** What is to be said to `shard`; taken, it is said. */
+  /** Drains the events queued for `shard`. */
   takeCrossings(shard: number): readonly Crossing[] {
     const all = this.#crossing.get(shard) ?? [];
     this.#crossing.delete(shard);
     return all;
   }
 
-  /** What `shard` said. */
+  /** Schedules the events received from `shard`. */
   crossed(shard: number, crossings: readonly Crossing[]): void {
     for (const crossing of crossings) {
       if (crossing.t !== 'here') this.clock.after(crossing.at - this.clock.now(), () => this.#arrive(shard, crossing));
@@ -131,7 +130,7 @@ export class ScaleNetwork {
     }
   }
 
-  // What follows is for the transports.
+  // The methods below are for the transports.
 
   sideOf(peer: PeerId): number {
     return this.#sideOf?.(peer) ?? 0;
@@ -171,7 +170,7 @@ export class ScaleNetwork {
     return this.cross(shard, { t: 'dial', at: this.clock.now() + this.crossingDelay(), link, from: near.self, to, binding });
   }
 
-  /** Nothing passes between the two: as ICE does, it is tried again for as long as a dial may take. */
+  /** The two tabs are partitioned. Like ICE, retry until the dial times out. */
   #dialAgain(dialling: Dialling): void {
     if (this.clock.now() + checkEveryMs >= dialling.until)
       this.clock.after(Math.max(0, dialling.until - this.clock.now()), () => dialling.resolve(tooLate));
@@ -197,7 +196,7 @@ export class ScaleNetwork {
     else list.push(crossing);
   }
 
-  /** A message for a tab of another shard. The number of a frame means nothing there: the frame itself goes. */
+  /** Sends a payload to another shard. A frame's token is meaningless there, so the frame itself is sent. */
   say(shard: number, link: string, data: boolean, at: number, what: Said): void {
     const { frames } = this.options;
     const about = { t: 'said' as const, at, link, data };
@@ -206,7 +205,7 @@ export class ScaleNetwork {
     else this.cross(shard, { ...about, frame: frames.decode(what.subarray(1)) });
   }
 
-  /** It comes to nobody. */
+  /** Releases an undelivered payload. */
   unheard(what: Said): void {
     if (what !== 'end' && what.length === framePieceBytes) this.options.frames?.drop(what.subarray(1));
   }
@@ -245,7 +244,7 @@ export class ScaleNetwork {
     if (transport.side !== this.sideOf(from)) return this.cross(shard, { t: 'dialled', at, link, is: 'cut' });
     this.cross(shard, { t: 'dialled', at, link, is: 'up' });
     const end = new End(this, transport, from, binding, false, shard, link);
-    // Nothing that is said overtakes the answer.
+    // No message may overtake the reply to the dial.
     end.joinAfar(at);
     this.#afar.set(link, end);
     transport.onLink(end);
@@ -331,17 +330,17 @@ export class ScaleTransport implements Transport {
 interface Dialling {
   readonly near: ScaleTransport;
   readonly to: PeerId;
-  /** Until then it is tried. */
+  /** The deadline for retries. */
   readonly until: number;
   readonly resolve: (outcome: Outcome<Link>) => void;
 }
 
-/** How often a dial looks whether something passes by now. */
+/** How often a blocked dial retries. */
 const checkEveryMs = 500;
 const absent = failure('unreachable', 'That tab is not there.');
 const tooLate = failure('too-late', 'No connection to that tab came up in time.');
 
-/** As the control plane has it: a byte of 0, then the number. */
+/** The control plane's format: a zero byte, then the token. */
 function pieceOf(token: Uint8Array): Uint8Array {
   const piece = new Uint8Array(framePieceBytes);
   piece.set(token, 1);

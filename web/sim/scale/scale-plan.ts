@@ -1,21 +1,20 @@
-// What is to happen in a run at scale: who comes when, what is submitted, who leaves, where the network is cut. Drawn from the seed; times are the
-// same at any size, and what happens in a group does not depend on how many groups there are.
+// Generates the plan of a large-scale run from its seed: joins, jobs, departures and partitions. Times are the same at any size, and what happens in a group does not depend on the number of groups.
 import { Draw } from '../draw.ts';
 
 export interface ScaleOptions {
   readonly seed: string;
   readonly peers: number;
-  /** So many groups are filled: the bound of a group follows. */
+  /** The number of groups to fill, which determines the group size. */
   readonly groups: number;
-  /** Of all peers, those that leave once; see `Leaving`. */
+  /** The share of peers that leave once; see `Leaving`. */
   readonly churn: number;
   /** Default: two for each group. */
   readonly jobs?: number;
-  /** 'short' fits into the tests: the same in a third of the time. Default 'full'. */
+  /** 'short' takes a third of the time, for the tests. Default 'full'. */
   readonly pace?: 'full' | 'short';
-  /** Of messages; default 0.05. */
+  /** The share of messages lost; default 0.05. */
   readonly lossShare?: number;
-  /** Proves that nobody changes what was sent; slow. */
+  /** Freezes frames, to prove that nothing mutates them. Slow. */
   readonly freezes?: boolean;
   readonly progress?: (line: string) => void;
 }
@@ -23,17 +22,17 @@ export interface ScaleOptions {
 export interface Leaving {
   readonly atMs: number;
   readonly peer: number;
-  /** Says good-bye. */
+  /** Shuts down gracefully. */
   readonly polite: boolean;
-  /** Comes back after so long, with its store; or somebody else comes in its place, and the store is gone for good. */
+  /** The tab returns after this long with its store. With `replaced`, a new user takes its place and the store is lost. */
   readonly backMs: number;
-  readonly anew: boolean;
+  readonly replaced: boolean;
 }
 
 export interface ScaleJob {
   readonly number: number;
   readonly atMs: number;
-  /** In its group whoever is there then submits, from here on. */
+  /** The first tab to try as the submitter. If it is closed, the following ones are tried. */
   readonly submitter: number;
   readonly items: number;
   readonly itemMs: number;
@@ -42,16 +41,16 @@ export interface ScaleJob {
 export interface Cut {
   readonly atMs: number;
   readonly ms: number;
-  /** 'halves': each group is on one of two sides. 'inside': a tenth of the groups are cut in two, each. 'thirds': each group is on one of three. */
+  /** 'halves' and 'thirds' put each group on one of two or three sides. 'inside' splits a tenth of the groups in two. */
   readonly kind: 'halves' | 'inside' | 'thirds';
 }
 
 export interface ScalePlan {
   readonly startMs: readonly number[];
-  readonly leavings: readonly Leaving[];
+  readonly departures: readonly Leaving[];
   readonly jobs: readonly ScaleJob[];
   readonly cuts: readonly Cut[];
-  /** Faults are over, and whoever left is back or replaced. */
+  /** When the faults end and every departed tab is back or replaced. */
   readonly calmMs: number;
 }
 
@@ -70,7 +69,7 @@ const paces: Record<'full' | 'short', Pace> = {
     workFromMs: 4_500,
     workUntilMs: 12_000,
     backMsMax: 3_000,
-    // The second outlasts what makes a member of a group gone, and ends early enough for those to have met again when the rest is calm.
+    // The second partition outlasts failure detection, and ends early enough for members to rejoin before `calmMs`.
     cuts: [
       { kind: 'halves', atMs: 5_500, ms: 3_500 },
       { kind: 'inside', atMs: 4_000, ms: 11_000 },
@@ -101,12 +100,12 @@ export function scalePlanOf({ seed, peers, groups, churn, jobs = 2 * groups, pac
   const leavers = draw.shuffledSome(peers, Math.round(peers * churn));
   return {
     startMs,
-    leavings: leavers.map((peer) => ({
+    departures: leavers.map((peer) => ({
       peer,
       atMs: draw.int(workFromMs, workUntilMs),
       polite: draw.chance(politeShare),
       backMs: draw.int(1_000, backMsMax),
-      anew: draw.chance(anewShare),
+      replaced: draw.chance(anewShare),
     })),
     jobs: Array.from({ length: jobs }, (_, number) => ({
       number,

@@ -1,4 +1,4 @@
-// The table at the end of a run at scale, beside a run of the same kind with few groups.
+// Formats the result table of a large-scale run and its reference run.
 import type { ScaleResult } from './scale-run.ts';
 
 export const ratioMax = 1.5;
@@ -16,23 +16,23 @@ const rows: readonly (readonly [name: string, of: (result: ScaleResult) => strin
   ['jobs', ({ jobs }) => String(jobs)],
   ['items, each with one result', ({ items }) => String(items)],
   ['committed parts', ({ parts }) => String(parts)],
-  ['items computed once more than needed', ({ surplusItems }) => String(surplusItems)],
+  ['items computed redundantly', ({ surplusItems }) => String(surplusItems)],
   ['messages', ({ messages }) => `${(messages / 1e6).toFixed(2)} M`],
-  ['lost on their way, and sent again', ({ lost }) => `${(lost / 1e6).toFixed(2)} M`],
+  ['lost and retransmitted', ({ lost }) => `${(lost / 1e6).toFixed(2)} M`],
   ['messages per committed part', (result) => perPart(result, result.messages).toFixed(0)],
   ['kB per committed part', (result) => (perPart(result, result.bytes) / 1_000).toFixed(1)],
   ['of them until the faults are over', (result) => (perPart(result, result.bytesByCalm) / 1_000).toFixed(1)],
   ['messages per peer and second', ({ messages, peers, virtualMs }) => (messages / peers / (virtualMs / 1_000)).toFixed(1)],
-  ["bytes of a job's clock, mean and most", ({ clockBytes, clockBytesMax }) => `${clockBytes}, ${clockBytesMax}`],
+  ["bytes of a job's clock, mean and max", ({ clockBytes, clockBytesMax }) => `${clockBytes}, ${clockBytesMax}`],
   ['ledgers that keep a job', ({ replicas }) => replicas.toFixed(1)],
-  ['after the last fault: everybody sees their group', ({ gatherMs }) => seconds(gatherMs)],
+  ['after the last fault: every tab sees its group', ({ gatherMs }) => seconds(gatherMs)],
   ['then: every job has ended', ({ finishMs }) => seconds(finishMs)],
   ['then: all ledgers are equal', ({ convergeMs, rounds }) => `${seconds(convergeMs)}, ${rounds} rounds`],
   ['members of other groups listed, at most', ({ strangersMax }) => String(strangersMax)],
   ['virtual time', ({ virtualMs }) => seconds(virtualMs)],
   ['time', ({ wallMs }) => seconds(wallMs)],
-  ['memory, most', ({ rssBytes }) => mebi(rssBytes)],
-  ['heap, most, per peer', ({ heapBytes, peers }) => `${(heapBytes / peers / 1_000).toFixed(0)} kB`],
+  ['peak memory', ({ rssBytes }) => mebi(rssBytes)],
+  ['peak heap per peer', ({ heapBytes, peers }) => `${(heapBytes / peers / 1_000).toFixed(0)} kB`],
 ];
 
 export function tableOf(results: readonly ScaleResult[]): string {
@@ -45,12 +45,12 @@ export function tableOf(results: readonly ScaleResult[]): string {
       ({ name, messages, bytes }) =>
         `  ${name.padEnd(34)} ${((100 * messages) / largest.messages).toFixed(1).padStart(5)} % of messages ${((100 * bytes) / largest.bytes).toFixed(1).padStart(5)} % of bytes`,
     );
-  return `${lines.join('\n')}\nwhat is sent:\n${kinds.join('\n')}\n`;
+  return `${lines.join('\n')}\ntraffic by kind:\n${kinds.join('\n')}\n`;
 }
 
-/** What a run at scale must hold beside its invariants; what it does not, in words. */
+/** Describes the performance targets that the large run missed. */
 export function shortfalls(reference: ScaleResult, large: ScaleResult): string[] {
-  // In the same time, over all parts, nearly all of which are committed by then: what a network says while the last of very many groups is waited for grows with that time.
+  // Compare bytes over the same period, by whose end nearly all parts are committed. Later traffic only grows with the wait for the slowest of many groups.
   const ratio = perPart(large, large.bytesByCalm) / perPart(reference, reference.bytesByCalm);
   return [
     ...(ratio > ratioMax

@@ -1,5 +1,4 @@
-// A run at scale: thousands of whole kernels in hundreds of groups join, work, leave and come back, lose messages, are cut apart and joined again; then the
-// faults stop, and everything must come to its end.
+// A large-scale run: thousands of full kernels in hundreds of groups work under churn, message loss and partitions. Then the faults stop, and all work must finish.
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { Draw } from '../draw.ts';
 import type { Violation } from '../watch.ts';
@@ -29,7 +28,7 @@ export interface ScaleResult {
   readonly clockBytesMax: number;
   readonly messages: number;
   readonly bytes: number;
-  /** Until the faults are over, which is the same time in a run of any size. */
+  /** Bytes sent until the faults end, which is the same time at any size. */
   readonly bytesByCalm: number;
   readonly lost: number;
   readonly strangersMax: number;
@@ -44,7 +43,7 @@ const progressEveryMs = 2_000;
 const watchEveryMs = 4_000;
 const sidesMax = 3;
 
-/** The whole run, or one shard's part of it; the result is of all. */
+/** Runs the simulation, or one shard of it. The result covers all shards. */
 export async function runAtScale(options: ScaleOptions, shards: Shards = oneShard): Promise<ScaleResult> {
   const beganAt = performance.now();
   const plan = scalePlanOf(options);
@@ -88,8 +87,8 @@ export async function runAtScale(options: ScaleOptions, shards: Shards = oneShar
   };
 
   for (const tab of world.tabs) clock.after(plan.startMs[tab.number]!, () => void world.start(tab));
-  for (const leaving of plan.leavings)
-    if (world.tabAt(leaving.peer) !== undefined) clock.after(leaving.atMs, () => void leave(world, leaving));
+  for (const departure of plan.departures)
+    if (world.tabAt(departure.peer) !== undefined) clock.after(departure.atMs, () => void leave(world, departure));
   for (const job of jobs) clock.after(job.plan.atMs, () => void submitJob(world, job));
   const cutNow = new Set<(peer: PeerId) => number>();
   const cutAnew = () => {
@@ -115,7 +114,7 @@ export async function runAtScale(options: ScaleOptions, shards: Shards = oneShar
   const sentByCalm = traffic.counted();
   shareJobs(world, jobs);
   const gatherMs = await gathered(world, watch);
-  tell('everybody sees their group');
+  tell('every tab sees its group');
   const finishMs = await finished(world, jobs);
   shareJobs(world, jobs);
   tell('every job has ended');
@@ -125,7 +124,7 @@ export async function runAtScale(options: ScaleOptions, shards: Shards = oneShar
   const sent = traffic.counted();
   const { parts, items, surplusItems } = await checkResults(world, jobs);
   await freed(world);
-  tell('all is read');
+  tell('all results are read');
   const all = world.gather('results', {
     violations: world.violations.list,
     sent,
@@ -175,15 +174,15 @@ export async function runAtScale(options: ScaleOptions, shards: Shards = oneShar
   };
 }
 
-async function leave(world: ScaleWorld, { peer, polite, backMs, anew }: Leaving): Promise<void> {
+async function leave(world: ScaleWorld, { peer, polite, backMs, replaced }: Leaving): Promise<void> {
   const tab = world.tabAt(peer)!;
   if (polite) await world.leave(tab);
   else world.crash(tab);
-  if (anew) world.replace(tab);
+  if (replaced) world.replace(tab);
   world.clock.after(backMs, () => void world.start(tab));
 }
 
-/** Which side of a cut each tab is on; it stays there, in another group too. Whoever comes later is on side 0. */
+/** Assigns each tab a side of the partition, which it keeps if it changes groups. Later tabs are on side 0. */
 function sidesOf(world: ScaleWorld, { kind, atMs }: Cut): (peer: PeerId) => number {
   const draw = new Draw(`${world.options.seed} cut ${atMs}`);
   const sideOfGroup = new Map<string, number>();
@@ -192,7 +191,7 @@ function sidesOf(world: ScaleWorld, { kind, atMs }: Cut): (peer: PeerId) => numb
     const known = sideOfGroup.get(group);
     const side = known ?? (kind === 'inside' ? (draw.chance(0.1) ? 1 : 0) : draw.int(0, kind === 'thirds' ? 2 : 1));
     sideOfGroup.set(group, side);
-    // Of a group that is cut in two, half go to the other side.
+    // In a group that is split, half of the members go to the other side.
     sides.set(peer, kind === 'inside' && side === 1 && draw.chance(0.5) ? 0 : side);
   }
   return (peer) => sides.get(peer) ?? 0;

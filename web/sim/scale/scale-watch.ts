@@ -1,5 +1,4 @@
-// Looks at every ledger and every group view of the network: clocks only grow and nobody knows an event that its author has not made (S8), a job that
-// has ended stays so (S10), and a group consists of those whom the directory placed there.
+// Samples every ledger and membership view. Checks S8 (vector clocks only grow, and no tab has an event that its author has not written), S10 (an ended job stays ended), and that groups match the directory.
 import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
 import { decodeWire, encodeWire } from '../../kernel/lib/wire-codec.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
@@ -9,7 +8,7 @@ import { networkName, type ScaleProcess, type ScaleWorld } from './scale-world.t
 
 export const hasEnded = ({ state }: JobSummary) => state === 'done' || state === 'failed' || state === 'cancelled';
 
-/** How one tab has one job. */
+/** One tab's replica of one job. */
 export interface Account {
   readonly by: ScaleProcess;
   readonly summary: JobSummary;
@@ -17,14 +16,14 @@ export interface Account {
 }
 
 export class ScaleWatch {
-  /** By tab's address and job. */
+  /** By peer and job. */
   readonly #before = new Map<string, { readonly clock: Uint8Array; readonly ended: string | undefined }>();
-  /** The most members of other groups that a look has found listed. */
+  /** The largest number of members of other groups that any sample found listed. */
   strangersMax = 0;
 
   constructor(private readonly world: ScaleWorld) {}
 
-  /** Every account of every job in the network now; no virtual time passes. */
+  /** Samples every replica of every job. No virtual time passes. */
   async look(): Promise<ReadonlyMap<JobId, readonly Account[]>> {
     const accounts = new Map<JobId, Account[]>();
     for (const process of this.world.live) {
@@ -47,7 +46,7 @@ export class ScaleWatch {
     const key = `${by.kernel.self.peer} ${summary.id}`;
     const before = this.#before.get(key);
     const ended = hasEnded(summary) ? summary.state : undefined;
-    // As bytes: there is one for each tab and job.
+    // Encoded to save memory: there is one for each tab and job.
     this.#before.set(key, { clock: encodeWire(clock), ended });
     if (before === undefined) return;
     const where = `tab ${by.tab.number} and job ${summary.manifest.name}`;
@@ -72,7 +71,7 @@ export class ScaleWatch {
             this.world.violations.add('S8', `tab ${by.tab.number} knows an event of job ${job} that ${author} has not made`);
   }
 
-  /** Groups as their members see them: how many tabs miss a member, and how many members are listed that the directory has in another group. */
+  /** Counts the tabs that miss a member of their group, and the listed members that the directory has in another group. */
   async groups(): Promise<{ readonly incomplete: number; readonly strangers: number }> {
     let incomplete = 0;
     let strangers = 0;

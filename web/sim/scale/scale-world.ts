@@ -1,5 +1,4 @@
-// Very many tabs in one process: each the whole kernel of a tab, over ports that cost little. A tab is a person with a store, who has a process now or
-// has none.
+// Very many tabs in one process, each a full kernel on lightweight ports. A tab is a user with a store, and may or may not have a running process.
 import { startKernel, type Kernel } from '../../kernel/kernel.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { memoryStorage } from '../../kernel/memory-storage.ts';
@@ -22,16 +21,16 @@ import { gather, inOrderOfStart, oneShard, shardsOfTabs, type Shards } from './s
 import { Traffic } from './traffic.ts';
 import { ProcessClock, WheelClock } from './wheel-clock.ts';
 
-/** The boot document of tabs, with the binding of this process in the place of theirs. */
+/** The normal boot document, with the object binding instead of MessagePack. */
 export const bootDocument = bootDocumentOfTabs.replace('<binding name="msgpack"/>', '<binding name="objects"/>');
 export const networkName = 'sim';
-/** Of a message, at least. */
+/** The minimum delay of a message. */
 const networkDelayMs = 5;
-/** To a tab of another shard: most of what goes there goes to another group, and those are further away. */
+/** The delay to another shard. Most such traffic goes to other groups, which are further away. */
 const crossingMs = 20;
-/** They send enough for a smaller share of it to be as good a sample. */
+/** From this many peers on, a smaller share of the messages is a good enough sample. */
 const manyPeers = 2_000;
-/** What a few of them send is so little that each message counts. */
+/** Below this many peers, every message is measured. */
 const fewPeers = 10;
 const quotaBytes = 64 * 1024 * 1024;
 const machine = { cores: 1, memoryMiB: null, visible: () => true, watch: () => () => undefined };
@@ -44,12 +43,12 @@ export interface ScaleProcess {
 
 export interface ScaleTab {
   readonly number: number;
-  /** How many started before it. */
+  /** Its position in the start order. */
   readonly rank: number;
-  /** Processes that it had. */
+  /** How many times it has started. */
   lives: number;
-  /** Who it is: another person comes with another. */
-  person: number;
+  /** Determines its identity. Changes when the user is replaced. */
+  user: number;
   store: Storage;
   process: ScaleProcess | undefined;
   starting: boolean;
@@ -62,7 +61,7 @@ export class ScaleWorld {
   readonly violations: Violations;
   readonly network: ScaleNetwork;
   readonly directory: ScaleDirectory;
-  /** Of this shard. */
+  /** Only this shard's tabs. */
   readonly tabs: readonly ScaleTab[];
   readonly #byNumber: ReadonlyMap<number, ScaleTab>;
   readonly #binding: ObjectBinding;
@@ -102,26 +101,26 @@ export class ScaleWorld {
       .flatMap((number, rank): ScaleTab[] => {
         if (shardOf[number] !== index) return [];
         return [
-          { number, rank, lives: 0, person: number, store: this.#newStore(`${seed} store ${number}`), process: undefined, starting: false },
+          { number, rank, lives: 0, user: number, store: this.#newStore(`${seed} store ${number}`), process: undefined, starting: false },
         ];
       })
       .toSorted((a, b) => a.number - b.number);
     this.#byNumber = new Map(this.tabs.map((tab) => [tab.number, tab]));
-    // What is said between two shards is under way for longer than they go without hearing of each other.
+    // A message between shards takes at least one exchange interval, so none arrives late.
     if (count > 1) this.clock.pause(crossingMs, () => this.#exchange());
   }
 
-  /** undefined: it is of another shard. */
+  /** Undefined if the tab is on another shard. */
   tabAt(number: number): ScaleTab | undefined {
     return this.#byNumber.get(number);
   }
 
-  /** What every shard says, in their order; all must be at the same point, `what`. */
+  /** Collects one value from every shard, in order. All must be at the same barrier, named `what`. */
   gather<T>(what: string, mine: T): readonly T[] {
     return gather(this.shards, what, mine);
   }
 
-  /** Those that are open now. */
+  /** The running processes. */
   get live(): ScaleProcess[] {
     return this.tabs.flatMap(({ process }) => process ?? []);
   }
@@ -130,7 +129,7 @@ export class ScaleWorld {
     return this.#byPeer.get(peer);
   }
 
-  /** Opens the tab; nothing where it is open. */
+  /** Opens the tab, unless it is open. */
   async start(tab: ScaleTab): Promise<void> {
     if (tab.process !== undefined || tab.starting) return;
     tab.starting = true;
@@ -142,7 +141,7 @@ export class ScaleWorld {
       random: seededRandom(life),
       digest: testDigest,
       coder: testCoder,
-      signer: testSigner(`${this.options.seed} person ${tab.person}`),
+      signer: testSigner(`${this.options.seed} person ${tab.user}`),
       storage: whileAlive(tab.store, clock),
       transport: this.network.transport(),
       directory: this.directory.directory(tab.rank),
@@ -168,7 +167,7 @@ export class ScaleWorld {
     await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: true });
   }
 
-  /** The process ends without a good-bye. */
+  /** Kills the process without a shutdown. */
   crash(tab: ScaleTab): void {
     const { process } = tab;
     if (process === undefined) return;
@@ -180,7 +179,7 @@ export class ScaleWorld {
     this.directory.crash(peer);
   }
 
-  /** It says good-bye, then ends. */
+  /** Shuts down gracefully. */
   async leave(tab: ScaleTab): Promise<void> {
     const { process } = tab;
     if (process === undefined) return;
@@ -188,10 +187,10 @@ export class ScaleWorld {
     if (tab.process === process) this.crash(tab);
   }
 
-  /** Its person is gone with the store, and another has come. */
+  /** Replaces the tab's user and store with new ones. */
   replace(tab: ScaleTab): void {
-    tab.person += this.options.peers;
-    tab.store = this.#newStore(`${this.options.seed} store ${tab.person}`);
+    tab.user += this.options.peers;
+    tab.store = this.#newStore(`${this.options.seed} store ${tab.user}`);
   }
 
   #exchange(): void {
@@ -212,7 +211,7 @@ export class ScaleWorld {
   }
 }
 
-/** The store outlives the process: the dead neither read nor write. */
+/** The store outlives the process, but a dead process can neither read nor write. */
 function whileAlive(store: Storage, life: { readonly alive: boolean }): Storage {
   const never = <T>() => new Promise<Outcome<T>>(() => undefined);
   return {

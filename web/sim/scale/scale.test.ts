@@ -1,4 +1,4 @@
-// The simulation at scale in the tests: short forms of what `npm run sim -- --peers 10000 --groups 500` runs.
+// Short versions of `npm run sim -- --peers 10000 --groups 500`.
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundled, type Bundle } from '../bundle.ts';
@@ -10,14 +10,14 @@ const withinMs = 600_000;
 
 const size = { peers: 80, groups: 10, jobs: 8 };
 
-describe('tabs in several groups join, work, leave, are cut apart and converge', () => {
-  it('and nobody changes what was sent', async () => {
+describe('several groups converge under churn and partitions', () => {
+  it('without mutating sent frames', async () => {
     const result = await runAtScale({ seed: 'test', peers: 20, groups: 2, churn: 0.3, pace: 'short', freezes: true });
     expect(result.violations).toEqual([]);
     expect(result).toMatchObject({ groups: 2, jobs: 4 });
   }, 300_000);
 
-  it('the same way each time', async () => {
+  it('deterministically', async () => {
     const options = { seed: 'twice', peers: 10, groups: 2, churn: 0.3, jobs: 2, pace: 'short' as const };
     const [first, second] = [await runAtScale(options), await runAtScale(options)];
     expect(second.hash).toBe(first.hash);
@@ -34,7 +34,7 @@ describe('in two threads', () => {
   const shared = (options: Pick<ScaleOptions, 'seed' | 'peers' | 'groups' | 'jobs'>) =>
     runShared({ ...options, churn: 0.3, pace: 'short' }, 2, pathToFileURL(program!.path));
 
-  it('they do so the same way each time', async () => {
+  it('a run is deterministic', async () => {
     const options = { seed: 'shared', peers: 18, groups: 3, jobs: 2 };
     const [first, second] = [await shared(options), await shared(options)];
     expect(first.violations).toEqual([]);
@@ -43,12 +43,12 @@ describe('in two threads', () => {
   }, 300_000);
 
   it(
-    `${size.peers} of them, in more groups than any has neighbours`,
+    `${size.peers} tabs converge in more groups than one group has neighbours`,
     async () => {
       const result = await shared({ seed: 'many', ...size });
       expect(result.violations).toEqual([]);
       expect(result).toMatchObject({ peers: size.peers, jobs: size.jobs });
-      // The run may end before groups that people have left are merged again.
+      // The run may end before depleted groups are merged again.
       expect(result.groups).toBeGreaterThanOrEqual(size.groups);
     },
     withinMs,

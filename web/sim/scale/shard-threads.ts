@@ -1,30 +1,30 @@
-// Shards as threads: each has a port to every other, and all count in shared memory how often they have spoken.
+// Runs shards as threads. Each has a port to every other, and counts its exchanges in shared memory.
 import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads';
 import type { Shards } from './shards.ts';
 
-/** A shard may collect garbage for seconds; one that is silent for so long hangs. */
+/** Garbage collection may pause a shard for seconds. One that is silent for this long has hung. */
 const silenceMsMax = 300_000;
 
-/** What a thread is given, as its workerData. */
+/** A thread's workerData. */
 export interface ShardSeat {
   readonly index: number;
-  /** undefined at its own place. */
+  /** Undefined at the thread's own index. */
   readonly ports: readonly (MessagePort | undefined)[];
-  readonly spoken: Int32Array;
+  readonly exchanges: Int32Array;
 }
 
 export interface ThreadOptions {
   readonly program: URL;
   readonly count: number;
-  /** Of each thread. */
+  /** Per thread. */
   readonly heapMiB: number;
   readonly youngMiB: number;
   readonly data: unknown;
 }
 
-/** Starts a thread for each shard with `{ seat, data }`; what the first of them posts. Rejects where one fails, and ends the others. */
+/** Starts a thread per shard with `{ seat, data }`, and forwards the first thread's messages. If one fails, terminates the others and rejects. */
 export function runInThreads({ program, count, heapMiB, youngMiB, data }: ThreadOptions, said: (what: unknown) => void): Promise<void> {
-  const spoken = new Int32Array(new SharedArrayBuffer(4 * count));
+  const exchanges = new Int32Array(new SharedArrayBuffer(4 * count));
   const ports: (MessagePort | undefined)[][] = Array.from({ length: count }, () => Array.from({ length: count }, () => undefined));
   for (let a = 0; a < count; a++) {
     for (let b = a + 1; b < count; b++) {
@@ -34,7 +34,7 @@ export function runInThreads({ program, count, heapMiB, youngMiB, data }: Thread
     }
   }
   const threads = ports.map((own, index) => {
-    const seat: ShardSeat = { index, ports: own, spoken };
+    const seat: ShardSeat = { index, ports: own, exchanges };
     return new Worker(program, {
       workerData: { seat, data },
       transferList: own.filter((port) => port !== undefined),
@@ -58,14 +58,14 @@ export function runInThreads({ program, count, heapMiB, youngMiB, data }: Thread
   );
 }
 
-export function threadShards({ index, ports, spoken }: ShardSeat): Shards {
+export function threadShards({ index, ports, exchanges }: ShardSeat): Shards {
   let round = 0;
   const heard = (from: number): Uint8Array => {
-    for (let seen = Atomics.load(spoken, from); seen < round; seen = Atomics.load(spoken, from)) {
-      if (Atomics.wait(spoken, from, seen, silenceMsMax) === 'timed-out') throw new Error(`shard ${from} is silent`);
+    for (let seen = Atomics.load(exchanges, from); seen < round; seen = Atomics.load(exchanges, from)) {
+      if (Atomics.wait(exchanges, from, seen, silenceMsMax) === 'timed-out') throw new Error(`shard ${from} timed out`);
     }
     const received = receiveMessageOnPort(ports[from]!) as { readonly message: Uint8Array } | undefined;
-    if (received === undefined) throw new Error(`shard ${from} counted and said nothing`);
+    if (received === undefined) throw new Error(`shard ${from} signalled an exchange but sent no message`);
     return received.message;
   };
   return {
@@ -74,8 +74,8 @@ export function threadShards({ index, ports, spoken }: ShardSeat): Shards {
     exchange: (mine) => {
       round++;
       for (const port of ports) port?.postMessage(mine);
-      Atomics.add(spoken, index, 1);
-      Atomics.notify(spoken, index);
+      Atomics.add(exchanges, index, 1);
+      Atomics.notify(exchanges, index);
       return ports.map((_, from) => (from === index ? mine : heard(from)));
     },
   };

@@ -1,14 +1,14 @@
-// Who is on which shard, and what shards say to each other.
+// How tabs are assigned to shards, and how shards exchange values.
 import { expect, test } from 'vitest';
 import { gather, oneShard, shardsOfTabs, type Shards } from './shards.ts';
 
-test('tabs that start one after the other fill a group on one shard, the next group on the next', () => {
+test('tabs are assigned to shards one group at a time, in start order', () => {
   const startMs = [50, 10, 40, 20, 30, 60, 60];
   expect(shardsOfTabs(startMs, 2, 2)).toEqual([0, 0, 1, 0, 1, 0, 1]);
   expect(shardsOfTabs(startMs, 2, 1)).toEqual([0, 0, 0, 0, 0, 0, 0]);
 });
 
-test('what all say is heard in their order; who is at another point of the run is found out', () => {
+test('allGather returns values in shard order, and throws if shards are at different barriers', () => {
   let said: Uint8Array<ArrayBuffer> = new Uint8Array();
   const first: Shards = { index: 0, count: 2, exchange: (mine) => [(said = mine), said] };
   const second: Shards = { index: 1, count: 2, exchange: (mine) => [said, mine] };

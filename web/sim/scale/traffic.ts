@@ -1,5 +1,4 @@
-// What goes over the wire, counted: every message, and of one in some the bytes that it would take. So frames can be passed as they
-// are, and bytes be known to a fraction of a per cent all the same.
+// Counts every message, and encodes a sample to estimate the bytes. So frames can be passed by reference, and the byte count is still within a fraction of a percent.
 import { encodeWire } from '../../kernel/lib/wire-codec.ts';
 import type { Frame } from '../../kernel/protocol/frame.ts';
 
@@ -8,7 +7,7 @@ interface Kind {
   bytes: number;
 }
 
-/** What one shard has counted. */
+/** One shard's counts. */
 export interface Counted {
   readonly messages: number;
   readonly rawBytes: number;
@@ -19,13 +18,13 @@ export interface Counted {
 
 export class Traffic {
   messages = 0;
-  /** What passed as bytes: hellos, and the data plane. */
+  /** Traffic that is sent as bytes: handshakes and the data plane. */
   rawBytes = 0;
   #sampled = 0;
   #sampledBytes = 0;
   readonly #kinds = new Map<string, Kind>();
 
-  /** Of so many messages one is weighed. */
+  /** One in `sampleEvery` messages is measured. */
   constructor(readonly sampleEvery = 32) {}
 
   frame(frame: Frame): void {
@@ -64,12 +63,12 @@ export class Traffic {
     return all;
   }
 
-  /** Of all messages, by the sample; the raw bytes included. */
+  /** The estimated total, including raw bytes. */
   get bytes(): number {
     return Math.round(this.rawBytes + (this.#sampled === 0 ? 0 : (this.#sampledBytes / this.#sampled) * this.messages));
   }
 
-  /** The kinds of frames with their share of all messages and bytes, the largest first. */
+  /** Estimated messages and bytes per kind of frame, largest first. */
   kinds(): { readonly name: string; readonly messages: number; readonly bytes: number }[] {
     return [...this.#kinds]
       .map(([name, { messages, bytes }]) => ({ name, messages: messages * this.sampleEvery, bytes: bytes * this.sampleEvery }))
@@ -77,7 +76,7 @@ export class Traffic {
   }
 }
 
-/** Service, resource and verb; what is no request by its type. */
+/** Service, resource and verb for a request; otherwise the frame type. */
 function kindOf(frame: Frame): string {
   if (frame.t !== 'request') return frame.t;
   const [service, resource = ''] = frame.to.split('/');

@@ -1,8 +1,7 @@
-// The clock of very many tabs: a wheel of milliseconds, on which a timer costs the same however many there are. It moves only when told, and
-// between two timers every microtask runs. Each process has a clock of its own over it, and with the process its timers end.
+// A virtual clock on a timing wheel with millisecond slots, so a timer's cost does not depend on their number. It advances only on request, and drains microtasks between timers. Each process has its own clock on top, whose timers end with it.
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 
-/** Milliseconds of one turn of the wheel. */
+/** The length of one rotation. */
 const turnMs = 1_024;
 
 interface Life {
@@ -10,22 +9,22 @@ interface Life {
 }
 
 interface Timer {
-  /** undefined once cancelled: it leaves the wheel when its time comes. */
+  /** Undefined once cancelled. The timer leaves the wheel when it is due. */
   run: (() => void) | undefined;
   readonly of: Life | undefined;
   readonly at: number;
-  /** Set before all that have a higher one. */
+  /** The creation order. */
   readonly number: number;
-  /** Of a later turn, and its place there: most timers are cancelled, and what they hold must not wait for their time. */
+  /** For a later rotation: its list and index there. Most timers are cancelled, and are removed early to free their memory. */
   list: Timer[] | undefined;
-  place: number;
+  index: number;
 }
 
 export class WheelClock implements Clock {
-  /** Whole milliseconds, as browsers' timers are. */
+  /** Integer milliseconds, like browser timers. */
   #now = 1_000;
   readonly #slots: Timer[][] = Array.from({ length: turnMs }, () => []);
-  /** By the turn they fall due in, in any order. */
+  /** By the rotation in which they are due, unordered. */
   readonly #later = new Map<number, Timer[]>();
   #set = 0;
   #pauses: { readonly everyMs: number; readonly run: () => void } | undefined;
@@ -44,31 +43,31 @@ export class WheelClock implements Clock {
     return this.afterOf(ms, run, undefined);
   }
 
-  /** From now on `run` is called whenever so many whole milliseconds have passed, before any timer of that time. */
+  /** Calls `run` at every multiple of `everyMs`, before the timers of that millisecond. */
   pause(everyMs: number, run: () => void): void {
     this.#pauses = { everyMs, run };
   }
 
-  /** Does not run where its process is dead by then. */
+  /** The timer does not fire if its process is dead by then. */
   afterOf(ms: number, run: () => void, of: Life | undefined): Cancel {
     const timer = this.#add(this.#now + Math.max(0, Math.ceil(ms)), run, of);
     return () => cancel(timer);
   }
 
-  /** At whole milliseconds, for good. */
+  /** Schedules at an integer time. Cannot be cancelled. */
   at(at: number, run: () => void): void {
     this.#add(at, run, undefined);
   }
 
   #add(at: number, run: () => void, of: Life | undefined): Timer {
-    const timer: Timer = { run, of, at, number: this.#set++, list: undefined, place: 0 };
+    const timer: Timer = { run, of, at, number: this.#set++, list: undefined, index: 0 };
     const turn = Math.floor(at / turnMs);
     if (turn === Math.floor(this.#now / turnMs)) this.#slots[at % turnMs]!.push(timer);
     else {
       let list = this.#later.get(turn);
       if (list === undefined) this.#later.set(turn, (list = []));
       timer.list = list;
-      timer.place = list.push(timer) - 1;
+      timer.index = list.push(timer) - 1;
     }
     return timer;
   }
@@ -105,7 +104,7 @@ export class WheelClock implements Clock {
     }
   }
 
-  /** Runs everything in `work` to its end, advancing time as needed. */
+  /** Advances the clock until `work` settles. */
   async finish<T>(work: Promise<T>, withinMs = 60_000): Promise<T> {
     let settled = false;
     const watched = work.finally(() => (settled = true));
@@ -122,24 +121,24 @@ export class WheelClock implements Clock {
       timer.list = undefined;
       this.#slots[timer.at % turnMs]!.push(timer);
     }
-    // A process that is dead must not be held by what it has still meant to do.
+    // Pending timers must not keep a dead process in memory.
     for (const list of this.#later.values()) for (let i = list.length - 1; i >= 0; i--) if (list[i]!.of?.alive === false) cancel(list[i]!);
   }
 }
 
-/** The last one takes its place. */
+/** Removes the timer by moving the last one into its position. */
 function cancel(timer: Timer): void {
   timer.run = undefined;
-  const { list, place } = timer;
+  const { list, index } = timer;
   if (list === undefined) return;
   timer.list = undefined;
   const last = list.pop()!;
   if (last === timer) return;
-  list[place] = last;
-  last.place = place;
+  list[index] = last;
+  last.index = index;
 }
 
-/** One process's clock: it has its own origin, its person's idea of the date, and an end. */
+/** One process's clock, with its own origin and wall-clock offset. Its timers stop when the process dies. */
 export class ProcessClock implements Clock {
   alive = true;
 
@@ -162,5 +161,5 @@ export class ProcessClock implements Clock {
   }
 }
 
-/** Node looks at its ticks only when no microtask is left. */
+/** Resolves once the microtask queue is empty, which is when Node runs its ticks. */
 const microtasks = () => new Promise<void>((resolve) => process.nextTick(resolve));

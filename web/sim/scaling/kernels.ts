@@ -1,4 +1,4 @@
-// Runs one job on whole kernels in virtual time, through the public API. Only items and the network take time.
+// Runs one job on full kernels in virtual time, through the public API. Only items and the network take time.
 import { startKernel } from '../../kernel/kernel.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { memoryStorage } from '../../kernel/memory-storage.ts';

@@ -1,4 +1,4 @@
-// npm run bench -- scaling
+// `npm run bench -- scaling`: measures the speed-up of one job with many donors.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { groupPeersMax } from '../../kernel/limits.ts';
@@ -14,7 +14,7 @@ const usage = `Measures how much faster one job finishes with many donors, in vi
   --ideal S    seconds that the job would take without any overhead (default 600)
   --churn      a third of the donors crash and are replaced during the job
   --seed S     (default 1)
-  --model      uses the model of groups instead of whole kernels
+  --model      uses the model of groups instead of full kernels
   --record     saves the figure in docs/scaling.jsonl and redraws the plot
   --plot       only redraws docs/images/scaling.svg from the saved figures`;
 

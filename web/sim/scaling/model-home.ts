@@ -1,4 +1,4 @@
-// The coordinator in the model of groups. It feeds the real planner with what heartbeats have told it.
+// The coordinator in the model of groups. It feeds the real planner with the data from heartbeats.
 import { eventId, type EventId } from '../../kernel/lib/ids.ts';
 import { countItems, intersect, subtract, type RangeList } from '../../kernel/lib/range-list.ts';
 import { eventsPerIdentityMax } from '../../kernel/limits.ts';

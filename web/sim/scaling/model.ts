@@ -11,7 +11,7 @@ import { WheelClock } from '../scale/wheel-clock.ts';
 import { ModelHome, type Account } from './model-home.ts';
 import { deadlineMsOf, itemsOf, rampUpSecondsOf, roundTripMs, type Measurement, type Scenario } from './scenario.ts';
 
-// Estimates of what whole kernels take.
+// Estimated from runs with full kernels.
 const discoveryMs = [1_500, 3_500] as const;
 const enqueueMs = 12 * roundTripMs;
 const commitMs = 4 * roundTripMs;

@@ -1,4 +1,4 @@
-// What the scaling benchmark runs and measures, both with whole kernels and in the model of groups.
+// The inputs and measurements of the scaling benchmark, for both full kernels and the model of groups.
 export const roundTripMs = 80;
 export const uplinkBytesPerMs = 1_250;
 

@@ -1,4 +1,4 @@
-// Draws a run of checked jobs, in one group or several: flaky functions, a liar, cancels, and outages that take down any number of tabs.
+// Generates a plan with checked jobs, in one group or several: flaky functions, a liar, cancels, and outages of any number of tabs.
 import { Draw } from '../draw.ts';
 import type { Fault, JobPlan } from '../plan.ts';
 import { shardedPlanOf, type ShardedPlan } from './plan.ts';
@@ -27,7 +27,7 @@ export function checkedPlanOf(seed: string): ShardedPlan {
     faults.push([draw.int(10_000, 40_000), { kind: 'cancel', job: draw.int(0, jobs.length - 1) }]);
     labels.push('cancel');
   }
-  // The submitter's own machine audits, and is never outvoted: so it donates, and does not lie.
+  // The submitter's machine runs the audit and is never outvoted, so it must donate and must not lie.
   const tabs = base.tabs.map((tab) => ({ ...tab, donates: true }));
   const liar = draw.pick(everyTab.filter((tab) => !jobs.some(({ submitter }) => submitter === tab)));
   const groups = isSharded ? {} : { groupFaults: [] };

@@ -8,7 +8,7 @@ test.each([
   ['12', ['lanes', 'all crash']],
   ['33', ['flaky', 'all crash']],
 ])(
-  'every job ends rightly with seed %s: %j',
+  'every job ends correctly with seed %s: %j',
   async (seed, expected) => {
     const { violations, covered } = await runSharded(seed, {}, checkedPlanOf(seed));
     expect(violations).toEqual([]);

@@ -29,7 +29,7 @@ function checkResult({ violations }: World, disputes: Disputes, job: SimJob, res
 /** Reads and checks a job's results in order, as they arrive. */
 export class Reader {
   /** Why it has not read everything yet. */
-  obstacle: string | undefined = 'it is looking for the job';
+  obstacle: string | undefined = 'looking for the job';
 
   constructor(
     private readonly world: World,
@@ -50,7 +50,7 @@ export class Reader {
           if (result.index !== next && !job.cancelAsked)
             world.violations.add('S1', `job ${job.number} yields item ${result.index} in place of ${next}`);
           checkResult(world, this.disputes, job, result);
-          this.obstacle = `it is waiting for item ${++next}`;
+          this.obstacle = `waiting for item ${++next}`;
         }
         if (next !== job.plan.items && !job.cancelAsked)
           world.violations.add('S1', `job ${job.number} yields ${next} of ${job.plan.items} items`);
@@ -90,7 +90,7 @@ export async function checkReadable(world: World, disputes: Disputes, jobs: read
   return read([...onePerGroup.values()].flatMap((process) => kept.map((job) => new Reader(world, disputes, process, job))));
 }
 
-/** S14: nobody but the liar is caught. */
+/** S14: only the liar is caught. */
 export async function checkAccusations(world: World, jobs: readonly SimJob[], liar: number): Promise<void> {
   for (const job of jobs.filter(({ plan }) => plan.shardable?.v === 4)) {
     const caught = (await summaryOf(world.tabs[job.plan.submitter]!.process!, job.id!))?.caught ?? [];
@@ -103,7 +103,7 @@ export async function checkAccusations(world: World, jobs: readonly SimJob[], li
 const hasEndedRightly = ({ plan }: SimJob, { state, reason }: JobSummary): boolean =>
   isNondeterministic(plan) ? state === 'failed' && reason.includes('nondeterministic') : state === 'done';
 
-/** L: no home goes on with a job that has ended. S11: no shard, record or lock of it remains. */
+/** L: no home continues a job that has ended. S11: no shard, record or lock of the job remains. */
 export async function checkCleanUp(world: World, jobs: readonly SimJob[]): Promise<void> {
   await until(world, cleanUpMsMax, 'every home knows the end', async () => {
     for (const { number, process } of world.live)

@@ -1,4 +1,4 @@
-// When the rules let an item of a checked job fail as disputed (rule 14), judged by what the tabs have really computed.
+// Decides whether an item of a checked job may fail as disputed (rule 14), based on what the tabs actually computed.
 import type { IdentityId, JobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
@@ -9,11 +9,11 @@ import { handling } from '../testing/plants.ts';
 import type { SimJob } from '../work.ts';
 import type { Plant } from '../world.ts';
 
-/** An item fails after this many answers without a quorum. */
+/** An item fails after this many results without a quorum. */
 const answersMax = 5;
 
 export class Disputes {
-  /** By job and item: who has returned a wrong value. */
+  /** By job and item: the tabs that returned a wrong value. */
   readonly #wrong = new Map<string, Set<number>>();
   /** By job and item: the fewest donors that a tab saw when it declared a tie. */
   readonly #donorsAtTie = new Map<string, number>();
@@ -50,7 +50,7 @@ export class Disputes {
     this.#donorsAtTie.set(key, Math.min(count, this.#donorsAtTie.get(key) ?? Infinity));
   }
 
-  /** Somebody must have got it wrong, and too few others have been there to make a quorum. */
+  /** True if a tab returned a wrong value and too few others were available for a quorum. */
   mayFail({ number, plan }: SimJob, item: number): boolean {
     const key = `${number} ${item}`;
     const wrong = this.#wrong.get(key)?.size ?? 0;

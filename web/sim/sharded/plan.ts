@@ -1,4 +1,4 @@
-// Draws a run with several groups: the faults of a single-group run, spread over a longer time, and faults that hit whole groups.
+// Generates a plan with several groups: the faults of a single-group run spread over a longer time, plus faults that hit entire groups.
 import { Draw } from '../draw.ts';
 import { planOf, type JobPlan, type Plan } from '../plan.ts';
 

@@ -1,4 +1,4 @@
-// npm run sim -- --sharded, and --checked
+// Runs and reports `npm run sim -- --sharded` and `--checked`.
 import { checkedPlanOf } from './checked-plan.ts';
 import { shardedPlanOf } from './plan.ts';
 import { runSharded } from './run.ts';

@@ -1,4 +1,4 @@
-// Runs sharded jobs on several groups of whole kernels through the faults of a plan, and checks the invariants.
+// Runs sharded jobs on several groups of full kernels under the faults of a plan, and checks the invariants.
 import { quorumOf } from '../../kernel/protocol/job-manifest.ts';
 import { finished, summaryOf } from '../checks.ts';
 import { Draw } from '../draw.ts';
@@ -93,7 +93,7 @@ export async function runSharded(seed: string, options: WorldOptions = {}, plan 
   const hasEnded = await finished(world, jobs, finishMsMax);
   const finishMs = clock.now() - calmAt;
   if (hasEnded) {
-    // Before anybody reads, because a reader would tell its group that the job has ended.
+    // Check before any read, because a reader would notify its group that the job has ended.
     await checkCleanUp(world, submitted());
     await clock.finish(checkAccusations(world, submitted(), plan.liar));
     if (await checkReadable(world, disputes, submitted())) await clock.finish(checkUsage(world, submitted()), finishMsMax);

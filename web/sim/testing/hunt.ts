@@ -1,18 +1,18 @@
-// How many seeds it takes until a planted bug is caught: by a violation in a seed that holds without the bug.
+// Counts the seeds needed to catch a planted bug: to find a violation in a seed that passes without it.
 import { run } from '../run.ts';
 import type { Plant } from '../world.ts';
 
 export interface Caught {
-  /** Seeds looked at, the one that showed it included. */
+  /** Seeds tried, including the one that exposed the bug. */
   readonly seeds: number;
   readonly seed: string;
   readonly invariants: readonly string[];
 }
 
-/** What people do and what fails in this one shows most bugs: tried first, it spares the tests two thirds of their runs. */
+/** This seed exposes most bugs. Trying it first saves the tests two thirds of their runs. */
 const telling = 10;
 
-/** Whether a seed holds without a bug, by seed and number of tabs. */
+/** Whether a seed passes without a bug, by seed and number of tabs. */
 const sound = new Map<string, Promise<boolean>>();
 
 function isSound(seed: string, peers: number): Promise<boolean> {
@@ -22,7 +22,7 @@ function isSound(seed: string, peers: number): Promise<boolean> {
   return known;
 }
 
-/** undefined where `seedsMax` seeds did not show it. */
+/** Returns undefined if `seedsMax` seeds did not expose the bug. */
 export async function hunt(plant: Plant, peers: number, seedsMax: number): Promise<Caught | undefined> {
   const order = [telling, ...Array.from({ length: seedsMax }, (_, i) => i).filter((i) => i !== telling)].slice(0, seedsMax);
   for (const [i, number] of order.entries()) {

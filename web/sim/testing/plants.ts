@@ -1,5 +1,4 @@
-// Bugs planted from outside the kernel, for the tests of the checkers: each changes one service or one port of every tab as a programmer's slip
-// would, and the checkers must notice. A checker that catches none of these shows nothing.
+// Bugs injected from outside the kernel, to prove that the checkers catch them. Each changes one service or port of every tab, as a programming mistake would.
 import { success } from '../../kernel/lib/outcome.ts';
 import type { Storage } from '../../kernel/platform.ts';
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
@@ -7,12 +6,12 @@ import type { Call, Service, ServiceContext } from '../../kernel/service.ts';
 import type { Plant } from '../world.ts';
 
 type Handler = (request: never, call: Call) => unknown;
-/** What a planted bug sees of a service: handlers by resource and verb, without their types. */
+/** A service's handlers by resource and verb, without their types. */
 type Loose = Record<string, Record<string, Handler>>;
-// oxlint-disable-next-line typescript/no-explicit-any -- it stands for requests and answers of every contract
+// oxlint-disable-next-line typescript/no-explicit-any -- stands for the requests and responses of every contract
 type Any = any;
 
-/** The service `name` with the handler `resource` `verb` replaced; `before` is the kernel's own. */
+/** Replaces the handler for `resource` and `verb` in the service `name`. `before` is the original. */
 export function handling(
   name: string,
   resource: string,
@@ -41,7 +40,7 @@ export function handling(
   };
 }
 
-/** The service `name` with what it asks of others changed on the way. */
+/** Intercepts the outgoing requests of the service `name`. */
 export function asking(
   name: string,
   change: (ask: (...given: Any[]) => Promise<Any>, context: ServiceContext<Any>) => (...given: Any[]) => Promise<Any>,
@@ -55,7 +54,7 @@ export function asking(
   };
 }
 
-/** The service `name` with only those of its publications that `passes`. */
+/** Drops the publications of the service `name` that `passes` rejects. */
 function publishing(name: string, passes: (publication: string, body: Any) => boolean): Plant {
   return {
     service: (service, factory): AnyServiceFactory =>
@@ -71,7 +70,7 @@ function publishing(name: string, passes: (publication: string, body: Any) => bo
   };
 }
 
-/** The store with its writes changed. */
+/** Intercepts the store's writes. */
 const writing = (change: (write: Storage['write']) => Storage['write']): Plant => ({
   storage: (storage) => {
     const planted = change((ops) => storage.write(ops));
@@ -88,10 +87,10 @@ const writing = (change: (write: Storage['write']) => Storage['write']): Plant =
   },
 });
 
-/** By job and first item, of all runs: jobs have ids of their own. */
+/** By job and first item. Shared by all runs, which is safe because job ids are unique. */
 const everAppended = new Set<string>();
 
-/** Objects of states, of all runs. */
+/** The checkpoint objects of all runs. */
 const everSaved = new Set<string>();
 
 export const plants: Readonly<Record<string, Plant>> = {
@@ -113,7 +112,7 @@ export const plants: Readonly<Record<string, Plant>> = {
       if (id === undefined || !reply.ok) return reply;
       if (reply.value.body.granted) own.set(id, 1);
       else if (own.delete(id) && reply.value.body.owner !== self.peer) {
-        // One refusal is taken for a grant.
+        // Treat one refusal as a grant.
         return success({ body: { granted: true, fence: 1, leaseMs: 10_000, slice: new Uint8Array(0) }, buffers: [] });
       }
       return reply;
@@ -247,7 +246,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   ),
 };
 
-/** What not every fifth seed shows: hunted by `npm run sim -- --plants`, not in the tests. */
+/** Bugs that fewer than one seed in five exposes. `npm run sim -- --plants` covers them; the tests do not. */
 export const rarelySeen: ReadonlySet<string> = new Set([
   'acceptances are not passed on',
   'who forges a slice of a part is not named',
